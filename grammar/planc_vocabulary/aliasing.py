@@ -37,6 +37,7 @@ class AliasFinder:
         self.modules = modules
         self.names = names
         self.members = members
+        self._former_packages = tuple(f"{each}." for each in modules)
 
     def install(self) -> None:
         # The finder must come first, or a leftover `__pycache__` folder would be imported as a
@@ -48,7 +49,8 @@ class AliasFinder:
     def find_spec(
         self, name: str, path: Sequence[str] | None = None, target: ModuleType | None = None
     ) -> ModuleSpec | None:
-        if self._current_module(name) != name:
+        # Every import of the process comes here first.
+        if name in self.modules or name.startswith(self._former_packages):
             return ModuleSpec(name, self)  # type: ignore[arg-type]
         if name not in self.names and name not in self.members:
             return None

@@ -15,6 +15,8 @@ if TYPE_CHECKING:
     from collections.abc import Callable
     from typing import Any
 
+ONCE_OPTION = "--once"
+"""Makes a fork server become the session of its first request."""
 _LOADING = (200_000, 10, 100)
 """The collector's thresholds during imports, which create many objects and little garbage."""
 _RUNNING = (700, 10, 100)

@@ -15,8 +15,6 @@ from pathlib import Path
 from typing import Any, TypedDict
 
 REQUEST_OPTION = "--planc-request"
-ONCE_OPTION = "--once"
-"""Makes a fork server become the session of its first request."""
 TERMINAL_VARIABLE = "PLANC_TERMINAL"
 """Set in the environment of a session if the runner can hand its terminal to a debugger."""
 JUNIT_VARIABLE = "PLANC_JUNIT"

@@ -64,7 +64,6 @@ def main(arguments: list[str] | None = None) -> int:
     is_process = arguments is None
     if is_process:
         _replace_closed_input()
-        _tune_startup(sys.argv[1] if sys.argv[1:] else "")
     arguments = sys.argv[1:] if arguments is None else arguments
     with DisarmedOutput():
         return _status_of(arguments, is_process=is_process)
@@ -76,6 +75,8 @@ def _status_of(arguments: list[str], *, is_process: bool) -> int:
     try:
         if is_process and _starts_one_session(arguments):
             return _dispatch_with_early_session(arguments)
+        if is_process:
+            _tune_startup(arguments[0] if arguments else "")
         return _dispatch(arguments)
     except UsageError as error:
         from planc.cli.console import print_error
@@ -124,6 +125,7 @@ def _dispatch_with_early_session(arguments: list[str]) -> int:
     from planc.runner.forkserver_client import session_started_early
 
     with session_started_early(Path(find_root())):
+        _tune_startup(arguments[0])
         return _dispatch(arguments)
 
 

@@ -1,4 +1,7 @@
-"""Client for the fork server, which starts runs without importing the runtime each time."""
+"""Client for the fork server, which starts runs without importing the runtime each time.
+
+The session of `planc run` cannot begin to load before this module has, so it imports little.
+"""
 
 from __future__ import annotations
 
@@ -11,14 +14,15 @@ import threading
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, closing, contextmanager, nullcontext, suppress
 from pathlib import Path
-from typing import IO, TYPE_CHECKING
 
-from planc_runtime.session_request import ONCE_OPTION, ForkRequest
-from planc_vocabulary.startup_tuning import session_variables
+from planc_vocabulary.startup_tuning import ONCE_OPTION, session_variables
 from planc_vocabulary.system_calls.messages import send_with_descriptors
 from planc_vocabulary.system_calls.processes import KILL
 
+TYPE_CHECKING = False
 if TYPE_CHECKING:
+    from typing import IO
+
     from planc.runner.session_launchers import SessionProcess
 
 
@@ -92,6 +96,8 @@ class ForkServer:
 
         The `descriptors` have the same numbers in the new process.
         """
+        from planc_runtime.session_request import ForkRequest
+
         read_fd, write_fd = os.pipe()
         message = ForkRequest(arguments, environment, descriptors).encode()
         status_pipe = open(read_fd, "rb", buffering=0)  # noqa: SIM115

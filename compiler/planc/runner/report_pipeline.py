@@ -33,7 +33,7 @@ def preload() -> None:
     from planc_runtime.report.html import compile_templates
 
     compile_templates()
-    for record in (RunSummary, ScenarioSummary):
+    for record in (RunSummary, ScenarioSummary, GateResults, manifest.RunManifest, manifest.Job):
         record.model_rebuild()
 
 
