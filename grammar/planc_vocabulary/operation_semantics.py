@@ -84,6 +84,11 @@ def infer_from_names(name: str, parameters: Sequence[str]) -> Meaning:
 
     The compiler writes semantics into a module only if they differ from this default.
     """
+    return _inferred(name, tuple(parameters))
+
+
+@cache
+def _inferred(name: str, parameters: tuple[str, ...]) -> Meaning:
     return Meaning(
         canonical_verb(name), tuple(implied_role(each) or "value" for each in parameters)
     )

@@ -188,6 +188,8 @@ class ReservedKeys(Rule):
     def _is_behind(self, key: Hashable, found: Any, began: int) -> bool:
         """Return whether a read found a value that was overwritten before the read began."""
         versions = self._versions.get(key, ())
+        if versions and found is not None and versions[-1].value == hash(canonical(found)):
+            return False  # The usual case needs no search.
         latest = max((each.began for each in versions if each.ended < began), default=None)
         if latest is None:
             return False

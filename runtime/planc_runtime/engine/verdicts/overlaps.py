@@ -42,12 +42,12 @@ def count_overlaps(history: Iterable[Operation], workloads: Sequence[Workload]) 
         ):
             continue
         began, ended = invocation(o), (o.completed, o.ended)
-        accesses = _accesses(o, declared.meaning)
+        accesses, prefix = _accesses(o, declared.meaning), load.key_name
         met = {
             other
             for key, writes in accesses
             for other in ((_ANY,) if key is _ALL else (key, _ALL))
-            if (used if writes else changed).get((load.key_name, other), BEGINNING) > began
+            if (used if writes else changed).get((prefix, other), BEGINNING) > began
         }
         count += bool(met)
         on_one_key += not met <= {_ANY, _ALL}
@@ -55,7 +55,7 @@ def count_overlaps(history: Iterable[Operation], workloads: Sequence[Workload]) 
             break
         for key, writes in accesses:
             for latest in (used, changed) if writes else (used,):
-                for place in ((load.key_name, key), (load.key_name, _ANY)):
+                for place in ((prefix, key), (prefix, _ANY)):
                     latest[place] = max(ended, latest.get(place, BEGINNING))
     return Overlaps(on_one_key, count - on_one_key)
 
