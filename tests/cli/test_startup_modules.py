@@ -1,4 +1,4 @@
-"""Bounds on the modules that the demo imports, so that start-up cannot grow unnoticed."""
+"""Bounds on the imports and the calls of the demo, so that it cannot get slower unnoticed."""
 
 from __future__ import annotations
 
@@ -13,26 +13,42 @@ import pytest
 from planc.cli.main import main
 
 RECORDER = """
-import atexit, json, os, sys
+import atexit, cProfile, json, os, sys
 
 def record(moment):
+    profile.disable()
+    own = {module.__file__ for name, module in sys.modules.items() if name.startswith("planc")}
+    # Calls of libraries and of comprehensions depend on the versions that are installed.
+    calls = sum(
+        each.callcount
+        for each in profile.getstats()
+        if each.code.co_filename in own and each.code.co_name.isidentifier()
+    )
     with open(os.path.join(os.path.dirname(__file__), moment), "w") as file:
-        json.dump(list(sys.modules), file)
+        json.dump({"modules": list(sys.modules), "calls": calls, "listed": listed}, file)
+    profile.enable()
 
-if "planc_runtime.forkserver" in sys.orig_argv:
-    atexit.register(record, "session")
-else:
-    atexit.register(record, "command")
-    sys.addaudithook(lambda event, _: event == "subprocess.Popen" and record("before the session"))
+def audit(event, arguments):
+    if event == "os.scandir":
+        listed.append(str(arguments[0]))
+    elif event == "subprocess.Popen" and "planc_runtime.forkserver" in arguments[1]:
+        record("before the session")
+
+profile, listed = cProfile.Profile(builtins=False, subcalls=False), []
+atexit.register(record, "session" if "planc_runtime.forkserver" in sys.orig_argv else "command")
+sys.addaudithook(audit)
+profile.enable()
 """
-MOST_OWN_MODULES = {"before the session": 25, "command": 228, "session": 678}
+MOST_OWN_MODULES = {"before the session": 19, "command": 228, "session": 678}
 """Import a new feature where it is used, instead of raising these."""
+MOST_OWN_CALLS = {"command": 33_000, "session": 790_000}
+"""The calls of planc's functions. tests/benchmarks/edit_loop.py measures the time."""
 UNUSED = {"aiohttp", "coverage", "docker", "httpx", "hypothesis", "lark", "numpy", "yaml"}
 
 
 @pytest.mark.process
 @pytest.mark.only_on("Linux")
-def test_the_demo_imports_only_what_it_needs(tmp_path: Path) -> None:
+def test_the_demo_imports_and_calls_only_what_it_needs(tmp_path: Path) -> None:
     demo = tmp_path / "demo"
     assert main(["init", str(demo)]) == 0
     assert main(["compile", str(demo / "plans")]) == 0
@@ -42,9 +58,15 @@ def test_the_demo_imports_only_what_it_needs(tmp_path: Path) -> None:
     command = [sys.executable, "-m", "planc", "run"]
     subprocess.run(command, cwd=demo, env=os.environ | variables, check=True)
 
-    modules = {each: json.loads((tmp_path / each).read_text()) for each in MOST_OWN_MODULES}
+    records = {each: json.loads((tmp_path / each).read_text()) for each in MOST_OWN_MODULES}
+    modules = {moment: record["modules"] for moment, record in records.items()}
     counts = {each: sum(n.startswith("planc") for n in names) for each, names in modules.items()}
+    calls = {each: records[each]["calls"] for each in MOST_OWN_CALLS}
+    print(f"modules: {counts}, calls: {calls}")
     assert {each: n for each, n in counts.items() if n > MOST_OWN_MODULES[each]} == {}
+    assert {each: n for each, n in calls.items() if not 0 < n <= MOST_OWN_CALLS[each]} == {}
     assert UNUSED & {*modules["command"], *modules["session"]} == set()
-    assert "pydantic" not in modules["before the session"]
+    assert {"dataclasses", "pydantic"} & {*modules["before the session"]} == set()
     assert {"jinja2", "rich"} & {*modules["session"]} == set()
+    # The folders above a project, such as the user's home, may be large.
+    assert {*map(Path, records["session"]["listed"])} & {*demo.resolve().parents} == set()
