@@ -19,6 +19,7 @@ from planc_vocabulary.system_calls.paths import IGNORES_LETTER_CASE
 FILES = "files"
 FILES_VARIABLE = "PLANC_FILES"
 """The environment variable that gives user code the path of the `files` folder."""
+_MANY_FILES, _THREADS = 32, 8
 
 
 def scenario_folder(plan_key: str, test: Test, options: Options) -> Path:
@@ -46,6 +47,7 @@ def reset_folder(folder: Path) -> None:
     """Create an empty folder. Raises CannotRun if that fails."""
     with writing(folder):
         if folder.exists():
+            _unlink_many_files(folder)
             shutil.rmtree(folder)
         (folder / "logs").mkdir(parents=True)
 
@@ -110,4 +112,24 @@ def alias_of(folder: Path, options: Options) -> Path:
 def remove_data(folder: Path, alias: Path) -> None:
     """Remove the nodes' data of a scenario that passed, ignoring errors."""
     alias.unlink(missing_ok=True)
+    _unlink_many_files(folder / "data")
     shutil.rmtree(folder / "data", ignore_errors=True)
+
+
+def _unlink_many_files(top: Path) -> None:
+    """Remove the files of large folders concurrently, and leave the rest to the caller.
+
+    A file that was synced may wait for the disk when it is removed, and a database has thousands.
+    """
+
+    def unlink(path: str) -> None:
+        with suppress(OSError):
+            os.unlink(path)
+
+    for parent, _, names in () if os.path.islink(top) else os.walk(top):
+        if len(names) >= _MANY_FILES:
+            from concurrent.futures import ThreadPoolExecutor
+
+            # RuntimeError means that the host allows no further thread.
+            with suppress(RuntimeError), ThreadPoolExecutor(_THREADS) as threads:
+                threads.map(unlink, [os.path.join(parent, each) for each in names])

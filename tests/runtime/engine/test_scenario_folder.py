@@ -41,3 +41,19 @@ def test_two_scenarios_have_two_names(tmp_path: Path) -> None:
     options = Options(reports=tmp_path)
     names = {alias_of(tmp_path / each, options) for each in ("a", "b")}
     assert len(names) == 2
+
+
+@pytest.mark.parametrize("link", ["data", "data/n1/elsewhere"])
+def test_the_removal_of_many_files_follows_no_link(tmp_path, link):
+    kept, folder = tmp_path / "kept", tmp_path / "scenario"
+    (folder / link).parent.mkdir(parents=True)
+    kept.mkdir()
+    for number in range(100):
+        (kept / str(number)).touch()
+        (folder / link).with_name(str(number)).touch()
+    (folder / link).symlink_to(kept, target_is_directory=True)
+
+    remove_data(folder, tmp_path / "alias")
+
+    assert len(list(kept.iterdir())) == 100
+    assert (folder / "data").exists() == (link == "data")
