@@ -26,7 +26,8 @@ from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc.syntax.traversal import walk, with_fields
-from planc_runtime.results.events import Event, ScenarioEvent, StatusEvent, read_events
+from planc_runtime.results.events import Event, StatusEvent, read_events
+from planc_runtime.results.failed_starts import failed_to_start
 from planc_runtime.results.failure_points import Exploration
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.summary import (
@@ -225,7 +226,7 @@ def read_trial_result(
         _timeline(summary, events) if violations else (),
         _excess_down(trial, summary.faults),
         build_failed=summary.build_failed,
-        failed_to_start=verdict == "error" and _failed_to_start(summary, events),
+        failed_to_start=verdict == "error" and failed_to_start(summary, events),
         old_programs=tuple(summary.old_programs),
         is_aborted=ResultKind.ABORTED in kinds,
         has_unusable_suite=ResultKind.SUITE_UNUSABLE in kinds,
@@ -253,14 +254,6 @@ def read_trial_result(
         has_missed_fault=any(e.kind is ResultKind.FAULT_NOT_APPLIED for e in summary.reasons)
         and any(each.hold == "skipped" for each in summary.faults),
     )
-
-
-def _failed_to_start(summary: ScenarioSummary, events: Sequence[Event]) -> bool:
-    if summary.build_failed or any(each.hold != "skipped" for each in summary.faults):
-        return False
-    phases = {each.phase for each in events if isinstance(each, ScenarioEvent)}
-    # The body of a scenario can start nodes too.
-    return "setup" in phases and ("drive" not in phases or bool(summary.exits))
 
 
 def read_interrupted_run(trial: Trial, plan: PlanFile, reports: Path) -> TrialResult:

@@ -20,6 +20,7 @@ import planc_runtime.engine.run
 import planc_runtime.pytest_plugin.project_patches  # noqa: F401  (once, and not in each fork)
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.options import Options
+from planc_runtime.engine.overload.cpu_waits import SLOWED_SHARE
 from planc_runtime.engine.scenario_folder import alias_of
 from planc_runtime.pytest_plugin.execution import (
     RESULT_AHEAD,
@@ -33,6 +34,7 @@ from planc_runtime.pytest_plugin.project_setup import setup_around
 from planc_runtime.pytest_plugin.scenario_items import declaration_of, title_of
 from planc_runtime.pytest_plugin.session import Session, request_of
 from planc_runtime.pytest_plugin.starved_runs import StarvedRun, reason_to_repeat
+from planc_runtime.results.events import read_events
 from planc_runtime.results.progress_messages import Phase, ScenarioAdvanced, decode
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.session_request import TMPDIR_VARIABLE
@@ -232,10 +234,11 @@ class Scheduler:
             return
         is_judged = run.slot.peak > 1 and not (ending.error or ending.is_interrupted)
         summary = ScenarioSummary.find(folder) if is_judged else None
-        if summary is None or not (reason := reason_to_repeat(summary, ending.cpu_wait)):
+        reason = reason_to_repeat(summary, read_events(folder), ending.cpu_wait) if summary else ""
+        if summary is None or not reason:
             self._ended[item] = run.fork
             return
-        run.slot.is_overloaded = True
+        run.slot.is_overloaded = ending.cpu_wait > SLOWED_SHARE
         self._session.notify(f"{_name(item)} will be repeated alone, because {reason}")
         self._session.expect_restart(item)
         self._starved[item] = StarvedRun(summary, reason, folder, _options(item))

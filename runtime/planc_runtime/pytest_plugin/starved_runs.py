@@ -7,6 +7,7 @@ some runs would get a second chance to hide.
 from __future__ import annotations
 
 import shutil
+from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path
 
@@ -15,15 +16,22 @@ from planc_runtime.engine.overload.cpu_waits import SLOWED_SHARE, STARVED_SHARE
 from planc_runtime.engine.scenario_folder import alias_of
 from planc_runtime.engine.verdicts.overload_correction import REACHED
 from planc_runtime.history.verdict import Concern, Result
+from planc_runtime.results.events import Event
+from planc_runtime.results.failed_starts import failed_to_start
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.results.verdict_rule import JUDGED
 from planc_vocabulary.result_kinds import ResultKind
 
 STARVED = "starved"
 """The subfolder with the files of the first run."""
+_OF_THE_PLAN = {
+    ResultKind.FAULT_UNSUPPORTED, ResultKind.FIELDS_NOT_COMPARED, ResultKind.MISSING_COLUMN,
+    ResultKind.NOTHING_EVALUATED, ResultKind.UNDECODABLE,
+}  # fmt: skip
+"""These would leave a repetition inconclusive too."""
 
 
-def reason_to_repeat(summary: ScenarioSummary, cpu_wait: float) -> str:
+def reason_to_repeat(summary: ScenarioSummary, events: Iterable[Event], cpu_wait: float) -> str:
     """Return how neighbours may have caused a result, or "" if it stands."""
     violated = (e for e in summary.expectations if e.result in (Result.FAILED, Result.XFAILED))
     # No lack of CPU time excuses a violation of safety.
@@ -33,13 +41,13 @@ def reason_to_repeat(summary: ScenarioSummary, cpu_wait: float) -> str:
     starvation = f"it waited for a CPU in {cpu_wait:.0%} of its time" if is_starved else ""
     if summary.verdict is ScenarioVerdict.ERROR:
         # A start also waits for the disk and the container engine, which nothing measures.
-        has_begun = summary.workloads or any(each.hold != "skipped" for each in summary.faults)
-        return starvation if has_begun else starvation or "it did not start"
+        return "it did not start" if failed_to_start(summary, events) else starvation
     if summary.verdict not in JUDGED:
         return ""
     kinds = {each.kind for each in summary.reasons} | {each.kind for each in summary.expectations}
-    if summary.verdict is ScenarioVerdict.INCONCLUSIVE and ResultKind.OVERLOAD in kinds:
-        return starvation or "the host was overloaded"
+    if summary.verdict is ScenarioVerdict.INCONCLUSIVE and not kinds & _OF_THE_PLAN:
+        # It has found nothing that a repetition could hide, and a short delay may be its cause.
+        return starvation or "it was inconclusive"
     return starvation
 
 

@@ -21,7 +21,6 @@ from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.pytest_plugin.starved_runs import reason_to_repeat
 from planc_runtime.results.summary import (
     ExpectationSummary,
-    FaultSummary,
     Reason,
     ScenarioSummary,
     WorkloadSummary,
@@ -172,9 +171,6 @@ def checked(result: Result, concern: Concern, kind: ResultKind = ResultKind.CHEC
     return {"expectations": [each]}
 
 
-CRASH = {"faults": [FaultSummary(name="crash", start=0, hold="installed")]}
-
-
 @pytest.mark.parametrize(
     ("verdict", "fields", "if_starved", "otherwise"),
     [
@@ -184,10 +180,10 @@ CRASH = {"faults": [FaultSummary(name="crash", start=0, hold="installed")]}
         ("failed", checked(Result.FAILED, Concern.SAFETY), False, False),
         ("xfailed", checked(Result.XFAILED, Concern.SAFETY), False, False),
         ("error", checked(Result.FAILED, Concern.SAFETY), False, False),
-        ("inconclusive", checked(Result.INCONCLUSIVE, Concern.SAFETY), True, False),
+        ("inconclusive", checked(Result.INCONCLUSIVE, Concern.SAFETY), True, True),
+        ("inconclusive", {"reasons": [Reason(kind=ResultKind.UNDECODABLE, text="")]}, True, False),
         ("inconclusive", {"reasons": [Reason(kind=ResultKind.OVERLOAD, text="")]}, True, True),
-        ("error", {}, True, True),
-        ("error", CRASH, True, False),
+        ("error", {}, True, False),
         ("error", {"reasons": [Reason(kind=ResultKind.BUILD_FAILED, text="")]}, False, False),
         ("skipped", {}, False, False),
         ("interrupted", {}, False, False),
@@ -195,8 +191,8 @@ CRASH = {"faults": [FaultSummary(name="crash", start=0, hold="installed")]}
 )
 def test_which_runs_are_repeated(verdict, fields, if_starved, otherwise):
     run = ScenarioSummary(plan="", source="", title="", test="", verdict=verdict, **fields)
-    assert bool(reason_to_repeat(run, 0.6)) is if_starved
-    assert bool(reason_to_repeat(run, 0.2)) is otherwise
+    assert bool(reason_to_repeat(run, [], 0.6)) is if_starved
+    assert bool(reason_to_repeat(run, [], 0.2)) is otherwise
 
 
 @pytest.mark.parametrize("verdict", ["passed", "failed"])
@@ -206,4 +202,37 @@ def test_which_runs_are_repeated(verdict, fields, if_starved, otherwise):
 def test_a_shorter_wait_counts_if_it_thins_the_load(verdict, offered, reached, is_repeated):
     loads = [WorkloadSummary(name="", offered=offered, reached=reached)]
     run = ScenarioSummary(plan="", source="", title="", test="", verdict=verdict, workloads=loads)
-    assert bool(reason_to_repeat(run, 0.3)) is is_repeated
+    assert bool(reason_to_repeat(run, [], 0.3)) is is_repeated
+
+
+@pytest.mark.process
+@pytest.mark.realtime
+def test_a_node_that_starts_only_alone_is_no_false_alarm(project, planc):
+    """These clusters are real. Each fork waits for the other before it ends."""
+    write(project, f"is_fork and ({MEET})")
+    conftest = project / "conftest.py"
+    conftest.write_text(conftest.read_text().replace('replace(options, backend="sim")', "options"))
+    (project / "plans/small.plan").write_text(
+        'plan "Small"\n'
+        'service s {\n command "sh start.sh"\n file "start.sh" from "start.sh"\n'
+        " ports web 8000\n ready tcp on web within 60s\n}\n"
+        "cluster c { nodes 1 of s }\n"
+        + "".join(f'scenario "{name}" {{\nexec "true" on c.n1\n{PASSES}\n}}\n' for name in "ab")
+    )
+    listen = "import socket, time; s = socket.create_server(('', 8000)); time.sleep(600)"
+    script = f'test -z "$PLANC_NODE_TMPDIR" && exec {sys.executable} -c "{listen}"\n'
+    (project / "plans/start.sh").write_text(script)
+    done = planc("run", "--on", "local")
+    assert (done.status, "2 passed" in done.out) == (0, True), done.out + done.err
+    assert "because it did not start" in summary(project, "test_b").remarks[0]
+    assert summary(project, "test_b/starved").verdict == "error"
+
+
+@pytest.mark.process
+def test_a_repetition_by_a_plug_in_is_a_new_run(project, planc, monkeypatch):
+    monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
+    monkeypatch.setenv("PYTEST_ADDOPTS", "-p planc_runtime.pytest_plugin -p pytest_rerunfailures")
+    write(project, MEET, a=FAILS, b=PASSES)
+    assert "1 failed, 1 passed" in planc("run", "--on", "local", "--", "--reruns", "1").out
+    assert runs(project)[2:] == [("a", False)]
+    assert len(summary(project, "test_a").earlier_attempts) == 1
