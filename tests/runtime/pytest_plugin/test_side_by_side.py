@@ -236,3 +236,17 @@ def test_a_repetition_by_a_plug_in_is_a_new_run(project, planc, monkeypatch):
     assert "1 failed, 1 passed" in planc("run", "--on", "local", "--", "--reruns", "1").out
     assert runs(project)[2:] == [("a", False)]
     assert len(summary(project, "test_a").earlier_attempts) == 1
+
+
+@pytest.mark.process
+def test_a_run_that_was_evicted_is_void_even_if_it_failed(project, planc):
+    more = """
+from planc_runtime.pytest_plugin.neighbours import Departure, Neighbours
+leave = Neighbours.leave
+Neighbours.leave = lambda self, seat: (leave(self, seat), Departure(True, "it shares"))[1]
+"""
+    write(project, f"is_fork and ({MEET})", more=more, a=FAILS, b=PASSES)
+    done = planc("run", "--on", "local")
+    assert '"a" runs alone, because it shares' in done.out
+    assert runs(project)[2:] == [("a", False), ("b", False)]
+    assert "1 failed, 1 passed" in done.out
