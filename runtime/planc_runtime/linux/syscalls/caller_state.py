@@ -7,6 +7,7 @@ another thread of the same process could change it.
 
 from __future__ import annotations
 
+import contextlib
 import os
 import struct
 from typing import NamedTuple
@@ -111,7 +112,7 @@ class Caller:
 
     def _resolve(self, path: str) -> str:
         if self._container is None:
-            return os.path.realpath(path)
+            return _real_path(path)
         return resolve(f"{self._proc}/root", path)
 
     def _on_host(self, path: str) -> str:
@@ -160,6 +161,20 @@ class Caller:
         return os.readlink(
             f"{self._proc}/{'cwd' if descriptor == AT_FDCWD else f'fd/{descriptor}'}"
         )
+
+
+def _real_path(path: str) -> str:
+    """Let the kernel resolve a path that exists, which takes a fifth of the time."""
+    with contextlib.suppress(OSError):
+        descriptor = os.open(path, os.O_PATH | os.O_CLOEXEC)
+        try:
+            found = os.readlink(f"/proc/self/fd/{descriptor}")
+        finally:
+            os.close(descriptor)
+        # A pipe has no path, and a file that was removed meanwhile has a suffix.
+        if found.startswith("/") and not found.endswith(" (deleted)"):
+            return found
+    return os.path.realpath(path)
 
 
 def signed(argument: int) -> int:
