@@ -147,6 +147,7 @@ mariadb = planc.service(
         "/db --skip-test-db --skip-name-resolve --tmpdir=",
         planc.var("node")["data"],
     ),
+    setup_reuse=["once"],
     user="mysql",
     env={
         "MARIADB_USER": planc.text(planc.var("param")["user"]),
@@ -259,6 +260,7 @@ mysql = planc.service(
         planc.var("node")["data"],
         "/db",
     ),
+    setup_reuse=["once"],
     env={
         "MYSQL_USER": planc.text(planc.var("param")["user"]),
         "MYSQL_PASSWORD": planc.text(planc.var("param")["password"]),

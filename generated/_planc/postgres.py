@@ -186,9 +186,17 @@ postgres = planc.service(
             ' = 1 ]; then initdb -D "$0" -U postgres -A trust -E UTF8 --no-locale; else\n             until pg_basebackup -D "$0" -R -c fast -U postgres -p ',
             planc.var("port")["sql"],
             " -h ",
-            planc.peers(
-                planc.text(planc.if_else(planc.var("index") == 1, planc.var("ip"), "")),
-                "",
+            planc.if_else(
+                planc.var("node")["index"] == 1,
+                "none",
+                planc.text(
+                    planc.peers(
+                        planc.text(
+                            planc.if_else(planc.var("index") == 1, planc.var("ip"), ""),
+                        ),
+                        "",
+                    ),
+                ),
             ),
             "\n             do sleep 0.1; done; fi' ",
             planc.var("node")["data"],
@@ -202,6 +210,7 @@ postgres = planc.service(
             "/pg",
         ),
     ],
+    setup_reuse=["once", "always"],
     user="postgres",
     env={
         "POSTGRES_USER": planc.text(planc.var("param")["user"]),

@@ -89,6 +89,8 @@ module.exports = grammar({
       $.setting_cwd,
       $.setting_user,
       $.setting_setup,
+      $.setting_setup_once,
+      $.setting_setup_always,
       $.setting_build_command,
       $.setting_sandbox,
       $.setting_image,
@@ -129,6 +131,10 @@ module.exports = grammar({
     setting_user: $ => seq('user', $.text),
 
     setting_setup: $ => seq('setup', $.text),
+
+    setting_setup_once: $ => seq('setup', 'once', $.text),
+
+    setting_setup_always: $ => seq('setup', 'always', $.text),
 
     setting_build_command: $ => seq('build', 'command', $.text),
 

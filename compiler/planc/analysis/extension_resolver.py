@@ -163,7 +163,8 @@ def _overlay(base: m.Service, settings: dict[str, Any]) -> m.Service:
         old, new = getattr(base, name), settings.get(name, default)
         if name not in settings or new == default:
             continue
-        if type(new) is tuple:
+        # `setup_reuse` has one word for each line of `setup`, and is replaced with it.
+        if type(new) is tuple and name != "setup_reuse":
             new = tuple({_name_of(each): each for each in (*old, *new)}.values())
         elif isinstance(new, m.AfterReady) and old is not None:
             new = new.changed(body=(*old.body, *new.body))

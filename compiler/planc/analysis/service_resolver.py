@@ -86,6 +86,7 @@ class _ServiceResolver:
             build_command=build,
             cwd=self.text("cwd"),
             setup=self.commands("setup", self.scope),
+            setup_reuse=tuple(map(_reuse, body.settings("setup"))),
             user=self.text("user"),
             env=self.pairs("env", body.settings("env")),
             env_files=env_files(self.resolver, body, is_built=is_built),
@@ -349,3 +350,10 @@ class _ServiceResolver:
                 sorted(declared),
             )
         return self.resolver.analyse(value, self.scope)
+
+
+def _reuse(setup: n.Setting) -> str:
+    match setup.arguments:
+        case (_, n.Bool(value=is_once)):
+            return "once" if is_once else "always"
+    return ""

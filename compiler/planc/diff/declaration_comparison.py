@@ -310,6 +310,10 @@ def compare_services(differ: Differ, old: m.Service, new: m.Service) -> None:
     compare_attribute(differ, "service", f"`entrypoint` of {name}", old, new, "entrypoint")
     for field in ("setup", "build_command"):
         _compare_commands(differ, old, new, field)
+    for words in zip(old.setup_reuse, new.setup_reuse, strict=False):
+        if words[0] != words[1]:
+            was, now = (f"setup {word}".strip() for word in words)
+            differ.add(DIFFERENT, "service", f"`setup` of {name}", old, new, texts=(was, now))
     before, after = old.image, new.image
     if before and after and before.context is not None and before.context == after.context:
         for field in ("dockerfile", "target"):

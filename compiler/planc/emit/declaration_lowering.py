@@ -82,6 +82,7 @@ class Declarations:
         args += self.exprs.options(command=node.command)
         args += [constant("python", node.python)] if node.python else []
         args += self.exprs.options(cwd=node.cwd) + self.commands("setup", node.setup)
+        args += [keyword("setup_reuse", strings(node.setup_reuse))] if any(node.setup_reuse) else []
         args += self.exprs.options(user=node.user)
         if node.image or node.entrypoint:
             args.append(keyword("container", self.container(node)))

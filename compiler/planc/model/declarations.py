@@ -142,6 +142,8 @@ class Service(Declaration):
     cwd: Expression | None = None
     setup: Expression | None = None
     """One command, or a list of them. The same holds for `build_command`."""
+    setup_reuse: tuple[str, ...] = ()
+    """The word after each `setup`: "once", "always" or ""."""
     user: Expression | None = None
     env: tuple[tuple[str, Expression], ...] = ()
     files: tuple[tuple[str, Expression], ...] = ()

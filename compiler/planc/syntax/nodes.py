@@ -595,7 +595,7 @@ class Setting(Node):
     """A keyword and its arguments inside a declaration. `word` determines the argument types.
 
     service: command python cwd setup env_from (Text) · env (Text/Name, Text) · param (Name, Expr) ·
-    mortal sandbox (nothing) ·
+    mortal sandbox (nothing) · setup once, setup always (the word setup; Text, Bool for once) ·
     cluster: set (Name, Expr) · retransmit (Expr) · alias (Text, ...) · statefulset deployment
     selector chart manifests values_files addresses (Text, ...) · values (Record) ·
     client: timeout (Expr) route (Name) header (Text, Text) auth (Text, Text) ·

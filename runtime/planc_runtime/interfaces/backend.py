@@ -33,6 +33,7 @@ from planc_vocabulary.run_budget import RunBudget
 from planc_vocabulary.simulator_versions import CURRENT
 
 if TYPE_CHECKING:
+    from planc_runtime.interfaces.setups import SetupStep
     from planc_vocabulary.disk_outcomes import ChosenOutcome
 
 T = TypeVar("T")
@@ -186,6 +187,8 @@ class HostCommand:
     """The launch of the node whose working directory and environment the command uses. Without it,
     the command uses those of this process.
     """
+    setup: SetupStep | None = None
+    """It is set if a copy of the command's result may replace the command."""
 
 
 class RunningCommand(Protocol):

@@ -167,6 +167,7 @@ def service(
     restart: RestartPolicy | None = None,
     container: Container | None = None,
     compose: ComposeReference | None = None,
+    setup_reuse: Sequence[str] = (),
 ) -> Service:
     """Declare how one node runs. `folder` is the directory of the declaring file."""
     return Service(
@@ -190,6 +191,7 @@ def service(
         metrics=metrics,
         roles=roles or {},
         setup=setup,
+        setup_reuse=tuple(setup_reuse),
         user=user,
         stop=stop or Stop(),
         plants=plants or {},

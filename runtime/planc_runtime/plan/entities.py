@@ -151,6 +151,8 @@ class Service:
     """The Compose service that supplies every setting which this one lacks."""
     sandbox: bool = field(default=False, kw_only=True)
     """True if its nodes run in the project, on a copy-on-write view of this host's files."""
+    setup_reuse: tuple[str, ...] = field(default=(), kw_only=True)
+    """The word after each `setup`, if any has one: "once", "always" or ""."""
     default_ready: Ready | None = None
     """The probe of a Compose service if neither it nor its image has a health check."""
     build_command: Any = None

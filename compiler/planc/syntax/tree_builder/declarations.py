@@ -24,6 +24,9 @@ from planc_vocabulary.tls_file_names import CLIENT_CERTIFICATES, VERSIONS
 
 class Declarations(Statements):
     def method(self, name: str) -> Any:
+        if name in ("setting_setup_once", "setting_setup_always"):
+            is_once = name == "setting_setup_once"
+            return lambda span, texts: n.Setting(span, "setup", (*texts, n.Bool(span, is_once)))
         if name.startswith("setting_"):
             return _setting(name.removeprefix("setting_"))
         if name.startswith("request_"):

@@ -13,9 +13,11 @@ import os
 from collections.abc import Awaitable, Callable
 from dataclasses import replace
 from pathlib import Path
+from typing import Any
 
 from planc_runtime.backend_support.launch import command_line
-from planc_runtime.interfaces.backend import HostCommand
+from planc_runtime.backends.local.network_setup import NAMES
+from planc_runtime.interfaces.backend import HostCommand, RunningCommand
 from planc_runtime.linux.host_faults.fault_rule_merging import State
 from planc_runtime.linux.supervisor.client import Incarnation, SupervisorClient
 
@@ -57,7 +59,7 @@ class CommandLauncher:
         proxy: dict[str, str] | None,
         record_sync: RecordSync | None = None,
         root: Path = command_line.HOST_ROOT,
-    ) -> SupervisedCommand:
+    ) -> RunningCommand:
         """Start a program on a host. Raises CannotRun if the exec fails.
 
         `clock` is the host's clock fault, if any, and `proxy` is the host's proxy configuration.
@@ -74,24 +76,53 @@ class CommandLauncher:
             env = {**command_line.environment(launch, self._directory), **command.env}
             folder = launch.cwd or launch.info.data
         program = command_line.find_program(name, folder, env, root=root)
-        incarnation = await self._control.start(
-            f"{host}#command-{next(self._numbers)}",
-            [program, *arguments],
-            env,
-            folder,
-            command.output,
-            False,
-            clock,
-            files=None if record_sync is None else {"command_syncs": True},
-            proxy=proxy,
-            errors=command.errors,
-            auxiliary=True,
-            sandbox=launch is not None and launch.sandbox is not None,
-        )
-        if record_sync is not None:
-            relay = asyncio.ensure_future(self._relay_syncs(incarnation, record_sync))
-            incarnation.ended.add_done_callback(lambda _: relay.cancel())
-        return SupervisedCommand(self._control, incarnation)
+        is_sandboxed = launch is not None and launch.sandbox is not None
+
+        async def start(report: Path | None) -> SupervisedCommand:
+            files: dict[str, Any] = {} if record_sync is None else {"command_syncs": True}
+            if report is not None and launch is not None:
+                files["accesses"] = {"directory": str(launch.info.data), "report": str(report)}
+                files["defers_signals"] = True
+            incarnation = await self._control.start(
+                f"{host}#command-{next(self._numbers)}",
+                [program, *arguments],
+                env,
+                folder,
+                command.output,
+                False,
+                clock,
+                files=files or None,
+                proxy=proxy,
+                errors=command.errors,
+                auxiliary=True,
+                sandbox=is_sandboxed,
+            )
+            if record_sync is not None:
+                relay = asyncio.ensure_future(self._relay_syncs(incarnation, record_sync))
+                incarnation.ended.add_done_callback(lambda _: relay.cancel())
+            return SupervisedCommand(self._control, incarnation)
+
+        if command.setup is None or launch is None:
+            return await start(None)
+        from planc_runtime.backends.local.setups.configuration import Configuration
+        from planc_runtime.backends.local.setups.runner import SetupRunner
+
+        for output in filter(None, (command.output, command.errors)):
+            output.touch()  # The caller reads it even if a copy replaces the command.
+        argv, file = [program, *arguments], self._directory / NAMES / f"{host}.hosts"
+        hosts = file.read_text("utf-8") if file.exists() else ""
+        config = Configuration(command.setup, argv, env, launch, self._directory, hosts)
+        return await SetupRunner(config, start).run(self._obstacle(bool(clock), is_sandboxed))
+
+    def _obstacle(self, has_wrong_clock: bool, is_sandboxed: bool) -> str:
+        """Return why no result of a `setup` command may be kept or used, if there is a reason."""
+        if has_wrong_clock:
+            return "a fault has changed the node's clock"
+        if is_sandboxed:
+            return "the files of a `sandbox` belong to one scenario"
+        if "slow_disk" not in self._control.capabilities:
+            return "this host does not let planc observe system calls"
+        return ""
 
     async def _relay_syncs(self, command: Incarnation, record_sync: RecordSync) -> None:
         while True:

@@ -21,15 +21,19 @@ from planc_runtime.backend_support.io_steps.watched_world import WatchedWorld
 from planc_runtime.backend_support.launch import command_line, node_coverage
 from planc_runtime.backend_support.seat import Seat, require_host
 from planc_runtime.backends.local import pause_fault
-from planc_runtime.backends.local.auxiliary_command_launcher import (
-    CommandLauncher,
-    SupervisedCommand,
-)
+from planc_runtime.backends.local.auxiliary_command_launcher import CommandLauncher
 from planc_runtime.backends.local.host_faults import LocalHostFaults
 from planc_runtime.backends.local.network_setup import Network, open_network
 from planc_runtime.backends.local.node import LocalNode
 from planc_runtime.errors import CannotRun, NotSupported, PlancError
-from planc_runtime.interfaces.backend import UNPREPARED, Damage, FaultHandle, HostCommand, Settings
+from planc_runtime.interfaces.backend import (
+    UNPREPARED,
+    Damage,
+    FaultHandle,
+    HostCommand,
+    RunningCommand,
+    Settings,
+)
 from planc_runtime.interfaces.client_hosts import Capture
 from planc_runtime.interfaces.fault_evidence import Evidence
 from planc_runtime.interfaces.fault_rules import (
@@ -212,7 +216,7 @@ class LocalWorld(WatchedWorld):
             self._name_host(name, network.address(name), network.address6(name))
         return context
 
-    async def exec_command(self, host: str, command: HostCommand) -> SupervisedCommand:
+    async def exec_command(self, host: str, command: HostCommand) -> RunningCommand:
         """Run a program on a host, with the same network, names and clock as the host's node."""
         self._network.host(host)
         node = self._nodes.get(host)

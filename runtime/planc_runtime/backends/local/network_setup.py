@@ -23,7 +23,7 @@ from planc_runtime.linux.netns.rpc_server import LOOPBACK, REDIRECT
 from planc_runtime.linux.proxy.network import RedirectNetwork
 from planc_runtime.linux.supervisor.client import SupervisorClient, SupervisorConfig
 
-_NAMES = "names"
+NAMES = "names"
 """The subdirectory of the scenario that holds the nodes' hosts files."""
 
 Owner = Callable[[int], str | None]
@@ -158,7 +158,7 @@ async def _open_netns(
 async def _start(
     inherited: socket.socket, mode: NetworkMode, settings: Settings, log: Path
 ) -> SupervisorClient:
-    names = settings.directory.absolute() / _NAMES
+    names = settings.directory.absolute() / NAMES
     try:
         return await SupervisorClient.open(SupervisorConfig(inherited, mode.name, names), log)
     except OSError as error:

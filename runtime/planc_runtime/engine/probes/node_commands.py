@@ -10,7 +10,7 @@ import os
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from planc_runtime.clients.errors import NotSent
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -24,6 +24,9 @@ from planc_runtime.interfaces.node_commands import MAX_OUTPUT, NodeCommand, Runs
 from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.plan.requests import Command
 from planc_vocabulary.rolled_back import FLUSH
+
+if TYPE_CHECKING:
+    from planc_runtime.interfaces.setups import SetupStep
 
 _OUTPUT_PREFIX = ".command-"
 _numbers = itertools.count(1)
@@ -54,7 +57,12 @@ class NodeCommands:
         return await self.run_on_node(node, argv, probe=True)
 
     async def run_on_node(
-        self, node: ClusterNode, argv: tuple[str, ...], *, probe: bool = False
+        self,
+        node: ClusterNode,
+        argv: tuple[str, ...],
+        *,
+        probe: bool = False,
+        setup: SetupStep | None = None,
     ) -> dict[str, Any]:
         """Run a program on a node's host and return its `exit`, `output` and `errors`.
 
@@ -79,7 +87,7 @@ class NodeCommands:
             return await run_locally(program, node.launch.cwd or node.placement.data)
         with _output_files(self.config.folder) as (output, errors):
             try:
-                command = HostCommand(program, output, errors, launch=node.launch)
+                command = HostCommand(program, output, errors, launch=node.launch, setup=setup)
                 running = await world.exec_command(node.machine, command)
             except CannotRun as error:
                 raise StepFailed(f"{argv[0]} on {node.display_name}: {error.message}") from None

@@ -35,7 +35,9 @@ class ClusterStarter:
     injectors: InjectorFactory
     node_starter: NodeStarter
 
-    async def start_cluster(self, cluster: Cluster, depends: Sequence[Dependency]) -> None:
+    async def start_cluster(
+        self, cluster: Cluster, depends: Sequence[Dependency], *, is_under_test: bool = False
+    ) -> None:
         """Start the nodes and run their steps. Call this in a task of its own. Raises CannotRun."""
         nodes = self.topology.nodes_of(cluster.name)
         started = [node for node in nodes if not node.spare]
@@ -49,7 +51,9 @@ class ClusterStarter:
             for steps, default_nodes in owners
             if steps is not None and default_nodes
         ]
-        await self.node_starter.start_nodes(nodes, depends, usable=not setups)
+        await self.node_starter.start_nodes(
+            nodes, depends, usable=not setups, is_under_test=is_under_test
+        )
         if setups:
             STEP_NAMES.set({"peers": [_peer(node) for node in started]})
         for steps, default_nodes in setups:

@@ -49,7 +49,10 @@ class ClusterLauncher:
     async def launch(
         self, clusters: Sequence[Cluster], before_start: Callable[[], Awaitable[None]] | None = None
     ) -> None:
-        """Start clusters concurrently. Raises CannotRun or NotSupported."""
+        """Start clusters concurrently. Raises CannotRun or NotSupported.
+
+        `before_start` arms the faults or the trace of a scenario that tests the first start.
+        """
         world, placed = self.topology.world, self.topology.clusters
         depends = dependencies_of(clusters)
         self.topology.dependencies |= {(n, e.cluster) for n in depends for e in depends[n]}
@@ -68,7 +71,8 @@ class ClusterLauncher:
         if before_start is not None:
             await before_start()
         with self.controls.setup(), self.waiter.reporting_slow_start(nodes):
-            starts = (self.cluster_starter.start_cluster(e, depends[e.name]) for e in clusters)
+            start, is_tested = self.cluster_starter.start_cluster, before_start is not None
+            starts = (start(e, depends[e.name], is_under_test=is_tested) for e in clusters)
             await self.waiter.unless_stranded(nodes, run_concurrently(starts))
             await self.waiter.wait_settled(nodes)
         if isinstance(world, PreparesReadyNodes):

@@ -6,6 +6,8 @@ import asyncio
 import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass
+from itertools import zip_longest
+from typing import TYPE_CHECKING
 
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -25,6 +27,9 @@ from planc_runtime.plan.excerpts import excerpt, long_excerpt
 from planc_runtime.plan.lifecycle_settings import Dependency
 from planc_runtime.plan.scope import Scope
 
+if TYPE_CHECKING:
+    from planc_runtime.interfaces.setups import SetupStep
+
 SETUP_TIMEOUT = 1200.0
 """The time limit of each setup command in seconds. No other limit has started yet."""
 
@@ -40,12 +45,17 @@ class NodeStarter:
     waiter: StartWaiter
 
     async def start_nodes(
-        self, nodes: Sequence[ClusterNode], depends: Sequence[Dependency], *, usable: bool = True
+        self,
+        nodes: Sequence[ClusterNode],
+        depends: Sequence[Dependency],
+        *,
+        usable: bool = True,
+        is_under_test: bool = False,
     ) -> None:
         """Wait for a cluster's dependencies, start its nodes and wait until all are ready.
 
         Raises CannotRun for the first node that fails. With `usable`, dependent clusters may start
-        next.
+        next. If the start `is_under_test`, no prepared result replaces a setup command.
         """
         for dependency in depends:
             if dependency.cluster not in self.topology.clusters and nodes:
@@ -59,10 +69,12 @@ class NodeStarter:
                     await (
                         node.launched if dependency.condition == "started" else node.usable
                     ).wait()
-        await run_concurrently(self._start_one(node, usable) for node in nodes if not node.spare)
+        await run_concurrently(
+            self._start_one(node, usable, is_under_test) for node in nodes if not node.spare
+        )
 
-    async def _start_one(self, node: ClusterNode, usable: bool) -> None:
-        await self._set_up(node)
+    async def _start_one(self, node: ClusterNode, usable: bool, is_under_test: bool) -> None:
+        await self._set_up(node, is_under_test)
         try:
             await node.start()
         except NotSupported:
@@ -78,7 +90,7 @@ class NodeStarter:
         world = self.topology.world
         return isinstance(world, HasImages) and world.uses_image(node.service.name)
 
-    async def _set_up(self, node: ClusterNode) -> None:
+    async def _set_up(self, node: ClusterNode, is_under_test: bool) -> None:
         """Run the service's setup commands, once and in order, before the node's first start."""
         if node.service.setup is None or node.launch is None or node.starts or node.external:
             return
@@ -89,10 +101,17 @@ class NodeStarter:
                 self.topology.world.name, f"run the setup command of service {node.service.name!r}"
             )
         scope = self.context.scope().with_names(**template_variables(node, node.launch.info))
-        for command in commands_in(node.service.setup):
-            await self._run_setup(node, command, scope)
+        from planc_runtime.interfaces.setups import Reuse, SetupStep
 
-    async def _run_setup(self, node: ClusterNode, command: object, scope: Scope) -> None:
+        lines = zip_longest(commands_in(node.service.setup), node.service.setup_reuse, fillvalue="")
+        for number, (command, word) in enumerate(lines, start=1):
+            step = SetupStep(number, Reuse(word), self.config.root.absolute())
+            must_run = is_under_test or step.reuse is Reuse.NEVER
+            await self._run_setup(node, command, scope, None if must_run else step)
+
+    async def _run_setup(
+        self, node: ClusterNode, command: object, scope: Scope, step: SetupStep | None
+    ) -> None:
         assert node.launch is not None
         subject = f"the setup command of node {node.display_name}"
         where = self.config.line(node.service.location)
@@ -108,7 +127,7 @@ class NodeStarter:
             argv = (program, *rest)
             argv = with_user(node.service, argv, node, scope, self.topology.world) or argv
             async with asyncio.timeout(SETUP_TIMEOUT):
-                result = await self.commands.run_on_node(node, argv)
+                result = await self.commands.run_on_node(node, argv, setup=step)
         except StepFailed as error:
             raise CannotRun(f"{subject}: {error.message}") from None
         except TimeoutError:

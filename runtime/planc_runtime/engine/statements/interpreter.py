@@ -103,7 +103,7 @@ class Interpreter:
                 await self._injector.perform(fault)
 
         try:
-            await self._launcher.launch(declaration.clusters, arm)
+            await self._launcher.launch(declaration.clusters, arm if faults else None)
         except CannotRun as error:
             if not any(each.has_fired for each in self._injector.armed):
                 raise

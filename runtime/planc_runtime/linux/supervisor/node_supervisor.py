@@ -18,6 +18,7 @@ import socket
 import time
 from collections import deque
 from collections.abc import Callable
+from typing import TYPE_CHECKING
 
 from planc_runtime.linux.host_faults.injector import HostFaultInjector
 from planc_runtime.linux.process import libc, process_tree_signals, procfs
@@ -27,6 +28,9 @@ from planc_runtime.linux.supervisor.json_lines import LineBuffer, Message, encod
 from planc_runtime.linux.supervisor.spawn import Program, SpawnError, spawn
 from planc_runtime.linux.syscalls import seccomp, syscall_sets
 from planc_runtime.linux.syscalls.syscall_sets import SyscallRule
+
+if TYPE_CHECKING:
+    from planc_runtime.linux.syscalls.access_observer import AccessObserver
 
 
 class NodeSupervisor:
@@ -55,6 +59,7 @@ class NodeSupervisor:
         self._is_guarded = False
         self._next_check = 0.0
         self._held_syncs: deque[Callable[[], object]] = deque()
+        self._accesses: AccessObserver | None = None
 
     def run(self, start: Message) -> None:
         libc.become_subreaper()
@@ -131,6 +136,11 @@ class NodeSupervisor:
                 self._guard(start["seat"], env, for_faults)
             if not for_faults:
                 seccomp.hand_over_cpu(listener)
+            if accesses := (start.get("files") or {}).get("accesses"):
+                from planc_runtime.linux.syscalls.access_observer import AccessObserver
+
+                self._accesses = AccessObserver(self._injector.broker, **accesses)
+                self._accesses.note_program(os.path.join(start["cwd"], start["argv"][0]))
         self._send_message(event="started", pid=self._main, node_supervisor=os.getpid())
         return True
 
@@ -250,6 +260,8 @@ class NodeSupervisor:
         self._last_status = status
         if pid == self._main:
             self._main_status = status
+            if self._accesses is not None:
+                self._accesses.save(leaves_processes=bool(procfs.descendants(os.getpid())))
             if self._auxiliary:
                 self._send_message(event="done", status=status)
 

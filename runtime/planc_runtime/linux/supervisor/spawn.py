@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import os
 import resource
+import select
 import signal
 import socket
 from collections.abc import Callable
@@ -71,7 +72,7 @@ def spawn(program: Program) -> Spawned:
         _exec_child(program, node_supervisor, sender)
     sender.close()
     with receiver:
-        message, listener = _report(receiver)
+        message, listener = _report(receiver, SyscallRule("execve") in program.listen)
     if message:
         os.waitpid(pid, 0)
         raise SpawnError(message.decode(errors="replace"))
@@ -80,17 +81,29 @@ def spawn(program: Program) -> Spawned:
     return Spawned(pid, listener)
 
 
-def _report(receiver: socket.socket) -> tuple[bytes, int | None]:
+def _report(receiver: socket.socket, holds_exec: bool) -> tuple[bytes, int | None]:
     """Return the child's error message, which is empty on success, and its seccomp listener."""
     message, listener = b"", None
     while True:
         chunk, passed, _, _ = socket.recv_fds(receiver, 4096, 1)
         if passed:
             listener = passed[0]
+            if holds_exec:
+                _continue_exec(listener, receiver)
         elif not chunk:
             return message, listener
         else:
             message += chunk
+
+
+def _continue_exec(listener: int, receiver: socket.socket) -> None:
+    """Answer the child's first intercepted call, its exec, unless it fails before that."""
+    sources = select.poll()
+    for source in (listener, receiver):
+        sources.register(source, select.POLLIN)
+    while sources.poll() == [(listener, select.POLLIN)]:
+        if (call := seccomp.receive(listener)) is not None and seccomp.respond(listener, call):
+            return
 
 
 def _detach_after(held: Callable[[int], None], pid: int) -> None:

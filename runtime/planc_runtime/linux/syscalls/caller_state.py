@@ -103,12 +103,22 @@ class Caller:
 
     def resolve(self, descriptor: int, name: str, *, follow: bool = False) -> str:
         """Like `path`, for a name that has been read already."""
-        if not name.startswith("/"):
-            name = os.path.join(self._folder(signed(descriptor)), name)
+        name = self.absolute(descriptor, name)
         if follow:
             return self._on_host(self._resolve(name))
         folder, base = os.path.split(name.rstrip("/"))
         return self._on_host(os.path.join(self._resolve(folder), base))
+
+    def written_path(self, descriptor: int, address: int) -> str:
+        """Return a path argument with its links unresolved, or "" if it is null or empty."""
+        name = os.fsdecode(self._string(address)) if address else ""
+        return name and self.absolute(descriptor, name)
+
+    def absolute(self, descriptor: int, name: str) -> str:
+        """Join a name to the directory of a descriptor, unless it is absolute."""
+        if name.startswith("/"):
+            return name
+        return os.path.join(self._folder(signed(descriptor)), name)
 
     def _resolve(self, path: str) -> str:
         if self._container is None:

@@ -4,7 +4,7 @@ A filter cannot be added to a running process, so the sets are chosen at the sta
 (`seccomp.listen`). `SYNCS` serve every disk fault. `FILES` includes every write and is
 used only for faults of disk contents. `DESCRIPTORS` and `MEMORY` are used only for resource limits,
 `MESSAGES` only to watch I/O steps, and `CONNECTIONS` only with the proxy. Threads of the test
-process that act as a host use `SOCKETS`.
+process that act as a host use `SOCKETS`, and a `setup` command is observed through `ACCESSES`.
 """
 
 from __future__ import annotations
@@ -12,6 +12,7 @@ from __future__ import annotations
 import errno
 import platform
 from collections.abc import Mapping
+from enum import Enum, auto
 from typing import Any, NamedTuple
 
 
@@ -132,6 +133,46 @@ _INTERNET = 2
 SOCKETS = (SyscallRule("socket", ((0, _INTERNET),)),)
 """Calls that create an IPv4 or IPv6 socket."""
 
+
+class PathUse(Enum):
+    READ = auto()
+    WRITE = auto()
+    CREATE = auto()
+    """The call fails if the path exists."""
+    NAME = auto()
+    """The call changes the path itself, and not what a link there leads to."""
+
+
+_READ, _WRITE, _CREATE, _NAME = PathUse
+PATH_CALLS: dict[str, tuple[tuple[int | None, int, PathUse], ...]] = {
+    name: paths
+    for names, paths in (
+        ("open stat lstat access readlink chdir execve", ((None, 0, _READ),)),
+        ("openat openat2 newfstatat statx faccessat faccessat2", ((0, 1, _READ),)),
+        ("readlinkat execveat", ((0, 1, _READ),)),
+        ("creat truncate chmod chown utime utimes setxattr", ((None, 0, _WRITE),)),
+        ("fchmodat fchmodat2 fchownat utimensat futimesat", ((0, 1, _WRITE),)),
+        ("mkdir mknod", ((None, 0, _CREATE),)),
+        ("mkdirat mknodat", ((0, 1, _CREATE),)),
+        ("unlink rmdir lchown lsetxattr", ((None, 0, _NAME),)),
+        ("unlinkat", ((0, 1, _NAME),)),
+        ("rename", ((None, 0, _NAME), (None, 1, _NAME))),
+        ("renameat renameat2", ((0, 1, _NAME), (2, 3, _NAME))),
+        ("link", ((None, 0, _READ), (None, 1, _CREATE))),
+        ("linkat", ((0, 1, _READ), (2, 3, _CREATE))),
+        ("symlink", ((None, 1, _CREATE),)),
+        ("symlinkat", ((1, 2, _CREATE),)),
+    )
+    for name in names.split()
+}
+"""For each path of a call: the index of its directory's descriptor, its own index, and its use."""
+ACCESSES = (
+    *map(SyscallRule, (*PATH_CALLS, "getdents", "getdents64", "io_uring_setup")),
+    *map(SyscallRule, ("mount", "umount2", "sethostname")),
+    *CONNECTIONS,
+)
+"""Calls by which a program learns about the world around it, or changes it."""
+
 ARCHITECTURES = {
     "x86_64": Architecture(
         0xC000_003E,
@@ -148,6 +189,13 @@ ARCHITECTURES = {
             "mkdir": 83, "mkdirat": 258, "statfs": 137, "fstatfs": 138,
             "accept": 43, "accept4": 288, "pipe2": 293, "dup": 32, "brk": 12, "mremap": 25,
             "read": 0, "readv": 19, "recvfrom": 45, "recvmsg": 47, "listen": 50,
+            "stat": 4, "lstat": 6, "newfstatat": 262, "statx": 332, "access": 21,
+            "faccessat": 269, "faccessat2": 439, "readlink": 89, "readlinkat": 267, "chdir": 80,
+            "execve": 59, "execveat": 322, "fchmodat2": 452,
+            "chown": 92, "lchown": 94, "fchownat": 260, "utime": 132, "utimes": 235,
+            "utimensat": 280, "futimesat": 261, "setxattr": 188,
+            "lsetxattr": 189, "mount": 165, "umount2": 166, "sethostname": 170,
+            "getdents": 78, "getdents64": 217,
             "mknod": 133, "mknodat": 259, "chmod": 90, "fchmodat": 268,
             "shmget": 29, "semget": 64, "msgget": 68, "mq_open": 240, "flock": 73,
         },
@@ -166,6 +214,10 @@ ARCHITECTURES = {
             "statfs": 43, "fstatfs": 44, "accept": 202, "accept4": 242, "pipe2": 59, "dup": 23,
             "brk": 214, "mremap": 216,
             "read": 63, "readv": 65, "recvfrom": 207, "recvmsg": 212, "listen": 201,
+            "newfstatat": 79, "statx": 291, "faccessat": 48, "faccessat2": 439, "readlinkat": 78,
+            "chdir": 49, "execve": 221, "execveat": 281, "fchmodat2": 452,
+            "fchownat": 54, "utimensat": 88, "setxattr": 5, "lsetxattr": 6,
+            "mount": 40, "umount2": 39, "sethostname": 161, "getdents64": 61,
             "mknodat": 33, "fchmodat": 53, "shmget": 194, "semget": 190, "msgget": 186,
             "mq_open": 180, "flock": 32,
         },
@@ -180,6 +232,7 @@ def calls_for(what: Mapping[str, Any] | None) -> tuple[SyscallRule, ...]:
         *(SYNCS if "syncs" in requested else ()),
         *(FILES if "data" in requested else ()),
         *(COMMAND_SYNCS if "command_syncs" in requested else ()),
+        *(ACCESSES if "accesses" in requested else ()),
         *(MESSAGES if "steps" in requested else ()),
         *(DESCRIPTORS if "exhaust_files" in requested else ()),
         *(MEMORY if "limit_memory" in requested else ()),

@@ -26,7 +26,8 @@ etcd = planc.service(
         ),
     ),
     cwd="/tmp",
-    setup="etcdctl init",
+    setup=["etcdctl init", "etcdctl keys", "etcdctl check"],
+    setup_reuse=["", "once", "always"],
     env={"ETCD_LOG": planc.text("info ", planc.var("param")["level"])},
     files={
         "conf/etcd.yml": planc.text(

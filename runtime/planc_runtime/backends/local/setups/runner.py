@@ -1,0 +1,170 @@
+"""Runner of a `setup` command, which copies a prepared result instead if there is one.
+
+The cache is only an aid: whatever fails here, the command runs as it would without one.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import json
+import tempfile
+import time
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass
+from pathlib import Path
+from typing import TypeVar
+
+from planc_runtime.backends.local.setups import judgement, packed_tree
+from planc_runtime.backends.local.setups.configuration import Configuration
+from planc_runtime.backends.local.setups.store import Record, Store
+from planc_runtime.interfaces.backend import RunningCommand
+
+T = TypeVar("T")
+
+LOG = "setups.log"
+"""The file in the scenario's directory that says what became of each command."""
+_FILE_CLOCK_LAG = 0.02
+"""The seconds by which the time of a file can be behind the clock."""
+
+Start = Callable[[Path | None], Awaitable[RunningCommand]]
+"""Starts the command. With a path, it is observed, and its `Report` is written there."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Finished:
+    status: int
+
+    async def wait(self) -> int:
+        return self.status
+
+    async def kill(self) -> None:
+        return
+
+
+class SetupRunner:
+    """The runner of one command of one node."""
+
+    def __init__(self, config: Configuration, start: Start) -> None:
+        self._config, self._start = config, start
+        self._before = self._key = ""
+        self._times_before: dict[str, int] = {}
+
+    async def run(self, obstacle: str = "") -> RunningCommand:
+        """Start the command, or return it finished. An `obstacle` is a reason against reuse."""
+        if obstacle:
+            return await self._run_plainly(obstacle)
+        if (store := Store.of_user()) is None:
+            return await self._run_plainly("planc's cache is not writable")
+        try:
+            tree = await _in_thread(packed_tree.scan, self._config.data, judgement.MAX_RESULT)
+        except (OSError, packed_tree.NotCopyable):
+            return await self._run_plainly("what the earlier commands left cannot be copied")
+        self._before, self._key = tree.digest, self._config.key(tree.digest)
+        self._times_before = {each.path: each.modified for each in tree.entries}
+        record = await _in_thread(self._restore, store)
+        if record is None and self._config.is_asked_for:
+            async with store.turn(self._key):
+                if (record := await _in_thread(self._restore, store)) is None:
+                    return await self._observe(store)
+        if record is not None and record.objection:
+            return await self._run_plainly(f"it {record.objection}")
+        if record is None or not record.entries:
+            return await self._observe(store)
+        seconds, age = record.ended - record.started, time.time() - record.ended
+        self._log(f"copied the result that took {seconds:.1f} s to prepare {age:.0f} s ago")
+        return _Finished(0)
+
+    async def _run_plainly(self, reason: str) -> RunningCommand:
+        self._log(f"ran, because {reason}")
+        return await self._start(None)
+
+    def _restore(self, store: Store) -> Record | None:
+        """Return the current record, if any. Its result has then replaced the node's directory."""
+        with store.reading(self._key) as found:
+            if found is None or not judgement.is_current(found[0], self._config, time.time()):
+                return None
+            (record, pack), data = found, self._config.data
+            if not record.entries:
+                return record
+            try:
+                with tempfile.TemporaryDirectory("", ".", data.parent, True) as folder:
+                    new, old = Path(folder, "new"), Path(folder, "old")
+                    packed_tree.unpack(self._as_of_now(record), pack, new)
+                    data.rename(old)
+                    try:
+                        new.rename(data)
+                    except OSError:
+                        old.rename(data)
+                        raise
+            except OSError:
+                return None
+            return record
+
+    def _as_of_now(self, record: Record) -> list[packed_tree.Entry]:
+        """Give the files the times that they would have if the command had just ended."""
+        since, age = (record.started - _FILE_CLOCK_LAG) * 1e9, time.time() - record.ended
+        return [
+            each._replace(modified=each.modified + int(age * 1e9))
+            if each.modified >= since
+            else each._replace(modified=self._times_before.get(each.path, each.modified))
+            for each in record.entries
+        ]
+
+    async def _observe(self, store: Store) -> RunningCommand:
+        report = self._config.scenario.absolute() / f".command-{self._key}.json"
+        try:
+            started = time.time()
+            running = await self._start(report)
+            try:
+                status = await running.wait()
+            except BaseException:
+                await running.kill()
+                raise
+            if status == 0:
+                self._log(await _in_thread(self._learn, store, report, started, time.time()))
+        finally:
+            report.unlink(missing_ok=True)
+        return _Finished(status)
+
+    def _learn(self, store: Store, report: Path, started: float, ended: float) -> str:
+        """Store what a successful run has shown, and return the sentence for the log."""
+        config = self._config
+        try:
+            record = judgement.record_of(json.loads(report.read_bytes()), config, started, ended)
+            if record is None:
+                return "ran, and a file that it read changed meanwhile"
+            with store.reading(self._key) as found, store.drafting() as draft:
+                earlier = found[0] if found and found[0].digest else None
+                if earlier and not judgement.is_current(earlier, config, time.time()):
+                    earlier = None
+                if not record.objection:
+                    record = judgement.with_result(
+                        record, earlier, config, self._before, draft.pack
+                    )
+                if record is not earlier:
+                    draft.publish(self._key, record)
+        except (OSError, ValueError) as error:
+            return f"ran, and its result could not be kept: {error}"
+        if record.objection:
+            return f"ran, because it {record.objection}"
+        if record.entries:
+            return "ran, and later runs get a copy of its result"
+        return "ran, and its result is kept if a later run leaves the same"
+
+    def _log(self, sentence: str) -> None:
+        # A node's own log is not the place, because probes and checks search it.
+        info, number = self._config.launch.info, self._config.step.number
+        path = self._config.scenario / LOG
+        with contextlib.suppress(OSError), path.open("a", -1, "utf-8", "replace") as file:
+            file.write(f"setup {number} of {info.cluster}.{info.name}: {sentence}\n")
+
+
+async def _in_thread(function: Callable[..., T], *arguments: object) -> T:
+    """Call a function in a thread, which must not write into a scenario that has been closed."""
+    task = asyncio.ensure_future(asyncio.to_thread(function, *arguments))
+    try:
+        return await asyncio.shield(task)
+    except asyncio.CancelledError:
+        await asyncio.gather(task, return_exceptions=True)
+        raise
