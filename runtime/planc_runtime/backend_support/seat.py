@@ -20,6 +20,7 @@ from planc_runtime.errors import CannotRun
 from planc_vocabulary.system_calls import locks
 
 _HAS_HOST, _EVICTED, _ACCOMPANIED = "has-host", "evicted", "accompanied"
+_OVERTAKES = "overtakes"
 _SEATS, _LOGS, _CLOSED, _LOCK = "seats", "logs", "closed", "lock"
 
 
@@ -32,8 +33,11 @@ class Seat:
         self._session = folder.parents[1]
 
     @classmethod
-    def take(cls, session: Path, name: str) -> Seat | None:
-        """Return a new seat, or None while a run has the host or an evicted one waits for it."""
+    def take(cls, session: Path, name: str, *, overtakes: bool = False) -> Seat | None:
+        """Return a new seat, or None while a run has the host or an evicted one waits for it.
+
+        A run that `overtakes` an earlier scenario never gets the host, so writes keep their order.
+        """
         seat = cls(session / _SEATS / name)
         seat.folder.parent.mkdir(exist_ok=True)
         with seat._locked():
@@ -43,6 +47,8 @@ class Seat:
             elif (session / _CLOSED).exists():
                 return None
             seat.folder.mkdir()
+            if overtakes:
+                (seat.folder / _OVERTAKES).touch()
             for each in (*others, seat.folder) if others else ():
                 (each / _ACCOMPANIED).touch()
         return seat
@@ -70,7 +76,8 @@ class Seat:
         with self._locked():
             if self.need is None:
                 # An evicted run may be the earlier one, whose data this one has always found.
-                is_free = not self._others() and not (self._session / _CLOSED).exists()
+                is_early = (self._session / _CLOSED).exists() or (self.folder / _OVERTAKES).exists()
+                is_free = not is_early and not self._others()
                 self._close(_HAS_HOST if is_free else _EVICTED, reason)
             return self.eviction is None
 

@@ -10,6 +10,7 @@ from collections import deque
 from pathlib import Path
 from typing import cast
 
+from planc_runtime.backend_support.seat import require_host
 from planc_runtime.checkers.log_backtraces import last_message
 from planc_runtime.clients.program_messages import Message, decode, is_answer
 from planc_runtime.interfaces.backend import PROGRAM_PREFIX
@@ -43,6 +44,7 @@ class ProgramProcess(asyncio.SubprocessProtocol):
 
     async def start(self, argv: tuple[str, ...], folder: Path, env: dict[str, str]) -> None:
         """Start the program on the host of the current context. Raises OSError or ValueError."""
+        require_host(f"`{argv[0]}` runs in the project, where it may write any file")
         await asyncio.get_running_loop().subprocess_exec(
             lambda: self, *PROGRAM_PREFIX.get(), *argv, cwd=folder, env=env, start_new_session=True
         )

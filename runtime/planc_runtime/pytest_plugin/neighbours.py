@@ -35,6 +35,7 @@ class Departure(NamedTuple):
 class _Occupant(NamedTuple):
     plan: str
     builds: frozenset[Service]
+    position: int
 
 
 class Neighbours:
@@ -46,6 +47,8 @@ class Neighbours:
         self._occupants: dict[Path, _Occupant] = {}
         self._sharing: dict[str, str] = {}
         """The reason of each plan in which a scenario has needed the host."""
+        self._postponed: dict[_Occupant, str] = {}
+        """The evicted runs that have left, with their reasons."""
 
     def __enter__(self) -> Self:
         return self
@@ -59,25 +62,42 @@ class Neighbours:
         declared = _declared_reason(declaration, options, tags)
         return declared or self._sharing.get(declaration.plan.source)
 
-    def admit(self, declaration: ScenarioDeclaration, options: Options) -> Path | None:
-        """Return the value of `Options.seat`, or None if a running scenario must end first."""
-        occupant = _Occupant(declaration.plan.source, _builds(declaration))
+    def admit(
+        self, declaration: ScenarioDeclaration, position: int = 0, *, overtakes: bool = False
+    ) -> Path | None:
+        """Return the value of `Options.seat`, or None if a running scenario must end first.
+
+        `position` is its place in sequence. It `overtakes` if an earlier one has yet to run.
+        """
+        occupant = _Occupant(declaration.plan.source, _builds(declaration), position)
         # Another build could replace a program that a running scenario starts again.
         if any(each.builds != occupant.builds for each in self._occupants.values()):
             return None
-        if (seat := Seat.take(Path(self._folder.name), str(next(self._numbers)))) is None:
+        name = str(next(self._numbers))
+        if (seat := Seat.take(Path(self._folder.name), name, overtakes=overtakes)) is None:
             return None
         self._occupants[seat.folder] = occupant
         return seat.folder
 
     def eviction(self, seat: Path) -> str | None:
         """Return why a run is void already, so that it need not be awaited."""
-        return Seat(seat).eviction
+        own = self._occupants[seat]
+        running = {each: Seat(folder).eviction for folder, each in self._occupants.items()}
+        # In sequence it would have found what an earlier scenario of its plan writes.
+        earlier = (
+            reason
+            for each, reason in (*running.items(), *self._postponed.items())
+            if reason and each.plan == own.plan and each.position < own.position
+        )
+        return Seat(seat).eviction or next(earlier, None)
 
     def leave(self, seat: Path) -> Departure:
         """Free the seat of a run whose processes have all ended."""
-        own, occupant = Seat(seat), self._occupants.pop(seat)
-        departure = Departure(own.eviction is not None, own.need)
+        own, eviction = Seat(seat), self.eviction(seat)
+        occupant = self._occupants.pop(seat)
+        if eviction is not None:
+            self._postponed[occupant] = eviction
+        departure = Departure(eviction is not None, eviction or own.need)
         if own.was_accompanied and not departure.repeat and (log := _log_that_was_read(own)):
             departure = Departure(True, f"{log} is read back, and scenarios would share it")
         own.leave()

@@ -172,7 +172,10 @@ class Scheduler:
         if not self._admission.has_room():
             return False
         options = _options(item)
-        if (seat := self._neighbours.admit(imported_declaration(item), options)) is None:
+        position, pending = self._position(item), (*self._waiting, *self._last_alone)
+        overtakes = any(self._position(each) < position for each in pending)
+        seat = self._neighbours.admit(imported_declaration(item), position, overtakes=overtakes)
+        if seat is None:
             return False
         resources = self._resources.enter_context(ExitStack())
         tmpdir = resources.enter_context(
@@ -230,7 +233,8 @@ class Scheduler:
         if departure.repeat:
             _discard(item)
             self._session.expect_restart(item)
-            self._next_alone.append(item)
+            # All that share files write them in the order of the plans.
+            (self._next_alone if self._in_order else self._last_alone).append(item)
             return
         is_judged = run.slot.peak > 1 and not (ending.error or ending.is_interrupted)
         summary = ScenarioSummary.find(folder) if is_judged else None

@@ -70,27 +70,27 @@ def test_what_a_declaration_tells(declared, neighbours):
 
 
 def test_a_build_waits_for_scenarios_that_do_not_have_it(declared, neighbours):
-    seat = neighbours.admit(declared["recovery"], LOCAL)
-    assert neighbours.admit(declared["build"], LOCAL) is None
+    seat = neighbours.admit(declared["recovery"])
+    assert neighbours.admit(declared["build"]) is None
     assert neighbours.leave(seat) == Departure(False, None)
-    assert all(neighbours.admit(declared["build"], LOCAL) for _ in range(2))
+    assert all(neighbours.admit(declared["build"]) for _ in range(2))
 
 
 def test_no_run_overtakes_an_evicted_one_and_an_innocent_one_stands(declared, neighbours):
     plain = declared["recovery"]
-    first, second, third = (neighbours.admit(plain, LOCAL) for _ in range(3))
+    first, second, third = (neighbours.admit(plain) for _ in range(3))
     assert not Seat(first).ask_for_host("a file")
-    assert neighbours.admit(plain, LOCAL) is None
+    assert neighbours.admit(plain) is None
     assert neighbours.leave(first) == Departure(True, "a file")
     assert neighbours.leave(second) == Departure(False, None)
     assert not Seat(third).ask_for_host("the same file")
     assert neighbours.leave(third).repeat
     assert neighbours.reason_to_run_alone(plain, LOCAL, ()) == "a file"
-    assert Seat(neighbours.admit(plain, LOCAL)).ask_for_host("a file")
+    assert Seat(neighbours.admit(plain)).ask_for_host("a file")
 
 
 def test_a_claim_ends_with_its_run(declared, neighbours):
-    first, second, third = (neighbours.admit(declared["recovery"], LOCAL) for _ in range(3))
+    first, second, third = (neighbours.admit(declared["recovery"]) for _ in range(3))
     assert all(Seat(first).claim("key", "") for _ in range(2))
     assert not Seat(second).claim("key", "a key")
     neighbours.leave(first)
@@ -98,11 +98,22 @@ def test_a_claim_ends_with_its_run(declared, neighbours):
 
 
 def test_a_log_that_is_read_voids_the_runs_that_overlapped(declared, neighbours, project):
-    first, second, third = (neighbours.admit(declared["recovery"], LOCAL) for _ in range(3))
+    first, second, third = (neighbours.admit(declared["recovery"]) for _ in range(3))
     (log := project / "wal.log").touch()
     Seat(first).note_log(str(log))
     assert not neighbours.leave(first).repeat
     os.utime(log, (log.stat().st_atime + 1,) * 2)
     assert neighbours.leave(second).repeat
     assert str(log) in neighbours.leave(third).reason
-    assert not neighbours.leave(neighbours.admit(declared["recovery"], LOCAL)).repeat
+    assert not neighbours.leave(neighbours.admit(declared["recovery"])).repeat
+
+
+def test_shared_files_are_used_in_the_order_of_the_plan(declared, neighbours):
+    plain = declared["recovery"]
+    longest = neighbours.admit(plain, 9, overtakes=True)
+    assert not Seat(longest).ask_for_host("a file")
+    assert neighbours.leave(longest).repeat
+    before, writer, reader = (neighbours.admit(plain, each) for each in range(3))
+    assert not Seat(writer).ask_for_host("a file")
+    assert [neighbours.eviction(each) for each in (before, reader)] == [None, "a file"]
+    assert [neighbours.leave(each).repeat for each in (writer, reader, before)] == [1, 1, 0]

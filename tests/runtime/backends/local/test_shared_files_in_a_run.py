@@ -92,8 +92,8 @@ def test_services_with_their_own_data_and_one_log_overlap(starts):
 
 
 def test_a_database_in_the_project_is_written_as_in_sequence(starts, project):
-    output, repeated = starts(project, a=VISIT("add", 1), b=VISIT("", 0), c=VISIT("add", 2))
-    assert repeated == ["a", "c"]
+    output, repeated = starts(project, a=VISIT("", 0), b=VISIT("add", 1), c=VISIT("add", 2))
+    assert repeated == ["b", "c"]
     assert f"writes {project}/app.db, which scenarios would share" in output
 
 
