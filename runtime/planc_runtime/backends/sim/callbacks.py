@@ -19,28 +19,23 @@ class Callback:
     """A callback of one process, as returned by `call_soon` and `call_at`.
 
     It has the methods of asyncio.Handle but does not inherit from it, because a run creates
-    millions and asyncio's are several times as expensive.
+    millions and asyncio's are several times as expensive. For the same reason it has no
+    constructor, and `loop_scheduling` sets all its fields. It has no subclass either, because
+    Python caches the place of an attribute for one class only.
     """
 
-    __slots__ = ("args", "call", "context", "dropped", "due", "process", "queued")
+    __slots__ = ("args", "call", "context", "dropped", "due", "follows_clock", "process", "queued")
 
-    def __init__(
-        self,
-        call: Callable[..., object],
-        args: tuple[Any, ...],
-        context: Context,
-        process: Process,
-        due: float,
-        queued: bool,
-    ) -> None:
-        self.call = call
-        self.args = args
-        self.context = context
-        self.process = process
-        self.due = due
-        self.queued = queued
-        """True while it is in the loop's timer heap."""
-        self.dropped = False
+    call: Callable[..., object]
+    args: tuple[Any, ...]
+    context: Context
+    process: Process
+    due: float
+    follows_clock: bool
+    """True for a timer, which is due by its owner's clock, whatever that clock's drift."""
+    queued: bool
+    """True while it is in the loop's timer heap."""
+    dropped: bool
 
     def cancel(self) -> None:
         if self.dropped:
@@ -61,12 +56,6 @@ class Callback:
 
     def __repr__(self) -> str:
         return f"<callback of {self.process.name} due at {self.due:.6f} s: {self.call!r}>"
-
-
-class Timer(Callback):
-    """A callback that is due by its owner's clock, whatever that clock's drift."""
-
-    __slots__ = ()
 
 
 def _nothing() -> None:

@@ -100,7 +100,10 @@ class SimLoop(
         """Run due callbacks and advance virtual time until the loop is stopped."""
         due, timers, kernel, modules = self._due, self._timers, self.kernel, self.modules
         spins, until_sample = 0, STRIDE
-        while not self._stopping:
+        # Python 3.11 optimizes a function that is called once only if its loop has no condition.
+        while True:
+            if self._stopping:
+                return
             if due:
                 handle = due.popleft()
                 spins += 1
@@ -145,7 +148,11 @@ class SimLoop(
                 else:
                     modules.switch(process.private_state)
             try:
-                handle.context.run(handle.call, *handle.args)
+                # Most callbacks have one argument, and unpacking it costs more than the call.
+                if len(handle.args) == 1:
+                    handle.context.run(handle.call, handle.args[0])
+                else:
+                    handle.context.run(handle.call, *handle.args)
             except BaseException as error:
                 self._failed(handle, error)
             if spins > self.livelock:

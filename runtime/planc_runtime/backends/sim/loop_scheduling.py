@@ -13,7 +13,7 @@ from contextvars import Context, copy_context
 from heapq import heapify, heappush
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.backends.sim.callbacks import Callback, Timer
+from planc_runtime.backends.sim.callbacks import Callback
 from planc_runtime.backends.sim.host import Host
 from planc_runtime.backends.sim.process import PROCESS, Process
 
@@ -28,8 +28,6 @@ else:
 QUANTUM = 1e-9
 """The minimum delay of a future timer, so that rounding cannot stop the clock."""
 _PURGE_ABOVE = 256
-_allocate = object.__new__
-"""Skips the constructor of a `Callback`, which costs as much as the rest of scheduling it."""
 
 
 class SchedulingMixin(_Base):
@@ -57,9 +55,9 @@ class SchedulingMixin(_Base):
         if context is None:
             context = copy_context()
         process = context.get(PROCESS) or self.controller
-        handle = _allocate(Callback)
+        handle = Callback()
         handle.call, handle.args, handle.context = callback, args, context
-        handle.process = process
+        handle.process, handle.follows_clock = process, False
         handle.due, handle.queued, handle.dropped = self.now, False, False
         self._due.append(handle)
         return handle
@@ -84,7 +82,10 @@ class SchedulingMixin(_Base):
         if process.is_node:
             # The node's clock must show that the delay has elapsed, despite rounding.
             due += QUANTUM
-        handle = Timer(callback, args, context, process, due, True)
+        handle = Callback()
+        handle.call, handle.args, handle.context = callback, args, context
+        handle.process, handle.follows_clock = process, True
+        handle.due, handle.queued, handle.dropped = due, True, False
         self._sequence += 1
         heappush(self._timers, (due, self._sequence, handle))
         return handle
@@ -103,7 +104,10 @@ class SchedulingMixin(_Base):
         due = clock.virtual(when) if clock.drift else clock.anchor + (when - clock.base)
         if due <= self.now and when > process.monotonic():
             due = self.now + QUANTUM
-        handle = Timer(callback, args, context, process, due, True)
+        handle = Callback()
+        handle.call, handle.args, handle.context = callback, args, context
+        handle.process, handle.follows_clock = process, True
+        handle.due, handle.queued, handle.dropped = due, True, False
         self._sequence += 1
         heappush(self._timers, (due, self._sequence, handle))
         return handle
@@ -117,9 +121,9 @@ class SchedulingMixin(_Base):
         process: Process,
     ) -> Callback:
         """Schedule a callback at a virtual time, ignoring host clocks. A past time means now."""
-        handle = _allocate(Callback)
+        handle = Callback()
         handle.call, handle.args, handle.context = callback, args, context
-        handle.process = process
+        handle.process, handle.follows_clock = process, False
         handle.due, handle.queued, handle.dropped = due, True, False
         self._sequence += 1
         heappush(self._timers, (due, self._sequence, handle))
@@ -166,7 +170,7 @@ class SchedulingMixin(_Base):
         shown = {
             id(timer): timer.when()
             for _, _, timer in self._timers
-            if isinstance(timer, Timer) and timer.process.host is host
+            if timer.follows_clock and timer.process.host is host
         }
         change()
 
