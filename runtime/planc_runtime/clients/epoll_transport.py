@@ -72,19 +72,32 @@ class Poller:
             self._epoll = None
 
     def _poll(self) -> None:
+        """Serve one batch. It reads the sockets itself, which saves a call for each message."""
         assert self._epoll is not None
-        transports, received = self._transports, []
+        transports = self._transports
+        received: list[tuple[SocketTransport, bytes]] = []
         for descriptor, events in self._epoll.poll(0):
             transport = transports[descriptor]
-            if (data := transport.read(events)) is not None:
-                received.append((transport, data))
+            if events != _READABLE and not transport.flush(events):
+                continue
+            try:
+                data = transport.socket.recv(transport.read_size)
+            except (BlockingIOError, InterruptedError):
+                continue
+            except OSError as error:
+                transport.read_error, data = error, b""
+            if len(data) == transport.read_size:
+                transport.read_size = _LARGE_READ
+            received.append((transport, data))
         unsent = self.unsent = []
         for transport, data in received:
             try:
-                if data and transport.open and type(data) is bytes:
-                    transport.on_data(data)
+                if not transport.open:
+                    continue  # Another connection's handler closed it during this batch.
+                if data:
+                    transport.protocol.data_received(data)
                 else:
-                    transport.dispatch(data)
+                    transport.end()
             except Exception as error:
                 # Report the error as asyncio does, and still deliver the other connections' data.
                 self.loop.call_exception_handler({"message": str(error), "exception": error})
@@ -99,26 +112,23 @@ class SocketTransport:
     __slots__ = (
         "_descriptor",
         "_poller",
-        "_protocol",
-        "_read_size",
-        "_receive",
-        "_send",
-        "_socket",
         "_unsent",
-        "on_data",
         "open",
+        "protocol",
+        "read_error",
+        "read_size",
+        "socket",
     )  # fmt: skip
 
     def __init__(self, poller: Poller, connected: socket.socket, protocol: StreamProtocol) -> None:
         self._poller = poller
-        self._socket = connected
+        self.socket = connected
         self._descriptor = connected.fileno()
-        self._protocol = protocol
-        self._receive, self._send = connected.recv, connected.send
-        self.on_data = protocol.data_received
-        """Receives non-empty data while the connection is open."""
+        self.protocol = protocol
         self.open = True
-        self._read_size = _INITIAL_READ
+        self.read_size = _INITIAL_READ
+        self.read_error: OSError | None = None
+        """The error of the last read, which ends the connection."""
         self._unsent = b""
         poller.add(self, self._descriptor)
         protocol.connection_made(self)
@@ -131,7 +141,7 @@ class SocketTransport:
             self._unsent += data
             return
         try:
-            sent = self._send(data)
+            sent = self.socket.send(data)
         except BlockingIOError:
             sent = 0
         except OSError as error:
@@ -148,42 +158,26 @@ class SocketTransport:
             self._poller.remove(self._descriptor)
             self._descriptor = -1
             self.open = False
-            self._socket.close()
+            self.socket.close()
 
-    def read(self, events: int) -> bytes | OSError | None:
-        """Flush pending writes, then return received data, empty bytes at EOF, or the error."""
-        if events != _READABLE and events & select.EPOLLOUT:
+    def flush(self, events: int) -> bool:
+        """Send pending data if the socket takes it, and return whether there is more to handle."""
+        if events & select.EPOLLOUT:
             data, self._unsent = self._unsent, b""
             self._poller.change(self._descriptor, writes=False)
             self.write(data)
-            if not events & ~select.EPOLLOUT:
-                return None
-        try:
-            data = self._receive(self._read_size)
-        except (BlockingIOError, InterruptedError):
-            return None
-        except OSError as error:
-            return error
-        if len(data) == self._read_size:
-            self._read_size = _LARGE_READ
-        return data
+        return bool(events & ~select.EPOLLOUT)
 
-    def dispatch(self, data: bytes | OSError) -> None:
-        """Pass data, EOF or an error to the protocol."""
-        if self._descriptor < 0:
-            return  # Another connection's handler closed it during this batch.
-        if isinstance(data, OSError):
-            self._lose(data)
-        elif data:
-            self._protocol.data_received(data)
-        else:
-            self._protocol.eof_received()
-            self._lose(None)
+    def end(self) -> None:
+        """Pass EOF or the error of the last read to the protocol."""
+        if self.read_error is None:
+            self.protocol.eof_received()
+        self._lose(self.read_error)
 
     def _lose(self, error: Exception | None) -> None:
         if self._descriptor >= 0:
             self.abort()
-            self._protocol.connection_lost(error)
+            self.protocol.connection_lost(error)
 
 
 async def connect(make: Callable[[], StreamProtocol], host: str, port: int | None) -> None:

@@ -1,14 +1,15 @@
 """Columnar buffer in which a load records its operations.
 
 A million operations take a few arrays instead of a million objects, which would fill memory and
-cause garbage collection pauses in the load generator. Invocations and completions are buffered
-separately and moved into the arrays in batches.
+cause garbage collection pauses in the load generator. Invocations and completions are recorded
+separately, with their numbers packed into bytes and their other fields in a flat list.
 """
 
 from __future__ import annotations
 
 from array import array
 from collections.abc import Callable, Iterator
+from struct import Struct
 from typing import Any, NamedTuple
 
 from planc_runtime.history.operation import Operation, Outcome
@@ -41,8 +42,11 @@ class Completion(NamedTuple):
 Late = Callable[[int, float, Completion, Any], None]
 
 _OPEN = Completion()
-_BATCH_SIZE = 256
-"""The number of operations per batch."""
+_BEGUN = Struct("qddq")
+"""The numbers of an invocation: its process, intended time, actual time and event ordinal."""
+_OVER = Struct("qdq")
+"""The numbers of a completion: the row of its invocation, its time and its event ordinal."""
+_pack_begun, _pack_over = _BEGUN.pack, _OVER.pack
 
 
 class Columns:
@@ -67,7 +71,6 @@ class Columns:
 
     def __getstate__(self) -> dict[str, Any]:
         """Pickle the columns without the callback, which refers to the history."""
-        self._flush()
         return {**vars(self), "_late": None}
 
     def begin(
@@ -81,9 +84,8 @@ class Columns:
         """Record an invocation before its request is sent, and return its index."""
         event, row = self.events, self._rows
         self.events, self._rows = event + 1, row + 1
-        self._begun.append((invocation, process, args, intended, invoked, event))
-        if not row % _BATCH_SIZE:
-            self._flush()
+        self._begun += _pack_begun(process, intended, invoked, event)
+        self._requests += (invocation, args)
         return self.first + row
 
     def end(self, index: int, completed: float, ending: Completion, value: Any) -> None:
@@ -95,7 +97,8 @@ class Columns:
             return
         event = self.events
         self.events = event + 1
-        self._over.append((row, completed, ending, value, event))
+        self._over += _pack_over(row, completed, event)
+        self._results += (ending, value)
 
     def go_on(
         self,
@@ -113,10 +116,10 @@ class Columns:
             return self.begin(invocation, process, args, now, now)
         event, row = self.events, self._rows
         self.events, self._rows = event + 2, row + 1
-        self._over.append((over, now, ending, value, event))
-        self._begun.append((invocation, process, args, now, now, event + 1))
-        if not row % _BATCH_SIZE:
-            self._flush()
+        self._over += _pack_over(over, now, event)
+        self._results += (ending, value)
+        self._begun += _pack_begun(process, now, now, event + 1)
+        self._requests += (invocation, args)
         return self.first + row
 
     def renew(self, process: int, successor: int) -> None:
@@ -125,19 +128,21 @@ class Columns:
 
     def take(self) -> Iterator[Operation]:
         """Yield the operations as objects and empty the buffer."""
-        self._flush()
-        invocations = zip(*self._of_begun, strict=True)
-        rows, completed, endings, values, ended = self._of_over
+        requests, over, results = iter(self._requests), self._over, self._results
+        rows = zip(_BEGUN.iter_unpack(self._begun), requests, requests, strict=True)
         positions = array("q", [-1]) * self._rows
-        for position, row in enumerate(rows):
+        for position, (row, _, _) in enumerate(_OVER.iter_unpack(over)):
             positions[row] = position
         first = self.first
         self.first += self._rows
         self._clear()
-        for index, (position, row) in enumerate(zip(positions, invocations, strict=True), first):
-            invocation, process, args, intended, invoked, began = row
-            over = position >= 0
-            end = endings[position] if over else _OPEN
+        for index, (numbers, invocation, args) in enumerate(rows, first):
+            process, intended, invoked, began = numbers
+            if (position := positions[index - first]) < 0:
+                completed, ended, end, value = None, -1, _OPEN, None
+            else:
+                _, completed, ended = _OVER.unpack_from(over, position * _OVER.size)
+                end, value = results[2 * position], results[2 * position + 1]
             cluster, displays_cluster = invocation.cluster_tag
             yield Operation(
                 index,
@@ -146,31 +151,25 @@ class Columns:
                 args,
                 intended,
                 invoked,
-                completed[position] if over else None,
+                completed,
                 end.outcome,
-                values[position] if over else None,
+                value,
                 end.error,
                 invocation.workload,
                 end.node,
                 (invocation.extra or {}) | end.extra if end.extra else invocation.extra or {},
                 began=began,
-                ended=ended[position] if over else -1,
+                ended=ended,
                 means=invocation.means,
                 error_class=end.error_class,
                 cluster=cluster,
                 displays_cluster=displays_cluster,
             )
 
-    def _flush(self) -> None:
-        """Move the buffered events into the columns."""
-        for buffered, columns in ((self._begun, self._of_begun), (self._over, self._of_over)):
-            for column, parts in zip(columns, zip(*buffered, strict=True), strict=False):
-                column.extend(parts)
-            buffered.clear()
-
     def _clear(self) -> None:
         self._rows = 0
-        self._begun: list[tuple[Invocation, int, tuple[Any, ...], float, float, int]] = []
-        self._over: list[tuple[int, float, Completion, Any, int]] = []
-        self._of_begun: tuple[Any, ...] = ([], array("q"), [], array("d"), array("d"), array("q"))
-        self._of_over: tuple[Any, ...] = (array("q"), array("d"), [], [], array("q"))
+        self._begun, self._over = bytearray(), bytearray()
+        self._requests: list[Any] = []
+        """The `Invocation` and the arguments of each entry of `_begun`."""
+        self._results: list[Any] = []
+        """The `Completion` and the value of each entry of `_over`."""

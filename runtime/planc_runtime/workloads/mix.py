@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from collections import deque
 from collections.abc import Sequence
+from functools import cache
 from random import Random
 
 from planc_runtime.workloads.operation_rules import OperationKind
@@ -79,5 +80,20 @@ class Mix:
         while len(batch) < size:
             batch.append(max(self._owed, key=self._owed.__getitem__))
             self._owed[batch[-1]] -= 1
-        self._rng.shuffle(batch)
+        _shuffle(batch, self._rng)
         self._coming += batch
+
+
+def _shuffle(batch: list[OperationKind], rng: Random) -> None:
+    """Shuffle as `Random.shuffle` does, with the same draws, but without a call for each item."""
+    draw = rng.getrandbits
+    for last, bits in _swaps(len(batch)):
+        while (other := draw(bits)) > last:
+            pass
+        batch[last], batch[other] = batch[other], batch[last]
+
+
+@cache
+def _swaps(size: int) -> list[tuple[int, int]]:
+    """Return each place that a shuffle swaps, with the number of bits that it draws for it."""
+    return [(last, (last + 1).bit_length()) for last in range(size - 1, 0, -1)]
