@@ -106,6 +106,7 @@ class PytestSession:
                     self.observer.leave()
                     terminal.hand_over(process.pid)
         status = process.wait()
+        progress.time.close(time.monotonic())
         if not self.stops and _stopped_at_first_failure(status, progress):
             status = 1
         result = RunResult(status, progress, time.monotonic() - start_time, self.stops > 0)

@@ -57,6 +57,11 @@ class TimeAccount:
         if not self._current:
             self.busy += now - self._busy_since
 
+    def close(self, now: float) -> None:
+        """End the runs that an interrupt has left open."""
+        for scenario in list(self._current):
+            self.end(scenario, now)
+
     def _book(self, activity: _Activity, now: float) -> None:
         self.phases[activity.phase] += now - activity.since
         if activity.phase == Phase.CHECK and activity.text:

@@ -53,6 +53,12 @@ def test_the_phases_of_a_profile_share_one_account():
     assert "; 8 s outside of them;" in line
 
 
+def test_an_interrupted_run_is_in_the_account():
+    progress = progress_of((1, ScenarioAdvanced("a", Phase.LOAD)))
+    progress.time.close(12)
+    assert describe_time(progress.time, 12) == "11 s in 1 run (load 11 s); 1 s outside of them"
+
+
 def lines_until(display_type, seconds, capsys):
     """Return the output of each second in which a display prints something."""
     progress = progress_of(
