@@ -132,7 +132,7 @@ def test_a_change_to_anything_that_it_read_runs_the_command_again(project):
     }
     text = services(project, "once", **scripts)
     text = text.replace("variable_service {", 'variable_service {\n env FLAVOUR = "a"')
-    run(project, text)
+    assert [said for said, _ in run(project, text).values() if KEPT not in said] == []
     assert [said for said, _ in run(project, text).values() if COPIED not in said] == []
 
     before = (root / "seed").stat()
@@ -228,13 +228,15 @@ def test_a_text_is_found_across_the_parts_of_a_file(tmp_path):
 
 def test_the_cache_is_bounded_and_drops_what_a_killed_run_left(cache, monkeypatch):
     monkeypatch.setattr(store, "MAX_FILES", 2)
-    (cache / "killed.part").touch()
-    (cache / "killed.lock").touch()
+    for name in ("killed.part", "killed.lock"):
+        (cache / name).touch()
+        os.utime(cache / name, (0, 0))
+    (cache / "new.part").touch()
     for number, key in enumerate("abc"):
         with Store(cache).drafting() as draft:
             draft.publish(key, Record(0, 0, {}, {}, {}))
             os.utime(cache / key, (number, number))
-    assert sorted(os.listdir(cache)) == ["b", "c"]
+    assert sorted(os.listdir(cache)) == ["b", "c", "new.part"]
 
 
 def test_one_run_prepares_and_the_others_wait_or_are_cancelled(cache):

@@ -6,6 +6,7 @@ the report has no objection, and only while the files that the command read stay
 
 from __future__ import annotations
 
+import functools
 import json
 import os
 import socket
@@ -50,6 +51,7 @@ class AccessObserver:
         self._names = syscall_sets.numbers(syscall_sets.ACCESSES)
         self._report = Report(read={}, listed=[], created=[], objection="", is_complete=True)
         self._seen: set[tuple[str, PathUse]] = set()
+        self._real_folder = functools.cache(os.path.realpath)
         self._created: set[str] = set()
         self._known_threads: set[int] = set()
         self._own_ports: set[bytes] = set()
@@ -106,6 +108,7 @@ class AccessObserver:
                     self.note_program(program)
             case "symlink" | "symlinkat" | "rename" | "renameat" | "renameat2":
                 self._seen.clear()  # A known path may lead elsewhere now.
+                self._real_folder.cache_clear()
             case "getdents" | "getdents64":
                 folder = caller.target(arguments[0])
                 if not f"{folder}/".startswith((self._own, *_KERNEL)):
@@ -146,11 +149,10 @@ class AccessObserver:
             if use is not PathUse.READ and not path.endswith(".pressure"):
                 self._object(f"writes to {path}")
             return
-        if use in (PathUse.READ, PathUse.WRITE):
-            real = os.path.realpath(path)
-        else:
-            folder, base = os.path.split(path.rstrip("/"))
-            real = os.path.normpath(os.path.join(os.path.realpath(folder), base))
+        folder, base = os.path.split(path.rstrip("/") or "/")
+        real = os.path.normpath(os.path.join(self._real_folder(folder), base))
+        if use in (PathUse.READ, PathUse.WRITE) and os.path.islink(real):
+            real = os.path.realpath(real)
         # Python checks its bytecode against the source, which is an input.
         if f"{real}/".startswith(self._own) or "__pycache__" in real.split("/"):
             return

@@ -12,6 +12,7 @@ import fcntl
 import json
 import os
 import tempfile
+import time
 from collections.abc import AsyncIterator, Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -110,10 +111,11 @@ class Store:
         found = []
         for path in self._folder.iterdir():
             with contextlib.suppress(OSError):
+                status = path.stat()
                 if not path.suffix:
-                    status = path.stat()
                     found.append((status.st_mtime_ns, status.st_size, path))
-                elif (held := _try_lock(path)) is not None:
+                # A new file is not locked yet for a moment.
+                elif status.st_mtime < time.time() - _PATIENCE and (held := _try_lock(path)):
                     _release(path, held)
         total = 0
         for count, (_, size, path) in enumerate(sorted(found, reverse=True), start=1):
