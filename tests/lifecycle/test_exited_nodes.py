@@ -5,26 +5,30 @@ from pathlib import Path
 import pytest
 
 from planc_runtime.engine.evidence import final_reads
+from planc_runtime.engine.recovery import commands
 from planc_runtime.engine.startup import start_waiter
 from support.running import ran
 
 pytestmark = [pytest.mark.system, pytest.mark.realtime, pytest.mark.only_on("Linux")]
 
 SERVER = """
-import os, sys
-from http.server import BaseHTTPRequestHandler, HTTPServer
+import os, sys, time
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 class Handler(BaseHTTPRequestHandler):
     status = 200
 
     def do_GET(self):
+        if self.path == "/feed":
+            self.wfile.write(b"HTTP/1.0 200 X\\r\\nContent-Type: text/event-stream\\r\\n\\r\\n")
+            time.sleep(3600)
         Handler.status = 500 if self.path == "/break" else self.status
         self.wfile.write(b"HTTP/1.0 %d X\\r\\nContent-Length: 1\\r\\n\\r\\n1" % self.status)
         if self.path == "/exit":
             os._exit(3)
     do_PUT = do_GET
 
-HTTPServer((sys.argv[1], 8000), Handler).serve_forever()
+ThreadingHTTPServer((sys.argv[1], 8000), Handler).serve_forever()
 """
 SERVICE = """plan "Exits"
 service server {
@@ -133,3 +137,72 @@ def test_a_failed_scenario_waits_only_once_for_its_final_reads(run, monkeypatch)
     assert (first.result, second.result) == ("inconclusive", "inconclusive")
     assert "did not serve again within 1.5 s" in first.measured
     assert "ended early, because the scenario has failed" in second.measured
+
+
+MESSAGES = (
+    SERVICE
+    + """cluster web { nodes 1 of server as app }
+client site over http on port http {
+  enqueue(v)    PUT "/{v}"
+  dequeue()     GET "/next" returns json.value
+  publish(k, v) PUT "/{k}/{v}"
+  send(path)    GET "/{path}"
+}
+client live over sse on port http { feed(k) GET "/feed" returns text }
+workload traffic on web {
+  client site
+  rate 20/s
+  LOAD
+}
+fault exits {
+  call site.send("exit")
+  wait until not app.running within 1min
+}
+"""
+)
+
+
+def test_a_queue_is_not_awaited_for_its_missing_messages(run):
+    body = "mortal\n run traffic for 300ms\n exits()\n expect history is at-least-once"
+
+    summary = run(body, MESSAGES.replace("LOAD", "mix enqueue 100%"))
+
+    assert summary.verdict == "inconclusive", summary.because
+    assert f"the wait for missing messages {EARLY}" in summary.remarks
+
+
+def test_a_subscriber_is_not_awaited_for_its_missing_messages(run):
+    load = "mix publish 100%\n keys 1 uniform\n subscribers 1 of live.feed"
+    body = "mortal\n run traffic for 1500ms { at 1s exits() }\n expect history is at-least-once"
+
+    summary = run(body, MESSAGES.replace("LOAD", load))
+
+    assert summary.verdict == "inconclusive", summary.because
+    assert EARLY in summary.model_dump_json()
+
+
+def test_a_search_does_not_wait_for_the_backlog_of_its_last_trial(run):
+    trial = "run traffic for 300ms\n expect availability > 90%"
+
+    summary = run(f"mortal\n exits()\n for size in [1, 2, 3] find largest {{\n {trial}\n }}")
+
+    [search] = summary.expectations
+    assert search.result == "inconclusive"
+    assert "cannot recover from the previous trial, because app has exited" in search.measured
+
+
+SUITE = """
+workload checks on web {
+  command "python3 -c 'import sys, urllib.request as r; r.urlopen(sys.argv[1])' {url(node)}"
+}
+"""
+
+
+def test_a_test_command_is_not_repeated_for_its_whole_bound(run, monkeypatch):
+    monkeypatch.setattr(commands, "recovery_bound", lambda _: 3600.0)
+    body = "mortal\n run checks for 1s {\n at 0s pause app for 10ms\n at 300ms exits()\n }"
+
+    summary = run(body, PLAN + SUITE)
+
+    assert summary.verdict == "failed"
+    assert "when app has exited, and nothing restarts it" in summary.because
