@@ -129,7 +129,8 @@ DEPENDS_ON_STATE = Exemption(
     _LOADS,
 )
 FINDS_NOTHING = Exemption(
-    "An operation ends with only 404, and has arguments or also got 404 before the faults.",
+    "An operation ends with only 404, and has arguments or also got 404 before the faults. An "
+    "earlier 404 does not count if its key was also found, and no other operation changes data.",
     "it now finds nothing, which shows a loss only to a check of the data",
     Scope.OPERATION,
     _LOADS,

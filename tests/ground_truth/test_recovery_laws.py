@@ -13,6 +13,7 @@ import pytest
 from .families.plans import REGISTER
 from .recovery_cases import (
     BROKEN,
+    CLOSED_LOOP,
     HEALTHY,
     SYSTEMS,
     WORKS_AGAIN,
@@ -40,12 +41,16 @@ def rng(request):
 
 
 def check(project, system, case, *, lacks_evidence=False):
-    summary = case.run(project).summary
+    run = case.run(project)
+    summary = run.summary
     context = f"{report(case, summary)}\nLAW_SEED={LAW_SEED}"
     if system in HEALTHY and lacks_evidence:
         assert summary.verdict in ("passed", "inconclusive"), context
         assert WORKS_AGAIN not in {each.text for each in summary.expectations}, context
     elif system in HEALTHY:
+        assert summary.verdict == "passed", context
+    elif "breaks=key moment=requests" in case.traits and not run.exposed:
+        # The load read the key so rarely that the service never answered wrongly.
         assert summary.verdict == "passed", context
     elif "error=hang" in case.traits and not case.is_tagged:
         # A backlog is silent too, so planc may withhold the verdict.
@@ -214,6 +219,14 @@ def test_a_moment_in_which_the_service_works(project, rng, moment, system):
 COUNTEREXAMPLES = {
     "a key that works now and then": ("only one key", Case("breaks=key moment=every:10")),
     "the same with the tag": ("only one key", Case("breaks=key moment=every:10", is_tagged=True)),
+    "404 after a few of them": (
+        "ruined after occasional errors",
+        Case("breaks=all noise=random:4 error=404", load=CLOSED_LOOP, seed=621),
+    ),
+    "404 after many of them": (
+        "ruined after occasional errors",
+        Case("breaks=all noise=random:29 error=404", protocol="flow", seed=487),
+    ),
     "an error that clients retry": (
         "only reads", Case("breaks=read error=READONLY", protocol="redis", seed=925)
     ),
@@ -223,6 +236,13 @@ COUNTEREXAMPLES = {
 @pytest.mark.parametrize(("system", "case"), COUNTEREXAMPLES.values(), ids=COUNTEREXAMPLES)
 def test_a_former_counterexample(project, system, case):
     check(project, system, case)
+
+
+@pytest.mark.parametrize(("good", "is_exposed"), [(4, False), (2, True)])
+def test_a_broken_key_passes_only_if_it_never_got_an_error(project, good, is_exposed):
+    run = Case(f"breaks=key moment=requests:{good}", load=CLOSED_LOOP, seed=526).run(project)
+
+    assert (run.exposed, has_not_recovered(run.summary)) == (is_exposed, is_exposed)
 
 
 def test_an_outage_is_expected_although_another_cluster_is_left_down(project, rng):

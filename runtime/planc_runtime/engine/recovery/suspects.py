@@ -9,6 +9,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
+from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.recovery.answers import Answer, answer_of, is_read_only, may_block
 from planc_runtime.engine.recovery.healing import Healing
@@ -141,7 +142,19 @@ class LoadEnding:
             return bool(before) and 2 * before[-MOST:].count(ReplyClass.NOT_FOUND) < len(
                 before[-MOST:]
             )
-        return ReplyClass.NOT_FOUND in before
+        return ReplyClass.NOT_FOUND in before and not self._has_groundless_404(suspect)
+
+    def _has_groundless_404(self, suspect: Suspect) -> bool:
+        """Return whether a key was both found and not found, though nothing creates or deletes it.
+
+        Such a 404 before the faults is an occasional error, and says nothing about absent data.
+        """
+        others = self.by_operation.keys() - {suspect.operation}
+        if not all(is_read_only(self.workload.client, each) for each in others):
+            return False
+        before = self._before(self.by_operation[suspect.operation])
+        absent = {canonical(o.key) for o in before if o.reply_class is ReplyClass.NOT_FOUND}
+        return any(o.reply_class is ReplyClass.OK and canonical(o.key) in absent for o in before)
 
     def _kept_to(self, whole: Suspect) -> Sequence[ClusterNode]:
         """Another node is no help to clients that stay with a broken one, unless it has a role."""
