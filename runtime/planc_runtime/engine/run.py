@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import replace
@@ -10,7 +9,9 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.options import Options, Test
+from planc_runtime.engine.repeated_runs import RepeatedRuns
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import (
     alias_of,
@@ -31,7 +32,6 @@ from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.results.verdict_rule import AS_EXPECTED
 from planc_runtime.session_request import ANY_CHECK
-from planc_vocabulary.additions import Added
 from planc_vocabulary.controls.argument_parser import parse_control
 from planc_vocabulary.controls.conditions import OVERLAP
 from planc_vocabulary.io_steps import NEIGHBOURING_STEPS
@@ -41,12 +41,6 @@ from planc_vocabulary.simulator_versions import STRESS_RUNS
 
 if TYPE_CHECKING:
     from planc_runtime.faults.trigger_fallback import TriggerFallback
-
-_DISCARDED = "discarded"
-_LEFTOVERS = (
-    "the declared run found data of the stress run, and was repeated with new keys; keep the "
-    "service's data in `{node.data}` to avoid that"
-)
 
 
 def run_scenario(
@@ -82,12 +76,12 @@ def _run_and_join(
     # A control tests each check on the history of one run, which must therefore judge them all.
     has_controls = options.survey or options.control is not None
     run = runs[-1] if has_controls and not _needs_overlaps(options.control) else runs[0]
-    first = run_once(replace(config, run=run), parameters, summary)
+    may_defer = run is Run.STRESS and not has_controls and _can_repeat(config)
+    first = run_once(replace(config, run=run, may_defer=may_defer), parameters, summary)
     if first.summary.run is not Run.STRESS or has_controls or options.points is not None:
         return first.summary, folder
-    if _may_be_overloaded(first):
-        reset_folder(folder)
-        first = _repeat_with_pairs(first, config, parameters, new_summary())
+    repeats = RepeatedRuns(config, parameters, new_summary)
+    first = repeats.with_pairs_if_overloaded(first)
     if not _needs_declared_run(first, runs, config):
         return first.summary, folder
     set_aside(folder, Run.STRESS, alias_of(folder, options))
@@ -95,11 +89,10 @@ def _run_and_join(
     second = run_once(config, parameters, new_summary())
     has_leftovers = second.notes.began_with_data and not first.notes.began_with_data
     if has_leftovers and second.summary.verdict is not ScenarioVerdict.PASSED:
-        set_aside(folder, _DISCARDED, alias_of(folder, options), keeping=Run.STRESS)
-        discarded = second.summary
-        second = run_once(replace(config, fresh_keys=True), parameters, new_summary())
-        _supersede(discarded, second.summary, _LEFTOVERS)
+        second = repeats.with_fresh_keys(second, config)
     summary = join(first, second)
+    if first.notes.deferred and summary.verdict is not ScenarioVerdict.FAILED:
+        summary = join(repeats.with_patience(first, fresh_keys=has_leftovers), second)
     if summary.run is Run.STRESS:
         bring_forward(folder, Run.STRESS, Run.DECLARED)
     with writing(folder):
@@ -107,44 +100,20 @@ def _run_and_join(
     return summary, folder
 
 
+def _can_repeat(config: ScenarioConfig) -> bool:
+    """A simulation waits for free, and a hunt needs the result of the very run that it has."""
+    options = config.options
+    is_hunted = options.verdict_only or options.points is not None or config.is_hurried
+    # With `xfail` on the scenario, a failure of the declared run settles nothing.
+    is_marked = config.declaration.xfail and not options.ignore_xfail
+    return not (is_hunted or is_marked or config.fallback or traits_of(options.backend).simulated)
+
+
 def _needs_overlaps(control: str | None) -> bool:
     # The run itself reports a malformed control.
     with suppress(ValueError):
         return control is not None and parse_control(control).when == OVERLAP
     return False
-
-
-def _may_be_overloaded(stress: FinishedRun) -> bool:
-    """Return whether the result of a stress run may rest on requests that were turned away."""
-    excused, strict = (stress.binding_verdict(overloaded=each) for each in (True, False))
-    return stress.has_verdict and stress.notes.turned_away > 0 and excused is not strict
-
-
-def _repeat_with_pairs(
-    first: FinishedRun,
-    config: ScenarioConfig,
-    parameters: Mapping[str, Any],
-    summary: ScenarioSummary,
-) -> FinishedRun:
-    """Provoke races with clumps that a limiter or a pool is more likely to accept."""
-    second = run_once(replace(config, run=Run.STRESS, pairs_only=True), parameters, summary)
-    because = first.summary.because.partition("\n")[0]
-    remark = (
-        f"the stress run was repeated with pairs, because the service turned away "
-        f"{first.notes.turned_away:,} requests of larger clumps, and that run ended with: {because}"
-    )
-    _supersede(first.summary, second.summary, remark)
-    second.notes.remarks.insert(0, remark)
-    second.notes.is_partial = True
-    return second
-
-
-def _supersede(discarded: ScenarioSummary, summary: ScenarioSummary, remark: str) -> None:
-    """Account for a run that was repeated, because the system has received its requests."""
-    load = Counter({Added.DISCARDED: sum(each.operations for each in discarded.workloads)})
-    summary.added = Counter(summary.added) + Counter(discarded.added) + load
-    summary.wall += discarded.wall
-    summary.remarks.insert(0, remark)
 
 
 def _needs_declared_run(stress: FinishedRun, runs: tuple[Run, ...], config: ScenarioConfig) -> bool:

@@ -43,6 +43,8 @@ class ScenarioConfig:
     """True if the data of an earlier run has outlived its cluster."""
     pairs_only: bool = False
     """True if a stress run is repeated, because the service turned away its larger clumps."""
+    may_defer: bool = False
+    """True if a stress run can be repeated, so that it need not wait out a long outage."""
     has_failed_before: bool = False
     """True if the stress run has failed the scenario, whatever this run shows."""
     earlier_outages: frozenset[tuple[str, str]] = frozenset()

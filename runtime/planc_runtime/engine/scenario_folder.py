@@ -68,6 +68,23 @@ def bring_forward(folder: Path, name: str, other: str) -> None:
         (folder / name).rmdir()
 
 
+def exchange(folder: Path, kept: str, alias: Path, *, replacing: str | None) -> None:
+    """Bring back the files that were set aside as `kept`, in place of those of the latest run.
+
+    The latest run is deleted, unless it is `replacing` a subfolder of those files.
+    """
+    with writing(folder):
+        alias.unlink(missing_ok=True)
+        if replacing is not None:
+            shutil.rmtree(folder / kept / replacing)
+        latest = folder / kept / (replacing or kept)
+        _move_files(folder, latest, keeping=kept)
+        if replacing is None:
+            shutil.rmtree(latest)
+        _move_files(folder / kept, folder)
+        (folder / kept).rmdir()
+
+
 def _move_files(source: Path, target: Path, keeping: str = "") -> None:
     entries = [each for each in source.iterdir() if each.name != keeping]
     target.mkdir(exist_ok=True)

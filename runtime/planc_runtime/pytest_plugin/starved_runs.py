@@ -45,6 +45,8 @@ def reason_to_repeat(summary: ScenarioSummary, events: Iterable[Event], cpu_wait
     if summary.verdict not in JUDGED:
         return ""
     kinds = {each.kind for each in summary.reasons} | {each.kind for each in summary.expectations}
+    if ResultKind.NOT_SERVING in kinds:
+        return starvation  # A long outage is no short delay, and a race may have caused it.
     if summary.verdict is ScenarioVerdict.INCONCLUSIVE and not kinds & _OF_THE_PLAN:
         # It has found nothing that a repetition could hide, and a short delay may be its cause.
         return starvation or "it was inconclusive"

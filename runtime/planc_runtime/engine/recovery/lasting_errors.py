@@ -26,6 +26,7 @@ from planc_runtime.engine.state.run_notes import UNRECOVERED
 from planc_runtime.history.verdict import Concern, Verdict
 from planc_runtime.plan.entities import Workload
 from planc_vocabulary import recovery_exemptions as table
+from planc_vocabulary.scenario_runs import Run
 
 _Finding = tuple[Suspect, Verdict]
 _KNOWN_TO_THE_DECLARED_RUN = (table.EXPECTED_BY_MEASURE, table.EXPECTED_BY_STEP, table.NEVER_WORKED)
@@ -50,14 +51,14 @@ class LastingErrors:
             if found := await self._without_waiting(ending, suspects[ending.workload]):
                 record_outage(self.recorder, *found)
                 endings.remove(ending)
-        if self.recorder.is_decided:
-            # Waiting could not change the verdict.
+        if self._is_wait_useless:
             for ending in endings:
                 healed = ending.healing.healed_at
                 seen = (messages.errors_after(each, healed) for each in suspects[ending.workload])
                 self.recorder.summary.remarks += next(filter(None, seen), [])
             return
         everyone = [each for ending in endings for each in suspects[ending.workload]]
+        self.recorder.notes.awaited |= {each.workload.name for each in everyone if each.ends_badly}
         schedule, since = self.probes.retries.default, self._awaited_since(everyone, began)
         outages = await self.probes.outages(
             everyone, schedule, since=since, is_final=self._is_exempt
@@ -69,11 +70,16 @@ class LastingErrors:
 
     # --- how long to wait ---
 
+    @property
+    def _is_wait_useless(self) -> bool:
+        """No wait can change the verdict of a run that has failed, or has deferred an outage."""
+        return self.recorder.is_decided or bool(self.recorder.notes.deferred)
+
     async def _without_waiting(
         self, ending: LoadEnding, suspects: Sequence[Suspect]
     ) -> _Finding | None:
         """Return an outage that the plan's own bound or the stress run has already condemned."""
-        if not suspects or self.recorder.is_decided:
+        if not suspects or self._is_wait_useless:
             return None
         changed = self.exemptions.phases.last_change
         bounds = (each for each in self.recorder.notes.recovery_bounds if each.judged_at >= changed)
@@ -82,7 +88,11 @@ class LastingErrors:
 
             outages = await outages_beyond(bound, ending, suspects, self.probes)
             if found := self._verdict(ending, outages):
-                return found[0], messages.beyond_bound(found[1], bound)
+                verdict = messages.beyond_bound(found[1], bound)
+                if self.recorder.summary.run is Run.STRESS:
+                    self.recorder.notes.deferred.add(ending.workload.name)
+                    verdict = messages.deferred(verdict)
+                return found[0], verdict
         earlier = self.exemptions.config.earlier_outages - self.recorder.notes.outages.keys()
         known = [each for each in suspects if (each.workload.name, each.operation) in earlier]
         if found := self._verdict(ending, await self.probes.outages(known, Schedule(0.0))):

@@ -62,6 +62,12 @@ def beyond_bound(verdict: Verdict, bound: RecoveryBound) -> Verdict:
     return replace(verdict, measured=f"{verdict.measured}; the wait ended early, because {allowed}")
 
 
+def deferred(verdict: Verdict) -> Verdict:
+    """The limit is one for the declared load, so a stress run cannot fail by it."""
+    measured = f"not decided in the stress run: {verdict.measured}"
+    return replace(verdict, result=Result.INCONCLUSIVE, measured=measured)
+
+
 def as_in_stress_run(verdict: Verdict) -> Verdict:
     """A short wait is inconclusive, so the failure remains that of the stress run."""
     cause = "the wait ended early, because the stress run has failed in the same way"

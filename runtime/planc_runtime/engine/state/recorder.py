@@ -173,6 +173,14 @@ class Recorder:
         return self.has_failed or self._config.has_failed_before
 
     @property
+    def may_defer(self) -> bool:
+        """Whether this stress run may leave an outage open. A running system would keep it."""
+        return self._config.may_defer and not self.notes.is_running_system
+
+    def line_of(self, location: SourceLocation | None) -> str:
+        return str(self._config.line(location))
+
+    @property
     def has_open_check(self) -> bool:
         """Whether a check is inconclusive for a reason that no other run makes up for."""
         results = ((each.result, each.kind) for each in self.summary.expectations)

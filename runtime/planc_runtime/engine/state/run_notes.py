@@ -54,5 +54,9 @@ class RunNotes:
     given_up: set[str] = field(default_factory=set)
     """The workloads whose outage has a verdict. No later check waits for it to end."""
     recovery_bounds: list[RecoveryBound] = field(default_factory=list)
+    deferred: set[str] = field(default_factory=set)
+    """The workloads whose outage a stress run has left undecided, to see the declared run first."""
+    awaited: set[str] = field(default_factory=set)
+    """The workloads whose load ended in an outage, which then got the whole patience."""
     began_with_data: bool = False
     is_running_system: bool = False

@@ -218,6 +218,8 @@ class StepRunner:
         if self._recorder.summary.run is Run.STRESS and has_measure(expectation):
             self._recorder.notes.is_partial = True
             await self._check_race_errors(location, expectation, window)
+            if self._recorder.may_defer:
+                self._note_recovery_bound(location, expectation, window)
             return
         self._recorder.record_claim(location, claim_of(expectation))
         if self._controls.can_skip(expectation):
@@ -259,7 +261,7 @@ class StepRunner:
         if (measure.window or window or Window()).kind is not WindowKind.BETWEEN:
             bound = RecoveryBound(
                 number(limit, scope),
-                self._recorder.summary.expectations[-1].line,
+                self._recorder.line_of(location),
                 self._context.now(),
                 None if measure.on is None else measure.on.name,
                 None if measure.of is None else str(value_of(measure.of, scope)),

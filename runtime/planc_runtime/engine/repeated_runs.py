@@ -1,0 +1,103 @@
+"""The repetition of a run whose result cannot stand, and the account of the one it replaces."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, replace
+from typing import Any
+
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.scenario_folder import alias_of, exchange, reset_folder, set_aside
+from planc_runtime.engine.single_run import run_once
+from planc_runtime.engine.verdicts.finished_run import FinishedRun
+from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
+from planc_vocabulary.additions import Added
+from planc_vocabulary.scenario_runs import Run
+
+_DISCARDED, _EARLIER = "discarded", "earlier"
+_PATIENT_RUNS = 2
+_LEFTOVERS = (
+    "the declared run found data of the stress run, and was repeated with new keys; keep the "
+    "service's data in `{node.data}` to avoid that"
+)
+_AWAITED = (
+    "the stress run was repeated to wait for the end of an outage, which had exceeded the limit "
+    "on `recovery` only in that run"
+)
+_NOT_SEEN_AGAIN = (
+    "a repetition of the stress run did not show its outage again, so a race may cause it; run "
+    "the scenario without its limit on `recovery` to see whether that outage ends"
+)
+
+
+@dataclass(frozen=True, slots=True)
+class RepeatedRuns:
+    config: ScenarioConfig
+    parameters: Mapping[str, Any]
+    new_summary: Callable[[], ScenarioSummary]
+
+    def with_pairs_if_overloaded(self, first: FinishedRun) -> FinishedRun:
+        """Provoke races with clumps that a limiter or a pool is more likely to accept."""
+        if first.notes.deferred or not _may_be_overloaded(first):
+            return first
+        reset_folder(self.config.folder)
+        second = self._run(replace(self.config, run=Run.STRESS, pairs_only=True))
+        because = first.summary.because.partition("\n")[0]
+        remark = (
+            f"the stress run was repeated with pairs, because the service turned away "
+            f"{first.notes.turned_away:,} requests of larger clumps, and that run ended with: "
+            f"{because}"
+        )
+        _supersede(first.summary, second.summary, remark)
+        second.notes.remarks.insert(0, remark)
+        second.notes.is_partial = True
+        return second
+
+    def with_fresh_keys(self, declared: FinishedRun, config: ScenarioConfig) -> FinishedRun:
+        """Repeat a declared run that has found the data of the stress run."""
+        alias = alias_of(config.folder, config.options)
+        set_aside(config.folder, _DISCARDED, alias, keeping=Run.STRESS)
+        again = self._run(replace(config, fresh_keys=True))
+        _supersede(declared.summary, again.summary, _LEFTOVERS)
+        return again
+
+    def with_patience(self, first: FinishedRun, *, fresh_keys: bool) -> FinishedRun:
+        """Repeat a stress run that has deferred an outage, and return the run that counts.
+
+        That remains the undecided one unless a repetition fails or waits out the same outage.
+        Otherwise, a race would have to happen twice to be found.
+        """
+        config = replace(self.config, run=Run.STRESS, fresh_keys=fresh_keys)
+        folder, alias = config.folder, alias_of(config.folder, config.options)
+        for _ in range(_PATIENT_RUNS):
+            set_aside(folder, _EARLIER, alias)
+            again = self._run(config)
+            binding = again.binding_verdict(overloaded=again.notes.turned_away > 0)
+            decides = again.has_verdict and (
+                binding is ScenarioVerdict.FAILED or first.notes.deferred <= again.notes.awaited
+            )
+            exchange(folder, _EARLIER, alias, replacing=Run.STRESS if decides else None)
+            if decides:
+                _supersede(first.summary, again.summary, _AWAITED)
+                again.notes.remarks.insert(0, _AWAITED)
+                return again
+            _supersede(again.summary, first.summary, _NOT_SEEN_AGAIN)
+        return first
+
+    def _run(self, config: ScenarioConfig) -> FinishedRun:
+        return run_once(config, self.parameters, self.new_summary())
+
+
+def _may_be_overloaded(stress: FinishedRun) -> bool:
+    """Return whether the result of a stress run may rest on requests that were turned away."""
+    excused, strict = (stress.binding_verdict(overloaded=each) for each in (True, False))
+    return stress.has_verdict and stress.notes.turned_away > 0 and excused is not strict
+
+
+def _supersede(discarded: ScenarioSummary, summary: ScenarioSummary, remark: str) -> None:
+    """Account for a run that was repeated, because the system has received its requests."""
+    load = Counter({Added.DISCARDED: sum(each.operations for each in discarded.workloads)})
+    summary.added = Counter(summary.added) + Counter(discarded.added) + load
+    summary.wall += discarded.wall
+    summary.remarks = list(dict.fromkeys([remark, *summary.remarks]))
