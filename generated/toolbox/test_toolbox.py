@@ -43,7 +43,7 @@ guests = planc.workload(
     catches=["omits_name", "wrong_greeting"],
     timeout=60.0,
     only_on=["local", "docker"],
-    facts=planc.facts(features=["check", "expectation"]),
+    facts=planc.facts(features=["check", "expectation", "host program"]),
 )
 async def test_it_greets_by_name(s: planc.Scenario) -> None:
 

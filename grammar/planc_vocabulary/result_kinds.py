@@ -70,6 +70,8 @@ class ResultKind(StrEnum):
     KEY_NEVER_FOUND = "key_never_found"
     SESSION_LOST = "session_lost"
     UNDECODABLE = "undecodable"
+    NOT_REPRODUCED = "not_reproduced"
+    """A run was stopped before it wrote a shared file, and its repetition did not write one."""
     BUILD_FAILED = "build_failed"
     PYTEST_ERROR = "pytest_error"
     """pytest failed the test outside its scenario, as in a fixture, or its process died."""

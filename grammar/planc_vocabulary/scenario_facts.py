@@ -35,6 +35,8 @@ class Feature(StrEnum):
     """A fault that an I/O step triggers."""
     STEP_LATENCY = "step latency"
     """The field `latency` of a result."""
+    HOST_PROGRAM = "host program"
+    """A test command, a client over exec or an `exec` without a node, which run in the project."""
 
 
 @dataclass(frozen=True, slots=True)

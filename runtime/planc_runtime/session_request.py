@@ -78,7 +78,7 @@ class SessionRequest:
     side_by_side: bool = False
     """Allows real scenarios to run at once while the host has idle time."""
     lengths: Mapping[str, float] = field(default_factory=dict)
-    """The declared seconds of each `PLAN::TEST`, so that long scenarios can start first."""
+    """The declared seconds of each `PLAN::TEST`."""
     stop_at: int | None = None
     """A line of the plan. The scenario ends as soon as the check on that line has failed.
     See also `ANY_CHECK`."""

@@ -19,7 +19,7 @@ from planc_runtime.parent_watchdog import start_watchdog
 from planc_runtime.plan.scenario import DECLARATION
 from planc_runtime.pytest_plugin.collection import import_generated
 from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE, host_lock
-from planc_runtime.results.progress_messages import ImageAdvanced, ScenarioResult, encode
+from planc_runtime.results.progress_messages import Notice, ScenarioResult, encode
 from planc_runtime.session_request import SessionRequest
 
 
@@ -30,13 +30,13 @@ def run_direct(request: SessionRequest, module_path: Path) -> NoReturn:
     start_watchdog(request.watchdog_fd)
     progress = Path(request.progress)
 
-    def report(message: ImageAdvanced | ScenarioResult) -> None:
+    def report(message: Notice | ScenarioResult) -> None:
         with progress.open("a", encoding="utf-8", errors="replace") as file:
             file.write(encode(message) + "\n")
 
     def report_builds(event: Mapping[str, Any]) -> None:
         if event.get("milestone"):
-            report(ImageAdvanced("", event["text"], milestone=True))
+            report(Notice("", event["text"], milestone=True))
 
     options = Options(
         backend=request.backend,

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import runpy
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -50,6 +51,13 @@ def declarations(module: Path) -> list[ScenarioDeclaration]:
     return [each.planc_scenario for name, each in names.items() if name.startswith("test_")]
 
 
+def adaptable(declaration: ScenarioDeclaration) -> Facts:
+    """A module that needs the adapter always runs alone, so it needs no fact about that."""
+    facts = declaration.stated_facts
+    assert facts is not None
+    return replace(facts, features=facts.features - {Feature.HOST_PROGRAM})
+
+
 def compiled(root: Path, body: str, header: str = "") -> ScenarioDeclaration:
     (root / "a.plan").write_text(PLAN % (header, body))
     (root / "idle.py").write_text("async def main(node): ...\n")
@@ -57,7 +65,7 @@ def compiled(root: Path, body: str, header: str = "") -> ScenarioDeclaration:
     assert result.plans[0].text, [each.message for each in result.diagnostics]
     (root / "test_a.py").write_text(result.plans[0].text)
     [found] = declarations(root / "test_a.py")
-    assert found.stated_facts == facts_of(found.body)
+    assert adaptable(found) == facts_of(found.body)
     return found
 
 
@@ -66,7 +74,7 @@ def test_the_adapter_agrees_with_the_compiler(folder: str) -> None:
     found = [each for path in (ROOT / folder).rglob("test_*.py") for each in declarations(path)]
     assert found
     for each in found:
-        assert each.stated_facts == facts_of(each.body), each.location
+        assert adaptable(each) == facts_of(each.body), each.location
 
 
 def test_names_and_marks_are_not_facts(tmp_path: Path) -> None:

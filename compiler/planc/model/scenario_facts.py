@@ -23,7 +23,9 @@ def facts_of(plan: m.Plan, scenario: m.Scenario) -> Facts:
     if any(_has_flow_check(plan, each) for each in workloads):
         features.add(Feature.CHECK)
     if suites_of(plan, scenario):
-        features.add(Feature.EXPECTATION)
+        features |= {Feature.EXPECTATION, Feature.HOST_PROGRAM}
+    if any(_runs_on_host(plan, each) for each in (*parts, *workloads)):
+        features.add(Feature.HOST_PROGRAM)
     properties = frozenset(each.property for each in parts if isinstance(each, m.ExpectHistory))
     return Facts(
         frozenset(features),
@@ -94,6 +96,13 @@ def _features(part: m.Part) -> Iterator[Feature]:
         case m.FaultInjection():
             yield from (Feature.ON_PORT,) if part.port else ()
             yield from (Feature.AT_STEP,) if part.trigger else ()
+
+
+def _runs_on_host(plan: m.Plan, part: m.Part) -> bool:
+    if isinstance(part, m.ClientCall | m.Workload):
+        client = plan.find(part.client.key)
+        return isinstance(client, m.Client) and client.over == "exec"
+    return isinstance(part, m.ExecCall) and part.on is None
 
 
 def _has_flow_check(plan: m.Plan, workload: m.Workload) -> bool:

@@ -12,7 +12,7 @@ from planc.errors import UsageError
 from planc.runner.time_account import TimeAccount
 from planc_runtime.results.progress_messages import (
     ErrorInTest,
-    ImageAdvanced,
+    Notice,
     ScenarioAdvanced,
     ScenarioResult,
     ScenarioStarted,
@@ -83,7 +83,7 @@ class RunProgress:
                     scenario.text = message.text
                     if message.phase:
                         scenario.phase, scenario.run = message.phase, message.run
-            case ImageAdvanced():
+            case Notice():
                 self.notices += [message.text] * message.milestone
                 if message.id in self.running:
                     self.running[message.id].text = message.text

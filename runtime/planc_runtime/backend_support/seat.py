@@ -1,8 +1,8 @@
 """The seat of a scenario that runs beside others, which must never see its data.
 
 Before a run does anything that a neighbour could see, it asks for the whole host. It gets the host
-if it has no neighbours. Otherwise it is evicted before the deed, and is repeated alone. The seats
-of a session are folders side by side, because the scheduler, the test processes and the node
+if it has had no neighbours. Otherwise it is evicted before the deed, and is repeated alone. The
+seats of a session are folders side by side, because the scheduler, the test processes and the node
 supervisors all use them.
 """
 
@@ -13,6 +13,7 @@ import os
 import shutil
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
+from enum import StrEnum
 from pathlib import Path
 from typing import ClassVar
 
@@ -20,8 +21,19 @@ from planc_runtime.errors import CannotRun
 from planc_vocabulary.system_calls import locks
 
 _HAS_HOST, _EVICTED, _ACCOMPANIED = "has-host", "evicted", "accompanied"
-_OVERTAKES = "overtakes"
+_CAUSE, _VIOLATED, _INTERRUPTIBLE = "cause", "violated", "interruptible"
 _SEATS, _LOGS, _CLOSED, _LOCK = "seats", "logs", "closed", "lock"
+
+
+class Cause(StrEnum):
+    """Why a run is evicted."""
+
+    NEEDS_HOST = "needs host"
+    """It was about to do something that any neighbour could see."""
+    CONFLICT = "conflict"
+    """The cause may not recur in a run without neighbours."""
+    SIGNALS = "signals"
+    """The guard itself would disturb it."""
 
 
 class Seat:
@@ -33,11 +45,8 @@ class Seat:
         self._session = folder.parents[1]
 
     @classmethod
-    def take(cls, session: Path, name: str, *, overtakes: bool = False) -> Seat | None:
-        """Return a new seat, or None while a run has the host or an evicted one waits for it.
-
-        A run that `overtakes` an earlier scenario never gets the host, so writes keep their order.
-        """
+    def take(cls, session: Path, name: str) -> Seat | None:
+        """Return a new seat, or None while a run has the host or an evicted one waits for it."""
         seat = cls(session / _SEATS / name)
         seat.folder.parent.mkdir(exist_ok=True)
         with seat._locked():
@@ -47,8 +56,6 @@ class Seat:
             elif (session / _CLOSED).exists():
                 return None
             seat.folder.mkdir()
-            if overtakes:
-                (seat.folder / _OVERTAKES).touch()
             for each in (*others, seat.folder) if others else ():
                 (each / _ACCOMPANIED).touch()
         return seat
@@ -71,14 +78,44 @@ class Seat:
     def was_accompanied(self) -> bool:
         return (self.folder / _ACCOMPANIED).exists()
 
-    def ask_for_host(self, reason: str) -> bool:
+    @property
+    def cause(self) -> Cause | None:
+        return None if self.eviction is None else Cause(_text(self.folder / _CAUSE) or "")
+
+    @property
+    def has_early_violation(self) -> bool:
+        """Whether a safety property was violated before any eviction."""
+        return (self.folder / _VIOLATED).exists()
+
+    @property
+    def interruptible(self) -> str | None:
+        """A clause that names a signal by which a guarded call may have failed."""
+        return _text(self.folder / _INTERRUPTIBLE)
+
+    def note_violation(self) -> None:
+        with self._locked():
+            if self.eviction is None:
+                (self.folder / _VIOLATED).touch()
+
+    def note_interruptible(self, clause: str) -> None:
+        with self._locked():
+            _write(self.folder / _INTERRUPTIBLE, clause)
+
+    def ask_for_host(self, reason: str, cause: Cause = Cause.NEEDS_HOST) -> bool:
         """Keep all neighbours away from now on. Return False if the run is evicted instead."""
         with self._locked():
+            # A run that had neighbours may be repeated, and would then find its own data.
+            if self.need is None and self.was_accompanied:
+                self._evict(reason, cause)
+            elif self.need is None:
+                self._close(_HAS_HOST, reason)
+            return self.eviction is None
+
+    def refuse_guard(self, reason: str) -> bool:
+        """Evict the run and return False, unless it has the host and so cannot be repeated."""
+        with self._locked():
             if self.need is None:
-                # An evicted run may be the earlier one, whose data this one has always found.
-                is_early = (self._session / _CLOSED).exists() or (self.folder / _OVERTAKES).exists()
-                is_free = not is_early and not self._others()
-                self._close(_HAS_HOST if is_free else _EVICTED, reason)
+                self._evict(reason, Cause.SIGNALS)
             return self.eviction is None
 
     def claim(self, name: str, reason: str) -> bool:
@@ -87,7 +124,7 @@ class Seat:
             if not self.is_claimed_by_neighbour(name):
                 (self.folder / _file_of(name)).touch()
             elif self.need is None:
-                self._close(_EVICTED, reason)
+                self._evict(reason, Cause.CONFLICT)
             return self.eviction is None
 
     def has_claimed(self, name: str) -> bool:
@@ -97,8 +134,8 @@ class Seat:
         return any((each / _file_of(name)).exists() for each in self._others())
 
     def note_log(self, path: str) -> None:
-        """Record the time at which a file was last read, before the session first appends to it."""
-        record = self._session / _LOGS / _file_of(path)
+        """Record the time at which a file was last read, before this run first appends to it."""
+        record = self.folder / _LOGS / _file_of(path)
         with self._locked():
             if not record.exists():
                 record.parent.mkdir(exist_ok=True)
@@ -106,10 +143,14 @@ class Seat:
                 _write(record, f"{last_read} {path}")
 
     def logs(self) -> dict[str, int]:
-        """Return what `note_log` has recorded in the whole session, in nanoseconds by path."""
+        """Return what `note_log` has recorded, in nanoseconds by path."""
         with self._locked():
-            records = [_text(each) or "" for each in (self._session / _LOGS).glob("*")]
+            records = [_text(each) or "" for each in (self.folder / _LOGS).glob("*")]
         return {path: int(time) for time, _, path in (each.partition(" ") for each in records)}
+
+    def _evict(self, reason: str, cause: Cause) -> None:
+        _write(self.folder / _CAUSE, cause)
+        self._close(_EVICTED, reason)
 
     def _close(self, state: str, reason: str) -> None:
         (self._session / _CLOSED).touch()

@@ -13,11 +13,14 @@ from tempfile import TemporaryDirectory
 from typing import NamedTuple, Self
 
 from planc_runtime.backend_support.file_reads import may_have_been_read
-from planc_runtime.backend_support.seat import Seat
+from planc_runtime.backend_support.seat import Cause, Seat
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.options import Options
+from planc_runtime.engine.usercode.dispatcher import is_unguarded
+from planc_runtime.engine.usercode.probe_function_listing import probe_functions
 from planc_runtime.plan.entities import Service
 from planc_runtime.plan.scenario import ScenarioDeclaration
+from planc_runtime.plan.scenario_requirements import requirements_of
 from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE
 from planc_vocabulary.measures import MEASURES
 from planc_vocabulary.scenario_facts import Feature
@@ -26,16 +29,19 @@ _THROTTLE = "throttle_cpu"
 
 
 class Departure(NamedTuple):
-    repeat: bool
-    """True if the run is void, whatever its verdict, and must be repeated alone."""
-    reason: str | None
+    """What the guard has seen of a run."""
+
+    reason: str | None = None
     """Why the scenario needs the host to itself, if it does."""
+    cause: Cause | None = None
+    """It is set if the run was evicted."""
+    has_early_violation: bool = False
+    interruptible: str | None = None
 
 
 class _Occupant(NamedTuple):
     plan: str
     builds: frozenset[Service]
-    position: int
 
 
 class Neighbours:
@@ -47,8 +53,8 @@ class Neighbours:
         self._occupants: dict[Path, _Occupant] = {}
         self._sharing: dict[str, str] = {}
         """The reason of each plan in which a scenario has needed the host."""
-        self._postponed: dict[_Occupant, str] = {}
-        """The evicted runs that have left, with their reasons."""
+        self._logs: dict[str, dict[str, int]] = {}
+        """The `Seat.logs` of each plan's runs, since the last moment at which nothing ran."""
 
     def __enter__(self) -> Self:
         return self
@@ -62,48 +68,45 @@ class Neighbours:
         declared = _declared_reason(declaration, options, tags)
         return declared or self._sharing.get(declaration.plan.source)
 
-    def admit(
-        self, declaration: ScenarioDeclaration, position: int = 0, *, overtakes: bool = False
-    ) -> Path | None:
-        """Return the value of `Options.seat`, or None if a running scenario must end first.
-
-        `position` is its place in sequence. It `overtakes` if an earlier one has yet to run.
-        """
-        occupant = _Occupant(declaration.plan.source, _builds(declaration), position)
+    def admit(self, declaration: ScenarioDeclaration) -> Path | None:
+        """Return the value of `Options.seat`, or None if a running scenario must end first."""
+        occupant = _Occupant(declaration.plan.source, _builds(declaration))
         # Another build could replace a program that a running scenario starts again.
         if any(each.builds != occupant.builds for each in self._occupants.values()):
             return None
         name = str(next(self._numbers))
-        if (seat := Seat.take(Path(self._folder.name), name, overtakes=overtakes)) is None:
+        if (seat := Seat.take(Path(self._folder.name), name)) is None:
             return None
         self._occupants[seat.folder] = occupant
         return seat.folder
 
-    def eviction(self, seat: Path) -> str | None:
-        """Return why a run is void already, so that it need not be awaited."""
-        own = self._occupants[seat]
-        running = {each: Seat(folder).eviction for folder, each in self._occupants.items()}
-        # In sequence it would have found what an earlier scenario of its plan writes.
-        earlier = (
-            reason
-            for each, reason in (*running.items(), *self._postponed.items())
-            if reason and each.plan == own.plan and each.position < own.position
-        )
-        return Seat(seat).eviction or next(earlier, None)
+    def is_void(self, seat: Path) -> bool:
+        """Return whether a run need not be awaited."""
+        return Seat(seat).eviction is not None and not Seat(seat).has_early_violation
 
     def leave(self, seat: Path) -> Departure:
         """Free the seat of a run whose processes have all ended."""
-        own, eviction = Seat(seat), self.eviction(seat)
-        occupant = self._occupants.pop(seat)
-        if eviction is not None:
-            self._postponed[occupant] = eviction
-        departure = Departure(eviction is not None, eviction or own.need)
-        if own.was_accompanied and not departure.repeat and (log := _log_that_was_read(own)):
-            departure = Departure(True, f"{log} is read back, and scenarios would share it")
+        own, plan = Seat(seat), self._occupants[seat].plan
+        departure = Departure(own.need, own.cause, own.has_early_violation, own.interruptible)
+        log = self._log_that_was_read(plan)
+        if log and own.was_accompanied:
+            # The log was shared from the start, so it may explain any violation.
+            departure = Departure(
+                f"{log} is read back, and scenarios would share it", Cause.CONFLICT
+            )
+        del self._occupants[seat]
         own.leave()
+        if not self._occupants:
+            self._logs.clear()
         if departure.reason is not None:
-            self._sharing.setdefault(occupant.plan, departure.reason)
+            self._sharing.setdefault(plan, departure.reason)
         return departure
+
+    def _log_that_was_read(self, plan: str) -> str | None:
+        logs = self._logs.setdefault(plan, {})
+        for seat in (seat for seat, each in self._occupants.items() if each.plan == plan):
+            logs |= {path: min(at, logs.get(path, at)) for path, at in Seat(seat).logs().items()}
+        return next((path for path, at in logs.items() if may_have_been_read(path, at)), None)
 
 
 def _declared_reason(
@@ -123,13 +126,20 @@ def _declared_reason(
         return "it judges the latency of a step"
     if _THROTTLE in facts.faults:
         return "a throttled node must get its share of the CPU"
+    if Feature.HOST_PROGRAM in facts.features:
+        return "it runs a program in the project, where that may write any file"
+    if own := [each for each in _python_of(declaration) if is_unguarded(each, options.backend)]:
+        return f"{own[0]} runs in the project, where it may write any file"
     return None
+
+
+def _python_of(declaration: ScenarioDeclaration) -> list[str]:
+    required = requirements_of(declaration.body)
+    clients = (each.python for each in required.clients if each.python and each.over != "sql")
+    services = (each.service for cluster in declaration.clusters for each in cluster.members)
+    return [*clients, *required.functions, *(e for s in services for e in probe_functions(s))]
 
 
 def _builds(declaration: ScenarioDeclaration) -> frozenset[Service]:
     services = (each.service for cluster in declaration.clusters for each in cluster.members)
     return frozenset(e for e in (*services, *declaration.builds) if e.build_command is not None)
-
-
-def _log_that_was_read(seat: Seat) -> str | None:
-    return next((path for path, at in seat.logs().items() if may_have_been_read(path, at)), None)

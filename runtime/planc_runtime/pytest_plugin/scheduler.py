@@ -1,4 +1,8 @@
-"""The order in which the tests of a session run: first those that share the host, then the rest.
+"""Scheduler that lets consecutive scenarios overlap, and gives the verdicts of a sequence.
+
+Tests start in their order, and a result is held until all earlier tests have had their turns. A
+test that must run alone is a barrier at its own place. An eviction voids all later runs, because
+in sequence they would have found the evicted run's data.
 
 It has no thread and no event loop, because the session's process forks.
 """
@@ -6,7 +10,6 @@ It has no thread and no event loop, because the session's process forks.
 from __future__ import annotations
 
 import select
-import shutil
 from collections import deque
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
@@ -18,10 +21,12 @@ import pytest
 
 import planc_runtime.engine.run
 import planc_runtime.pytest_plugin.project_patches  # noqa: F401  (once, and not in each fork)
+from planc_runtime.backend_support.seat import Cause
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.options import Options
 from planc_runtime.engine.overload.cpu_waits import SLOWED_SHARE
 from planc_runtime.engine.scenario_folder import alias_of
+from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE
 from planc_runtime.pytest_plugin.execution import (
     RESULT_AHEAD,
     folder_of,
@@ -29,14 +34,14 @@ from planc_runtime.pytest_plugin.execution import (
     options_of,
 )
 from planc_runtime.pytest_plugin.forked_run import ForkedRun
-from planc_runtime.pytest_plugin.neighbours import Neighbours
+from planc_runtime.pytest_plugin.neighbours import Departure, Neighbours
 from planc_runtime.pytest_plugin.project_setup import setup_around
+from planc_runtime.pytest_plugin.run_records import RunRecord
 from planc_runtime.pytest_plugin.scenario_items import declaration_of, title_of
-from planc_runtime.pytest_plugin.session import Session, request_of
-from planc_runtime.pytest_plugin.starved_runs import StarvedRun, reason_to_repeat
-from planc_runtime.results.events import read_events
+from planc_runtime.pytest_plugin.session import Session
+from planc_runtime.pytest_plugin.starved_runs import have_competed, lack_of_cpu
 from planc_runtime.results.progress_messages import Phase, ScenarioAdvanced, decode
-from planc_runtime.results.summary import ScenarioSummary
+from planc_runtime.results.summary import ScenarioVerdict
 from planc_runtime.session_request import TMPDIR_VARIABLE
 from planc_vocabulary.host_admission import (
     PERIOD,
@@ -48,34 +53,37 @@ from planc_vocabulary.host_load import HostLoad
 from planc_vocabulary.startup_tuning import resume_collections
 from planc_vocabulary.temporary_folders import parent_of_tmpdirs, run_tmpdir
 
+_FAILURES = (ScenarioVerdict.FAILED, ScenarioVerdict.ERROR)
+
 
 @dataclass(eq=False)
-class _Running:
+class _Run:
     item: pytest.Function
     fork: ForkedRun
     slot: Slot
     seat: Path
-    resources: ExitStack = field(default_factory=ExitStack)
+    resources: ExitStack
+    neighbours: list[_Run] = field(default_factory=list)
     is_building: bool = True
-    is_evicted: bool = False
+    is_interrupted: bool = False
+    void_because: str = ""
+    lack_of_cpu: str = ""
+    waited: float = 0.0
+    """The seconds in which it waited for a CPU."""
 
 
 class Scheduler:
-    """With `in_order`, tests get their turns in the order of their collection."""
-
-    def __init__(self, session: Session, items: Sequence[pytest.Item], *, in_order: bool) -> None:
+    def __init__(self, session: Session, items: Sequence[pytest.Item]) -> None:
         self._session = session
-        self._in_order = in_order
         self._position = {item: index for index, item in enumerate(items)}.__getitem__
-        self._waiting = deque(items if in_order else sorted(items, key=_seconds, reverse=True))
-        self._running: list[_Running] = []
-        self._ended: dict[pytest.Function, ForkedRun] = {}
-        self._next_alone: list[pytest.Item] = []
-        """No scenario starts before these have run."""
-        self._last_alone: list[pytest.Item] = []
-        self._starved: dict[pytest.Item, StarvedRun] = {}
-        self._forked: set[pytest.Function] = set()
-        """The tests that have run ahead, and have not had their turn."""
+        self._queue = deque(items)
+        """The tests that have not had their turn."""
+        self._running: list[_Run] = []
+        self._held: dict[pytest.Item, _Run] = {}
+        self._records: dict[pytest.Item, RunRecord] = {}
+        self._repeated_alone: set[pytest.Item] = set()
+        self._evictions: dict[pytest.Item, str] = {}
+        """The needs that a repetition must have too, for which it runs alone under the guard."""
         self._said: set[str] = set()
         self._resources = ExitStack()
         self._neighbours = self._resources.enter_context(Neighbours())
@@ -83,79 +91,75 @@ class Scheduler:
 
     def turns(self) -> Iterator[tuple[pytest.Item, pytest.Item | None]]:
         """Yield each test when pytest may run it, with the following one if that is known."""
-        while self._waiting or self._running or self._ended or self._next_alone:
-            if item := self._reportable():
-                item.stash[RESULT_AHEAD] = self._ended.pop(item).result
-                yield self._turn(item), None
-            elif self._next_alone and not self._running:
-                self._next_alone.sort(key=self._position)
-                alone = self._next_alone.pop(0)
-                yield self._turn(alone), self._following_in_order()
-            elif self._next_alone or not self._waiting or not self._place_first():
+        while self._queue:
+            item = self._queue[0]
+            run = self._held.get(item)
+            if run is not None and not run.lack_of_cpu:
+                item.stash[RESULT_AHEAD] = self._held.pop(item).fork.result
+                yield self._queue.popleft(), None
+            elif run is not None and not self._running:
+                self._judge_starvation(run)
+            elif _is_excluded(item) or not (self._running or self._needs_fork(item)):
+                yield self._queue.popleft(), self._following()
+            elif not self._start_next():
                 self._wait()
-        rest = sorted(self._last_alone, key=self._position)
-        for alone, following in zip(rest, [*rest[1:], None], strict=False):
-            yield self._turn(alone), following
 
     @contextmanager
     def calling(self, item: pytest.Function) -> Iterator[None]:
         """Surround the call of a test."""
         # A plug-in may repeat a test whose scenario ran ahead.
-        while self._running and RESULT_AHEAD not in item.stash:
+        while self._running and RESULT_AHEAD not in item.stash and not _is_excluded(item):
             self._wait()
         try:
             yield
         finally:
-            if first := self._starved.pop(item, None):
-                first.add_to_repetition()
+            if record := self._records.pop(item, None):
+                record.attach_discarded()
 
     def discard_unreported(self) -> None:
         """Remove the runs that would not have begun in sequence, so that they count as not run."""
         self._stop()
-        for item in self._forked:
-            _discard(item)
+        for item in self._records.keys() & self._queue:
+            self._records[item].remove()
 
     def close(self) -> None:
         with self._resources:
             self._stop()
+            for record in self._records.values():
+                record.attach_discarded()
 
-    def _turn(self, item: pytest.Item) -> pytest.Item:
-        self._forked -= {item}
-        if first := self._starved.get(item):
-            first.set_aside()
-        return item
-
-    def _following_in_order(self) -> pytest.Item | None:
+    def _following(self) -> pytest.Item | None:
         """Return the next test if it shares fixtures, which then stay set up."""
-        if self._in_order and self._waiting and not (self._ended or self._next_alone):
-            following = self._waiting[0]
-            if not isinstance(following, pytest.Function) or setup_around(following):
-                return following
-        return None
-
-    def _reportable(self) -> pytest.Function | None:
-        first = min(self._ended, key=self._position, default=None)
-        if first is None or not self._in_order:
-            return first
-        others = (*self._next_alone, *(each.item for each in self._running))
-        return None if any(self._position(e) < self._position(first) for e in others) else first
+        following = self._queue[0] if self._queue and not self._running else None
+        is_plain = isinstance(following, pytest.Function) and not setup_around(following)
+        return None if is_plain else following
 
     # --- starting
 
-    def _place_first(self) -> bool:
-        """Start the first waiting test, or leave it to run alone. Return False if it must wait."""
-        item = self._waiting[0]
-        is_shared = isinstance(item, pytest.Function) and self._may_share(item)
-        if isinstance(item, pytest.Function) and is_shared:
-            if not self._start(item):
-                return False
-        else:
-            (self._next_alone if self._in_order else self._last_alone).append(item)
-        self._waiting.popleft()
-        return True
+    def _start_next(self) -> bool:
+        """Start the first test that has no run, unless it or an earlier one must be alone."""
+        running = {each.item for each in self._running}
+        for item in self._queue:
+            if item in self._held:
+                if self._held[item].lack_of_cpu:
+                    return False
+            elif item in self._evictions or item in self._repeated_alone:
+                is_due = item in self._evictions and not running and item is self._queue[0]
+                return is_due and self._start(item)
+            elif item not in running and not _is_excluded(item):
+                return self._may_share(item) and self._start(item)
+        return False
 
-    def _may_share(self, item: pytest.Function) -> bool:
-        if not starts_cluster(item):
+    def _needs_fork(self, item: pytest.Item) -> bool:
+        if item in self._evictions or item in self._repeated_alone:
+            return item in self._evictions
+        # A test without a neighbour needs no guard.
+        later = (each for each in self._queue if each is not item and not _is_excluded(each))
+        following = next(later, None)
+        return self._may_share(item) and following is not None and self._may_share(following)
+
+    def _may_share(self, item: pytest.Item) -> bool:
+        if not isinstance(item, pytest.Function) or not starts_cluster(item):
             return False
         if setup := setup_around(item):
             self._say(f"scenarios run one at a time where {setup}")
@@ -165,18 +169,16 @@ class Scheduler:
             self._say(f"{_name(item)} runs alone, because {reason}")
         return not reason
 
-    def _start(self, item: pytest.Function) -> bool:
+    def _start(self, item: pytest.Item) -> bool:
+        assert isinstance(item, pytest.Function)
         # All that wait for a build look idle, and would then start their clusters at once.
         if len(self._running) >= most_clusters() or any(e.is_building for e in self._running):
             return False
-        if not self._admission.has_room():
+        if any(each.void_because for each in self._running) or not self._admission.has_room():
             return False
-        options = _options(item)
-        position, pending = self._position(item), (*self._waiting, *self._last_alone)
-        overtakes = any(self._position(each) < position for each in pending)
-        seat = self._neighbours.admit(imported_declaration(item), position, overtakes=overtakes)
-        if seat is None:
+        if (seat := self._neighbours.admit(imported_declaration(item))) is None:
             return False
+        options, folder = _options(item), folder_of(item)
         resources = self._resources.enter_context(ExitStack())
         tmpdir = resources.enter_context(
             run_tmpdir(self._tmpdirs if options.backend == "local" else None)
@@ -185,8 +187,11 @@ class Scheduler:
         self._session.pytest_runtest_logstart(item.nodeid)
         variables = {TMPDIR_VARIABLE: str(tmpdir)} if tmpdir else {}
         fork = ForkedRun(item, replace(options, seat=seat), self._session, variables)
-        self._running.append(_Running(item, fork, self._admission.admit(), seat, resources))
-        self._forked.add(item)
+        run = _Run(item, fork, self._admission.admit(), seat, resources, list(self._running))
+        for each in self._running:
+            each.neighbours.append(run)
+        self._running.append(run)
+        self._records.setdefault(item, RunRecord(folder, alias_of(folder, options)))
         return True
 
     @cached_property
@@ -203,15 +208,12 @@ class Scheduler:
     def _wait(self) -> None:
         self._relay_progress()
         self._admission.sample()
-        for run in self._running:
-            if not run.is_evicted and self._neighbours.eviction(run.seat):
-                run.is_evicted = True
-                run.fork.interrupt()
-        for run in [each for each in self._running if each.fork.ending is not None]:
-            self._running.remove(run)
-            self._conclude(run)
-            self._admission.release(run.slot)
-            run.resources.close()
+        for run in list(self._running):
+            if run.fork.ending is not None:
+                self._conclude(run)
+            elif not run.is_interrupted and self._neighbours.is_void(run.seat):
+                self._void_after(run.item)
+                self._interrupt(run)
 
     def _relay_progress(self) -> None:
         active, poll = [each for each in self._running if each.fork.ending is None], select.poll()
@@ -224,29 +226,88 @@ class Scheduler:
                     run.is_building = message.phase == Phase.BUILD
                 self._session.write_line(line)
 
-    def _conclude(self, run: _Running) -> None:
-        item, ending, folder = run.item, run.fork.ending, folder_of(run.item)
+    def _conclude(self, run: _Run) -> None:
+        item, ending, record = run.item, run.fork.ending, self._records[run.item]
         assert ending is not None
-        departure = self._neighbours.leave(run.seat)
+        self._running.remove(run)
+        departure, summary = self._neighbours.leave(run.seat), record.summary
+        run.waited = ending.cpu_wait * summary.wall if summary else 0.0
+        eviction = self._evictions.pop(item, None)
         if departure.reason:
             self._say(f"{_name(item)} runs alone, because {departure.reason}")
-        if departure.repeat:
-            _discard(item)
-            self._session.expect_restart(item)
-            # All that share files write them in the order of the plans.
-            (self._next_alone if self._in_order else self._last_alone).append(item)
-            return
-        is_judged = run.slot.peak > 1 and not (ending.error or ending.is_interrupted)
-        summary = ScenarioSummary.find(folder) if is_judged else None
-        reason = reason_to_repeat(summary, read_events(folder), ending.cpu_wait) if summary else ""
-        if summary is None or not reason:
-            self._ended[item] = run.fork
-            return
-        run.slot.is_overloaded = ending.cpu_wait > SLOWED_SHARE
-        self._session.notify(f"{_name(item)} will be repeated alone, because {reason}")
+        if run.void_because:
+            was_killed = departure.cause is not None and not departure.has_early_violation
+            self._discard(item, run.void_because, was_killed=was_killed)
+        elif departure.cause and not self._outlasts_eviction(run, departure):
+            self._evict(item, departure)
+        else:
+            self._held[item] = run
+            self._annotate(record, departure, eviction)
+            is_judged = run.neighbours and not (ending.error or ending.is_interrupted)
+            run.lack_of_cpu = lack_of_cpu(summary, ending.cpu_wait) if is_judged and summary else ""
+        run.slot.is_overloaded = bool(run.lack_of_cpu) and ending.cpu_wait > SLOWED_SHARE
+        self._admission.release(run.slot)
+        run.resources.close()
+
+    def _outlasts_eviction(self, run: _Run, departure: Departure) -> bool:
+        """A known bug is repeated, because later scenarios need its data in order to pass."""
+        summary = self._records[run.item].summary
+        is_known = imported_declaration(run.item).xfail or run.item.get_closest_marker("xfail")
+        has_failed = summary is not None and summary.verdict in _FAILURES
+        return departure.has_early_violation and has_failed and not is_known
+
+    def _annotate(self, record: RunRecord, departure: Departure, eviction: str | None) -> None:
+        if eviction and not departure.reason:
+            record.doubt_pass(eviction)
+        if departure.cause:
+            record.remark(f"after the first violation, planc stopped it: {departure.reason}")
+        if departure.interruptible and (summary := record.summary) and summary.verdict in _FAILURES:
+            record.remark(
+                f"{departure.interruptible}, so planc's watch over shared files may have made a "
+                "system call fail with EINTR; `-n 1` runs without that watch"
+            )
+
+    def _evict(self, item: pytest.Function, departure: Departure) -> None:
+        assert departure.reason is not None
+        self._void_after(item)
+        self._discard(item, departure.reason, was_killed=not departure.has_early_violation)
+        if departure.cause is Cause.NEEDS_HOST:
+            self._evictions[item] = departure.reason
+        else:
+            self._repeated_alone.add(item)
+
+    def _void_after(self, first: pytest.Function) -> None:
+        reason = f"it may need the data of {_name(first)}, which had to be repeated"
+        for run in (*self._running, *self._held.values()):
+            if self._position(run.item) <= self._position(first):
+                continue
+            if self._held.pop(run.item, None):
+                self._discard(run.item, reason)
+            else:
+                run.void_because = run.void_because or reason
+                self._interrupt(run)
+        # The earlier scenario may create what these were about to, such as a cache.
+        for item in [e for e in self._evictions if self._position(e) > self._position(first)]:
+            del self._evictions[item]
+
+    def _judge_starvation(self, run: _Run) -> None:
+        """Call this when all neighbours of the run have ended."""
+        reason, run.lack_of_cpu = run.lack_of_cpu, ""
+        if have_competed(run.waited, sum(each.waited for each in run.neighbours)):
+            self._session.notify(f"{_name(run.item)} is repeated alone, because {reason}")
+            del self._held[run.item]
+            self._discard(run.item, reason, is_starved=True)
+            self._repeated_alone.add(run.item)
+
+    def _discard(self, item: pytest.Item, reason: str, **how: bool) -> None:
+        self._records[item].discard(reason, **how)
         self._session.expect_restart(item)
-        self._starved[item] = StarvedRun(summary, reason, folder, _options(item))
-        (self._next_alone if self._in_order else self._last_alone).append(item)
+
+    def _interrupt(self, run: _Run) -> None:
+        """A second interrupt would cut its clean-up short."""
+        if not run.is_interrupted:
+            run.is_interrupted = True
+            run.fork.interrupt()
 
     def _stop(self) -> None:
         """Interrupt the forks, and wait until they have stopped their nodes."""
@@ -259,9 +320,7 @@ class Scheduler:
             except KeyboardInterrupt:
                 continue
         while self._running:
-            run = self._running.pop()
-            if self._neighbours.leave(run.seat).repeat:
-                _discard(run.item)
+            self._conclude(self._running[0])
 
 
 def starts_cluster(item: pytest.Item) -> bool:
@@ -271,18 +330,23 @@ def starts_cluster(item: pytest.Item) -> bool:
     marks = list(item.iter_markers())
     if any(e.name in ("skip", "skipif") or not e.kwargs.get("run", True) for e in marks):
         return False
+    return _is_allowed(item) and traits_of(options_of(item, declaration).backend).side_by_side
+
+
+def _is_allowed(item: pytest.Function) -> bool:
+    declaration = declaration_of(item)
+    assert declaration is not None
     backend = options_of(item, declaration).backend
-    is_allowed = (
-        backend in (declaration.only_on or [backend]) and backend not in declaration.skip_on
-    )
-    return is_allowed and traits_of(backend).side_by_side
+    return backend in (declaration.only_on or [backend]) and backend not in declaration.skip_on
 
 
-def _seconds(item: pytest.Item) -> float:
-    """Long scenarios start first, so that the short ones fill the time beside them."""
-    if not isinstance(item, pytest.Function) or (declaration := declaration_of(item)) is None:
-        return 0.0
-    return request_of(item.config).lengths.get(f"{declaration.plan.source}::{item.originalname}", 0)
+def _is_excluded(item: pytest.Item) -> bool:
+    """Return whether a scenario's turn does nothing, so that it need not be a barrier."""
+    if not isinstance(item, pytest.Function) or declaration_of(item) is None:
+        return False
+    if item.get_closest_marker("skip") is None and _is_allowed(item):
+        return False
+    return item.get_closest_marker(EXCLUSIVE) is None and not setup_around(item)
 
 
 def _options(item: pytest.Function) -> Options:
@@ -291,9 +355,3 @@ def _options(item: pytest.Function) -> Options:
 
 def _name(item: pytest.Function) -> str:
     return f'"{title_of(item, imported_declaration(item))}"'
-
-
-def _discard(item: pytest.Function) -> None:
-    folder = folder_of(item)
-    alias_of(folder, _options(item)).unlink(missing_ok=True)
-    shutil.rmtree(folder, ignore_errors=True)

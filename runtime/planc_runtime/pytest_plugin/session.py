@@ -323,10 +323,12 @@ class Session:
         """Announce that a scenario waits, and later that it starts again."""
         self._unstarted[item.nodeid] = self._collected[item.stash[_KEY]]
         ended = progress_messages.Phase.ENDED
-        self._emit(progress_messages.ScenarioAdvanced(item.nodeid, ended, "waits to run alone"))
+        self._emit(
+            progress_messages.ScenarioAdvanced(item.nodeid, ended, "waits for its repetition")
+        )
 
     def notify(self, text: str) -> None:
-        self._emit(progress_messages.ImageAdvanced("", text, milestone=True))
+        self._emit(progress_messages.Notice("", text, milestone=True))
 
     def listener(self, node_id: str) -> Callable[[dict[str, Any]], None] | None:
         """Return the callback for a scenario's events, or None if no progress is written."""

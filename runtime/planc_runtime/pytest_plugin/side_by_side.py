@@ -41,9 +41,7 @@ class SideBySide:
 
         if sum(map(starts_cluster, session.items)) < 2:
             return None
-        # A limit on failures must stop at the same scenario as in sequence.
-        in_order = bool(config.getoption("maxfail"))
-        with closing(Scheduler(self._session, session.items, in_order=in_order)) as scheduler:
+        with closing(Scheduler(self._session, session.items)) as scheduler:
             self._scheduler = scheduler
             for item, following in scheduler.turns():
                 config.hook.pytest_runtest_protocol(item=item, nextitem=following)

@@ -67,13 +67,13 @@ class ScenarioAdvanced:
 
 
 @dataclass(frozen=True, slots=True)
-class ImageAdvanced:
-    """The build or pull of an image has advanced, or start-up is waiting for slow nodes."""
+class Notice:
+    """A line for the user: a build has advanced, a start is slow, or a scenario runs alone."""
 
     id: str
     text: str = ""
     milestone: bool = False
-    """True at its start and its end, which are printed and not only displayed."""
+    """True if it is printed, and not only displayed."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -104,6 +104,8 @@ class ScenarioResult:
     fails_any_run: bool = False
     """True if no gate may excuse the verdict."""
     build_failed: bool = False
+    discarded_runs: Sequence[str] = ()
+    """The descriptions of the runs that this one has replaced."""
 
     @classmethod
     def of(cls, node_id: str, summary: ScenarioSummary, folder: str) -> ScenarioResult:
@@ -126,6 +128,7 @@ class ScenarioResult:
             known_bug=summary.known_bug,
             fails_any_run=summary.fails_any_run,
             build_failed=summary.build_failed,
+            discarded_runs=tuple(map(str, summary.discarded_runs)),
         )
 
     @property
@@ -179,7 +182,7 @@ ProgressLine = (
     SessionStarted
     | ScenarioStarted
     | ScenarioAdvanced
-    | ImageAdvanced
+    | Notice
     | ScenarioResult
     | ErrorInTest
     | SessionError
@@ -190,7 +193,7 @@ _TYPES: dict[str, type[ProgressLine]] = {
     "session": SessionStarted,
     "begin": ScenarioStarted,
     "phase": ScenarioAdvanced,
-    "image": ImageAdvanced,
+    "image": Notice,
     "end": ScenarioResult,
     "test-error": ErrorInTest,
     "trouble": SessionError,
@@ -204,7 +207,7 @@ def of_event(node_id: str, event: Mapping[str, Any]) -> ProgressLine | None:
     """Return the message for an event of a running scenario, if a display needs one."""
     match event["kind"]:
         case "image":
-            return ImageAdvanced(node_id, event["text"], event["milestone"])
+            return Notice(node_id, event["text"], event["milestone"])
         case "phase":
             return ScenarioAdvanced(node_id, event["phase"], event["text"], run=event["run"])
         case "step":

@@ -197,6 +197,24 @@ class OtherRun(Record):
     workloads: list[WorkloadSummary] = Field(default_factory=list)
 
 
+class DiscardedRun(Record):
+    """A run beside other scenarios that a repetition has replaced."""
+
+    folder: str
+    """The subfolder with its files."""
+    is_starved: bool = False
+    """True if it lacked CPU time. Otherwise it was evicted, or followed a run that was."""
+    reason: str
+    """A clause that can follow "because"."""
+    verdict: ScenarioVerdict | None = None
+    """It is None if planc stopped the run before anything had failed."""
+    because: str = ""
+
+    def __str__(self) -> str:
+        outcome = ": ".join(filter(None, (self.verdict or "stopped", self.because)))
+        return f"repeated, because {self.reason}; {self.folder}/ has the earlier run ({outcome})"
+
+
 class ScenarioSummary(Record):
     version: int = 1
     """The format version. Files of the first release have none."""
@@ -246,6 +264,7 @@ class ScenarioSummary(Record):
     """The reason why the scenario is expected to fail, whatever its verdict is."""
     earlier_attempts: list[str] = Field(default_factory=list)
     """The failures after which a pytest plug-in ran the test again."""
+    discarded_runs: list[DiscardedRun] = Field(default_factory=list)
     duration: float = 0.0
     """Seconds on the controller's clock, which is simulated on sim."""
     wall: float = 0.0
@@ -309,6 +328,7 @@ class ScenarioSummary(Record):
             *([f"{killed} outlived the stop signal, and needed SIGKILL"] if killed else []),
             *([f"known bug{only}: {self.known_bug}"] if is_unsaid else []),
             *(f"attempt {n} failed: {text}" for n, text in enumerate(self.earlier_attempts, 1)),
+            *map(str, self.discarded_runs),
             *(text + run for text in shortfalls(self.faults)),
             *spared_code(self.faults),
         ]

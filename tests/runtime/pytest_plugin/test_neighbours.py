@@ -6,7 +6,7 @@ from dataclasses import replace
 
 import pytest
 
-from planc_runtime.backend_support.seat import Seat
+from planc_runtime.backend_support.seat import Cause, Seat
 from planc_runtime.engine.options import Options
 from planc_runtime.pytest_plugin.neighbours import Departure, Neighbours
 
@@ -25,6 +25,10 @@ cluster other { nodes 1 of built }
 client kv over http on port http {
   read(k) GET "/{k}"
 }
+client shell over exec {
+  note() run "true"
+}
+workload commands on one { client shell }
 workload load on one { client kv }
 """
 LOAD = "run load for 1s { crash one.n1 for 1s }\n"
@@ -34,6 +38,9 @@ SCENARIOS = {
     "availability": LOAD + "expect availability >= 99%",
     "step": 'let reply = http GET "http://{one.n1.ip}:8000/"\nexpect reply.latency < 1s',
     "throttle": "throttle cpu of one.n1 to 10% for 1s",
+    "call": "call shell.note() on one",
+    "commands": "run commands for 1s",
+    "python": 'python "own:note"()',
     "build": "crash other.n1",
 }
 
@@ -41,6 +48,7 @@ SCENARIOS = {
 @pytest.fixture
 def declared(project, planc):
     bodies = "".join(f'scenario "{name}" {{\n{body}\n}}\n' for name, body in SCENARIOS.items())
+    (project / "plans/own.py").write_text("def note(): ...\n")
     (project / "plans/small.plan").write_text(HEAD + bodies)
     assert (done := planc("compile")).status == 0, done.out + done.err
     names = runpy.run_path(str(project / "generated/test_small.py"))
@@ -61,8 +69,12 @@ def test_what_a_declaration_tells(declared, neighbours):
         "availability": "it judges availability",
         "step": "it judges the latency of a step",
         "throttle": "a throttled node must get its share of the CPU",
+        "call": "it runs a program in the project, where that may write any file",
+        "commands": "it runs a program in the project, where that may write any file",
+        "python": None,
         "build": None,
     }
+    assert "own:note" in reason(declared["python"], Options(backend="docker"), ())
     assert "`exclusive`" in reason(plain, LOCAL, ["exclusive"])
     assert "edited" in reason(replace(plain, stated_facts=None), LOCAL, ())
     for backend in ("external", "kubernetes", "a-plug-in"):
@@ -72,7 +84,7 @@ def test_what_a_declaration_tells(declared, neighbours):
 def test_a_build_waits_for_scenarios_that_do_not_have_it(declared, neighbours):
     seat = neighbours.admit(declared["recovery"])
     assert neighbours.admit(declared["build"]) is None
-    assert neighbours.leave(seat) == Departure(False, None)
+    assert neighbours.leave(seat) == Departure()
     assert all(neighbours.admit(declared["build"]) for _ in range(2))
 
 
@@ -81,10 +93,10 @@ def test_no_run_overtakes_an_evicted_one_and_an_innocent_one_stands(declared, ne
     first, second, third = (neighbours.admit(plain) for _ in range(3))
     assert not Seat(first).ask_for_host("a file")
     assert neighbours.admit(plain) is None
-    assert neighbours.leave(first) == Departure(True, "a file")
-    assert neighbours.leave(second) == Departure(False, None)
+    assert neighbours.leave(first) == Departure("a file", Cause.NEEDS_HOST)
+    assert neighbours.leave(second) == Departure()
     assert not Seat(third).ask_for_host("the same file")
-    assert neighbours.leave(third).repeat
+    assert neighbours.leave(third).cause
     assert neighbours.reason_to_run_alone(plain, LOCAL, ()) == "a file"
     assert Seat(neighbours.admit(plain)).ask_for_host("a file")
 
@@ -97,23 +109,21 @@ def test_a_claim_ends_with_its_run(declared, neighbours):
     assert Seat(third).claim("key", "")
 
 
-def test_a_log_that_is_read_voids_the_runs_that_overlapped(declared, neighbours, project):
-    first, second, third = (neighbours.admit(declared["recovery"]) for _ in range(3))
+def test_a_log_that_is_read_voids_the_runs_of_its_plan(declared, neighbours, project):
+    plain = declared["recovery"]
+    first, second, third = (neighbours.admit(plain) for _ in range(3))
+    foreign = neighbours.admit(replace(plain, plan=replace(plain.plan, source="other.plan")))
     (log := project / "wal.log").touch()
     Seat(first).note_log(str(log))
-    assert not neighbours.leave(first).repeat
+    assert not neighbours.leave(first).cause
     os.utime(log, (log.stat().st_atime + 1,) * 2)
-    assert neighbours.leave(second).repeat
+    assert neighbours.leave(second).cause is Cause.CONFLICT
+    assert not neighbours.leave(foreign).cause
     assert str(log) in neighbours.leave(third).reason
-    assert not neighbours.leave(neighbours.admit(declared["recovery"])).repeat
+    assert not any(neighbours.leave(e).cause for e in [neighbours.admit(plain) for _ in range(2)])
 
 
-def test_shared_files_are_used_in_the_order_of_the_plan(declared, neighbours):
-    plain = declared["recovery"]
-    longest = neighbours.admit(plain, 9, overtakes=True)
-    assert not Seat(longest).ask_for_host("a file")
-    assert neighbours.leave(longest).repeat
-    before, writer, reader = (neighbours.admit(plain, each) for each in range(3))
-    assert not Seat(writer).ask_for_host("a file")
-    assert [neighbours.eviction(each) for each in (before, reader)] == [None, "a file"]
-    assert [neighbours.leave(each).repeat for each in (writer, reader, before)] == [1, 1, 0]
+def test_a_run_that_had_a_neighbour_never_gets_the_host(declared, neighbours):
+    first, second = (neighbours.admit(declared["recovery"]) for _ in range(2))
+    neighbours.leave(second)
+    assert not Seat(first).ask_for_host("a file")

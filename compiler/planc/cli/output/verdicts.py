@@ -66,13 +66,16 @@ def show_table(console: Console, outcomes: Sequence[ScenarioResult]) -> None:
 
 
 def show_exemptions(console: Console, outcomes: Sequence[ScenarioResult]) -> None:
-    """Print the skips and the known bugs, which the table of flake rates does not explain."""
+    """Print the skips, known bugs and repetitions, which the table of flake rates leaves out."""
     for runs in by_scenario(outcomes).values():
         exempt = [each for each in runs if each.verdict in ("skipped", "xfailed")]
         for first in exempt[:1]:
             count = f"{first.verdict} in {len(exempt)} of {len(runs)} runs"
             text = f"{first.line}  {first.title}: {count}: {_first_line(first.because)}"
             _print(console, text, 2, STYLE[first.verdict])
+        for each in runs:
+            for text in each.discarded_runs:
+                _print(console, f"{each.line}  seed {each.seed}: {_first_line(text)}", 2, "yellow")
 
 
 def show_unavailable(console: Console, outcomes: Sequence[ScenarioResult], backend: str) -> None:

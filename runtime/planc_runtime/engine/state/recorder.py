@@ -11,6 +11,7 @@ from dataclasses import replace
 from pathlib import PurePosixPath
 from typing import Any
 
+from planc_runtime.backend_support.seat import Seat
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.debugger import inspect_frame
 from planc_runtime.engine.scenario_config import ScenarioConfig, locate_scenario
@@ -225,6 +226,8 @@ class Recorder:
             measured=verdict.measured,
         )
         if result is Result.FAILED:
+            if concern is Concern.SAFETY and Seat.current is not None:
+                Seat.current.note_violation()
             self.check_failed(location)
         if self._config.options.debug and result is Result.FAILED and not self.quiet:
             self._debug_here(f"{line}: {line.text or text}: {verdict.measured}")

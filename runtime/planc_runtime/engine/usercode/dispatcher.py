@@ -57,6 +57,12 @@ _BOOTSTRAP_CODE = (
 )
 
 
+def is_unguarded(reference: str, backend: str) -> bool:
+    """Return whether a function is the project's own, and runs where no guard sees its files."""
+    is_bundled = reference.partition(".")[0] in _OWN_PACKAGES
+    return not is_bundled and not traits_of(backend).guards_workers
+
+
 class UserCode:
     def __init__(
         self,
@@ -128,8 +134,7 @@ class UserCode:
             await self._find(reference, self.folders(service.folder), OBSERVER)
 
     def _keep_from_neighbours(self, reference: str) -> None:
-        is_bundled = reference.partition(".")[0] in _OWN_PACKAGES
-        if not is_bundled and not traits_of(self._config.options.backend).guards_workers:
+        if is_unguarded(reference, self._config.options.backend):
             require_host(f"{reference} runs in the project, where it may write any file")
 
     async def _find(

@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import PurePosixPath
 
 from planc_runtime.backend_support.file_reads import records_reads
-from planc_runtime.backend_support.seat import Seat
+from planc_runtime.backend_support.seat import Cause, Seat
 from planc_runtime.linux.sharing.accesses import Access, Use
 
 _MEMORY = "/dev/shm"
@@ -51,7 +51,8 @@ class SharingPolicy:
             return self._seat.claim(name, reason)
         if use in (Use.CREATE, Use.CREATE_PRIVATELY) and os.path.isdir(name):
             # `mkdir -p` tries every parent, but a neighbour's folder may be its lock.
-            return not self._seat.is_claimed_by_neighbour(name) or self.ask_for_host(reason)
+            is_free = not self._seat.is_claimed_by_neighbour(name)
+            return is_free or self.ask_for_host(reason, Cause.CONFLICT)
         if not (exists if use in (Use.CHANGE, Use.CONNECT) else os.path.isdir(folder)):
             return True  # The call is bound to fail.
         if use is Use.APPEND and _is_log(name):
@@ -59,8 +60,8 @@ class SharingPolicy:
             return True
         return self.ask_for_host(reason)
 
-    def ask_for_host(self, reason: str) -> bool:
-        self.has_host = self._seat.ask_for_host(reason)
+    def ask_for_host(self, reason: str, cause: Cause = Cause.NEEDS_HOST) -> bool:
+        self.has_host = self._seat.ask_for_host(reason, cause)
         return self.has_host
 
     def _is_private(self, path: str) -> bool:

@@ -151,11 +151,13 @@ class NodeSupervisor:
         from planc_runtime.backend_support.seat import Seat
         from planc_runtime.linux.sharing.guard import SharingGuard
         from planc_runtime.linux.sharing.policy import SharingPolicy
+        from planc_runtime.linux.sharing.signals import SignalWatch
 
         host = self._key.rpartition("#")[0]
         who = f"a program on {host}" if self._auxiliary else host
-        policy = SharingPolicy(Seat(Path(seat["folder"])), seat["own"], who, env)
-        SharingGuard(self._injector.broker, policy, others, self._evict)
+        own_seat = Seat(Path(seat["folder"]))
+        policy = SharingPolicy(own_seat, seat["own"], who, env)
+        SharingGuard(self._injector.broker, policy, SignalWatch(own_seat, who), others, self._evict)
         self._is_guarded = True
 
     def _evict(self) -> None:

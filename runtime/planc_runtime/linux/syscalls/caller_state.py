@@ -141,6 +141,12 @@ class Caller:
                     return self._on_host(path), int(fields[4])
         return "", 0
 
+    def blocks(self, number: int) -> bool:
+        """Return whether the thread has blocked a signal."""
+        with open(f"{self._proc}/status", "rb") as status:
+            mask = next(line.split()[1] for line in status if line.startswith(b"SigBlk:"))
+        return bool(int(mask, 16) >> (number - 1) & 1)
+
     def heap_end(self) -> int | None:
         """Return the end of the `brk` heap, or None if there is no heap yet."""
         with open(f"{self._proc}/maps", errors="surrogateescape") as maps:

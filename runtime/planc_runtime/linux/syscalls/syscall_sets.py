@@ -118,7 +118,17 @@ CONNECTIONS = (
 )
 """Calls that take an address. Sends on a connected socket have none and are not intercepted."""
 _CHANGES, _LOCK_EX = 0o3 | _CREATES_OR_TRUNCATES, 2
+_OWNER_COMMANDS = 8
+"""A bit that is set in the commands of `fcntl` that direct SIGIO, and in no frequent one."""
+SIGNALS = (
+    SyscallRule("rt_sigaction", ((1, _ANY_BIT),)),
+    SyscallRule("setitimer"),
+    SyscallRule("timer_settime"),
+    SyscallRule("fcntl", ((1, _OWNER_COMMANDS),)),
+)
+"""Calls that install a handler, or set up a source of frequent signals."""
 SHARING = (
+    *SIGNALS,
     SyscallRule("open", ((1, _CHANGES),)),
     SyscallRule("openat", ((2, _CHANGES),)),
     *(each for each in NAMES if not each.when),
@@ -127,7 +137,7 @@ SHARING = (
     SyscallRule("flock", ((1, _LOCK_EX),)),
     *(SyscallRule(each, ((0, _ANY_BIT),)) for each in ("shmget", "semget", "msgget")),
 )
-"""Calls by which a program can reach something that a scenario beside it sees."""
+"""Calls by which a program can reach something that a neighbour sees, and `SIGNALS`."""
 _INTERNET = 2
 """A bit that is set in AF_INET and AF_INET6, and in few other families."""
 SOCKETS = (SyscallRule("socket", ((0, _INTERNET),)),)
@@ -198,6 +208,7 @@ ARCHITECTURES = {
             "getdents": 78, "getdents64": 217,
             "mknod": 133, "mknodat": 259, "chmod": 90, "fchmodat": 268,
             "shmget": 29, "semget": 64, "msgget": 68, "mq_open": 240, "flock": 73,
+            "rt_sigaction": 13, "setitimer": 38, "timer_settime": 223, "fcntl": 72,
         },
     ),
     "aarch64": Architecture(
@@ -220,6 +231,7 @@ ARCHITECTURES = {
             "mount": 40, "umount2": 39, "sethostname": 161, "getdents64": 61,
             "mknodat": 33, "fchmodat": 53, "shmget": 194, "semget": 190, "msgget": 186,
             "mq_open": 180, "flock": 32,
+            "rt_sigaction": 134, "setitimer": 103, "timer_settime": 110, "fcntl": 25,
         },
     ),
 }  # fmt: skip

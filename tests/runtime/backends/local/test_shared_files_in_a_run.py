@@ -20,7 +20,7 @@ from planc_vocabulary import host_admission, host_load
 SESSION, STARTS = os.getpid(), Path(__file__).with_name("starts")
 host_admission.SPACING, host_admission.PERIOD = 0, 0.01
 host_load.HostLoad.read = lambda _: host_load.Reading(time.monotonic(), 0, 1e12)
-starved_runs.reason_to_repeat = lambda *_: ""
+starved_runs.lack_of_cpu = lambda *_: ""
 drive = Lifecycle._drive
 
 async def meet_first(self, parameters):
@@ -58,9 +58,6 @@ service app {{
   ready   GET "/" on http within 60s
 }}
 cluster one {{ nodes 1 of app }}
-client shell over exec {{
-  note() run "sh -c 'printf c >>order'"
-}}
 """
 VISIT = 'let reply = http GET "http://{{one.n1.ip}}:8000/{}"\nexpect reply.text == "{}"'.format
 
@@ -100,6 +97,6 @@ def test_a_database_in_the_project_is_written_as_in_sequence(starts, project):
 def test_a_command_and_python_in_the_project_run_once_and_in_order(starts, project):
     (project / "plans/own.py").write_text("def note():\n    open('order', 'a').write('b')\n")
     command = f"exec \"sh -c 'printf a >>{project}/order'\" on one.n1"
-    bodies = {"a": command, "b": 'python "own:note"()', "c": "call shell.note() on one"}
+    bodies = {"a": command, "b": 'python "own:note"()', "c": command.replace("f a", "f c")}
     _, repeated = starts(project, **{k: f"{VISIT('', 0)}\n{v}" for k, v in bodies.items()})
     assert (repeated, (project / "order").read_text()) == (["a", "b", "c"], "abc")

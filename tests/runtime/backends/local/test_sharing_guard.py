@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from planc_runtime.backend_support.file_reads import may_have_been_read, records_reads
-from planc_runtime.backend_support.seat import Seat
+from planc_runtime.backend_support.seat import Cause, Seat
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import HostCommand
 from planc_runtime.linux.detection import network_mode
@@ -105,6 +105,32 @@ def test_a_run_with_a_neighbour_is_stopped_before_it_shares(case, execute, proje
 def test_what_no_neighbour_sees_is_allowed(execute, session):
     Seat.take(session, "neighbour")
     assert (execute(HARMLESS), Seat.current.need) == (0, None)
+
+
+HANDLE = "import fcntl, signal as g; handle = lambda number: g.signal(number, lambda *_: None)\n"
+
+
+@pytest.mark.parametrize(
+    "source",
+    [
+        "handle(g.SIGALRM); g.setitimer(0, 9, 9)",
+        "g.setitimer(2, 9, 9); handle(g.SIGPROF)",
+        "handle(g.SIGALRM); [g.setitimer(0, 9) for _ in range(20)]",
+        "handle(g.SIGIO); fcntl.fcntl(os.pipe()[0], fcntl.F_SETOWN, os.getpid())",
+        "handle(g.SIGRTMIN + 1)",
+    ],
+)
+def test_frequent_signals_that_interrupt_calls_end_the_guard(source, execute):
+    assert (execute(HANDLE + source), Seat.current.cause) == (-9, Cause.SIGNALS)
+
+
+def test_the_handlers_of_nginx_are_only_noted(execute):
+    source = """
+handle(g.SIGALRM), handle(g.SIGIO), handle(g.SIGCHLD), g.pthread_sigmask(g.SIG_BLOCK, [g.SIGIO])
+fcntl.fcntl(os.pipe()[0], fcntl.F_SETOWN, os.getpid()), g.setitimer(0, 9)
+"""
+    assert (execute(HANDLE + source), Seat.current.need) == (0, None)
+    assert "SIGCHLD" in Seat.current.interruptible
 
 
 def test_a_run_without_neighbours_writes_and_keeps_them_away(execute, project, session):

@@ -1,0 +1,86 @@
+"""The record of what happened to a scenario beside others, in its folder and its summary."""
+
+from __future__ import annotations
+
+import shutil
+from contextlib import suppress
+from pathlib import Path
+
+from planc_runtime.history.verdict import Result
+from planc_runtime.results.summary import DiscardedRun, Reason, ScenarioSummary, ScenarioVerdict
+from planc_runtime.results.verdict_rule import Ending, set_verdict
+from planc_vocabulary.result_kinds import ResultKind
+
+
+class RunRecord:
+    def __init__(self, folder: Path, alias: Path) -> None:
+        self._folder, self._alias = folder, alias
+        self._kept = alias.with_name(f"{alias.name}-discarded")
+        self._discarded: list[DiscardedRun] = []
+
+    @property
+    def summary(self) -> ScenarioSummary | None:
+        return ScenarioSummary.find(self._folder)
+
+    def discard(self, reason: str, *, is_starved: bool = False, was_killed: bool = False) -> None:
+        """Move the last run out of the folder, which the next run empties."""
+        run = DiscardedRun(
+            folder=f"discarded-{len(self._discarded) + 1}", is_starved=is_starved, reason=reason
+        )
+        # The end of an evicted node is no finding.
+        if not was_killed and (summary := self.summary):
+            if summary.verdict is not ScenarioVerdict.INTERRUPTED:
+                run.verdict, run.because = summary.verdict, summary.because.partition("\n")[0]
+            elif failed := [e for e in summary.expectations if e.result is Result.FAILED]:
+                run.verdict, run.because = ScenarioVerdict.FAILED, failed[0].text.partition("\n")[0]
+        self.remark(f"this run does not count, because {reason}")
+        with suppress(OSError):
+            self._alias.unlink(missing_ok=True)
+            if not self._discarded:
+                shutil.rmtree(self._kept, ignore_errors=True)
+            self._kept.mkdir(parents=True, exist_ok=True)
+            shutil.move(self._folder, self._kept / run.folder)
+        self._discarded.append(run)
+
+    def attach_discarded(self) -> None:
+        """Put the discarded runs into the folder, after the last run or in its place."""
+        runs, self._discarded = self._discarded, []
+        if not runs:
+            return
+        with suppress(OSError):
+            self._folder.mkdir(parents=True, exist_ok=True)
+            for run in runs:
+                shutil.move(self._kept / run.folder, self._folder / run.folder)
+            self._kept.rmdir()
+        if summary := self.summary:
+            summary.discarded_runs = runs
+            self._write(summary)
+
+    def remark(self, text: str) -> None:
+        if summary := self.summary:
+            summary.remarks.insert(0, text)
+            self._write(summary)
+
+    def doubt_pass(self, eviction: str) -> None:
+        """Withdraw the pass of a repetition that did not do what its first run was evicted for."""
+        summary = self.summary
+        if summary and summary.verdict in (ScenarioVerdict.PASSED, ScenarioVerdict.XFAILED):
+            text = (
+                f"only the first run had to be stopped, because {eviction}; that may be the trace "
+                "of a rare failure, such as a crash dump\n"
+                "if it is routine, add `tags exclusive` to the scenario"
+            )
+            summary.reasons.append(Reason(kind=ResultKind.NOT_REPRODUCED, text=text))
+            set_verdict(summary, Ending.INCOMPLETE, text)
+            self._write(summary)
+
+    def remove(self) -> None:
+        """Remove all runs, so that the scenario counts as not run."""
+        self._discarded = []
+        self._alias.unlink(missing_ok=True)
+        for folder in (self._folder, self._kept):
+            shutil.rmtree(folder, ignore_errors=True)
+
+    def _write(self, summary: ScenarioSummary) -> None:
+        with suppress(OSError):
+            summary.write(self._folder)

@@ -1,0 +1,54 @@
+"""Tests of the rule for repeating a run that lacked CPU time."""
+
+import pytest
+
+from planc_runtime.history.verdict import Concern, Result
+from planc_runtime.pytest_plugin.starved_runs import lack_of_cpu
+from planc_runtime.results.summary import (
+    ExitSummary,
+    ExpectationSummary,
+    Reason,
+    ScenarioSummary,
+    WorkloadSummary,
+)
+from planc_vocabulary.result_kinds import ResultKind
+
+
+def checked(result: Result, concern: Concern, kind: ResultKind = ResultKind.CHECK) -> dict:
+    each = ExpectationSummary(line="", text="", result=result, concern=concern, kind=kind)
+    return {"expectations": [each]}
+
+
+@pytest.mark.parametrize(
+    ("verdict", "fields", "if_starved", "otherwise"),
+    [
+        ("passed", {}, True, False),
+        ("failed", checked(Result.FAILED, Concern.SERVICE), True, False),
+        ("failed", checked(Result.FAILED, Concern.LIVENESS), True, False),
+        ("failed", checked(Result.FAILED, Concern.LIVENESS, ResultKind.CRASH_LOOP), False, False),
+        ("failed", checked(Result.FAILED, Concern.SAFETY), False, False),
+        ("xfailed", checked(Result.XFAILED, Concern.SAFETY), False, False),
+        ("error", checked(Result.FAILED, Concern.SAFETY), False, False),
+        ("inconclusive", checked(Result.INCONCLUSIVE, Concern.SAFETY), True, False),
+        ("inconclusive", {"reasons": [Reason(kind=ResultKind.OVERLOAD, text="")]}, True, True),
+        ("error", {}, True, False),
+        ("error", {"exits": [ExitSummary(node="n1", at=0, status=-6)]}, False, False),
+        ("error", {"reasons": [Reason(kind=ResultKind.BUILD_FAILED, text="")]}, False, False),
+        ("skipped", {}, False, False),
+        ("interrupted", {}, False, False),
+    ],
+)
+def test_which_runs_are_repeated(verdict, fields, if_starved, otherwise):
+    run = ScenarioSummary(plan="", source="", title="", test="", verdict=verdict, **fields)
+    assert bool(lack_of_cpu(run, 0.6)) is if_starved
+    assert bool(lack_of_cpu(run, 0.2)) is otherwise
+
+
+@pytest.mark.parametrize("verdict", ["passed", "failed"])
+@pytest.mark.parametrize(
+    ("offered", "reached", "is_thin"), [(10, 10, False), (10, 7, True), (None, 900, True)]
+)
+def test_a_thin_load_lowers_the_limit_only_for_a_pass(verdict, offered, reached, is_thin):
+    loads = [WorkloadSummary(name="", offered=offered, reached=reached)]
+    run = ScenarioSummary(plan="", source="", title="", test="", verdict=verdict, workloads=loads)
+    assert bool(lack_of_cpu(run, 0.3)) is (is_thin and verdict == "passed")
