@@ -18,7 +18,7 @@ from planc_runtime.pytest_plugin import neighbours, scheduler
 from planc_runtime.pytest_plugin.execution import RESULT_AHEAD
 from planc_runtime.pytest_plugin.forked_run import Ending
 from planc_runtime.results.progress_messages import Phase, ScenarioAdvanced, encode
-from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
+from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 
 pytestmark = pytest.mark.only_on("Linux")
 LONG = ["idle"] * 9
@@ -69,7 +69,7 @@ class ScriptedRun:
         return 0
 
     def interrupt(self):
-        self.steps, self.summary.verdict = [], "interrupted"
+        self.steps, self.summary.verdict = [], ScenarioVerdict.INTERRUPTED
 
     def progress(self):
         match step := self.steps.pop(0) if self.steps else "end":
@@ -86,7 +86,7 @@ class ScriptedRun:
                 failure = ExpectationSummary(
                     line="", text="", result=Result.FAILED, concern=concern
                 )
-                self.summary.verdict, self.summary.expectations = "failed", [failure]
+                self.summary.verdict, self.summary.expectations = ScenarioVerdict.FAILED, [failure]
                 if self.seat and step == "violate":
                     self.seat.note_violation()
             case "end":

@@ -111,7 +111,7 @@ def test_a_starved_pass_is_repeated_alone_but_a_violation_stands(project, planc)
     assert "1 failed, 2 passed" in done.out
     assert '"c" runs alone, because' in done.out + done.err
     assert "repeated, because it waited" in done.out
-    for report in ("junit.xml", "scenarios/test_a/index.html"):
+    for report in ("junit.xml", "index.html"):
         assert "repeated, because it waited" in (project / "reports/small" / report).read_text()
     assert "does not count" in summary(project, "test_a/discarded-1").remarks[0]
 

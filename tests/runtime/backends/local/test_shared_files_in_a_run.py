@@ -90,7 +90,7 @@ def test_services_with_their_own_data_and_one_log_overlap(starts):
 
 def test_a_database_in_the_project_is_written_as_in_sequence(starts, project):
     output, repeated = starts(project, a=VISIT("", 0), b=VISIT("add", 1), c=VISIT("add", 2))
-    assert repeated == ["b", "c"]
+    assert repeated == ["b+", "c"]
     assert f"writes {project}/app.db, which scenarios would share" in output
 
 
@@ -99,4 +99,4 @@ def test_a_command_and_python_in_the_project_run_once_and_in_order(starts, proje
     command = f"exec \"sh -c 'printf a >>{project}/order'\" on one.n1"
     bodies = {"a": command, "b": 'python "own:note"()', "c": command.replace("f a", "f c")}
     _, repeated = starts(project, **{k: f"{VISIT('', 0)}\n{v}" for k, v in bodies.items()})
-    assert (repeated, (project / "order").read_text()) == (["a", "b", "c"], "abc")
+    assert (repeated, (project / "order").read_text()) == (["a+", "b", "c"], "abc")
