@@ -120,10 +120,13 @@ def test_a_change_to_anything_that_it_read_runs_the_command_again(project):
         (root / name).write_text(f"{content}\n")
     (root / "late/tool").chmod(0o755)
     (root / "current").symlink_to("one")
+    (root / "chosen").symlink_to("one")
     scripts = {
         "script": "echo a > out",
         "content": f"cat {root}/seed > out",
         "link": f"cat {root}/current > out",
+        "through": f"ln -s {root}/chosen l; cat l > out",
+        "mounts": f"cat /etc/mtab > /dev/null || true; cat {root}/seed > out",
         "absent": f"if [ -e {root}/extra ]; then echo b; else echo a; fi > out",
         "listed": f"ls {root}/steps > out",
         "program": f"PATH={root}/early:{root}/late tool > out",
@@ -139,8 +142,9 @@ def test_a_change_to_anything_that_it_read_runs_the_command_again(project):
     (root / "seed").write_text("b\n")
     os.utime(root / "seed", ns=(before.st_atime_ns, before.st_mtime_ns))
     (root / "script.sh").write_text("echo b > out\n")
-    (root / "current").unlink()
-    (root / "current").symlink_to("two")
+    for link in ("current", "chosen"):
+        (root / link).unlink()
+        (root / link).symlink_to("two")
     (root / "extra").touch()
     (root / "steps/b").touch()
     (root / "early/tool").write_text("echo b\n")
@@ -162,6 +166,9 @@ def test_nodes_share_no_identity_and_runs_share_no_data(project, cache):
     for file in cache.iterdir():
         os.truncate(file, file.stat().st_size // 2)
     assert KEPT in run(project, text)["db"][0]
+    for file in cache.iterdir():
+        file.write_bytes(b"?" + file.read_bytes()[1:])
+    assert KEPT in run(project, text)["db"][0]
     shutil.rmtree(cache)
     assert KEPT in run(project, text)["db"][0]
     assert run(project, text.replace("setup once", "setup always"))["db"][0] == ""
@@ -176,6 +183,80 @@ def test_a_scenario_with_a_fault_in_the_first_start_runs_the_command(project):
     said, out = run(project, text, fault)["db"]
     assert said == ""
     assert prepared not in out
+
+
+IS_OBSERVED = """import ctypes, sys
+libc = ctypes.CDLL(None, use_errno=True)
+libc.syscall(425, 0, None)  # io_uring_setup
+is_observed = ctypes.get_errno() == 38
+"""
+INTERRUPTED = """import os, signal
+open("out", "a").write("begun\\n")
+signal.signal(signal.SIGALRM, lambda *_: None)
+signal.setitimer(signal.ITIMER_REAL, 5e-5, 5e-5)
+for _ in range(5000):
+    if not os.path.exists("/etc"):
+        open("out", "a").write("missed\\n")
+        break
+signal.setitimer(signal.ITIMER_REAL, 0)
+"""
+
+
+@on_local
+def test_a_command_that_the_observer_has_disturbed_begins_again(project):
+    (project.root / "signals.py").write_text(INTERRUPTED)
+    text = services(project, "once", signals=f"{sys.executable} -IS {project.root}/signals.py")
+    first, second = (run(project, text)["signals"] for _ in range(2))
+    assert first[1] == second[1] == "begun\n"
+    assert COPIED in second[0]
+
+
+@on_local
+def test_a_command_that_needs_io_uring_runs_unobserved(project):
+    file = project.root / "ring.py"
+    file.write_text(f"{IS_OBSERVED}sys.exit(is_observed)")
+    if subprocess.run([sys.executable, "-IS", file], check=False).returncode:
+        pytest.skip("this kernel has no io_uring")
+    text = services(project, "once", ring=f"echo begun >> out; {sys.executable} -IS {file}")
+    for _ in range(2):
+        assert run(project, text)["ring"] == (
+            "ran, because it fails while planc observes it",
+            "begun\n",
+        )
+
+
+@on_local
+def test_no_copy_takes_the_directory_from_the_process_of_an_earlier_command(project):
+    text = services(project, "once", db="echo a > out")
+    helper = "setup always \"sh -c 'sleep 1000 &'\"\n setup once"
+    project.run(text.replace("setup once", helper), "expect db.n1.running", "local")
+    [log] = project.root.glob("reports/**/setups.log")
+    assert "an earlier command has left a process" in log.read_text()
+
+
+@on_local
+def test_a_folder_that_appears_meanwhile_keeps_the_result_from_being_used(project):
+    new, wait = project.root / "new", "for _ in $(seq 600); do {} && break; sleep 0.05; done"
+    text = services(
+        project,
+        "once",
+        waits=f"[ -d {new} ] || echo > looked; {wait.format(f'[ -d {new} ]')}; echo > out",
+        makes=f"{wait.format('find ../.. -name looked | grep -q .')}; mkdir {new}; echo > out",
+    )
+    assert "changed meanwhile" in run(project, text)["waits"][0]
+
+
+@on_local
+@pytest.mark.parametrize(("word", "runs"), [("", 2), ("once", 1)])
+def test_a_remark_names_a_copy_that_is_unasked_or_precedes_a_failure(project, word, runs):
+    text = services(project, word, db="echo a > out")
+
+    def has_remark(body: str) -> bool:
+        return any("`setup` of db_service" in e for e in project.run(text, body, "local").remarks)
+
+    assert not any(has_remark("expect not db.n1.running") for _ in range(runs))
+    assert has_remark("expect not db.n1.running")
+    assert has_remark("expect db.n1.running") == (word == "")
 
 
 def test_an_extension_replaces_the_words_with_the_commands(project):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass
 from enum import StrEnum
 from pathlib import Path
@@ -25,3 +26,5 @@ class SetupStep:
     """1 for the first `setup` of the service."""
     reuse: Reuse
     project: Path
+    report_copy: Callable[[], None]
+    """Called if a copy has replaced the command."""

@@ -10,6 +10,7 @@ from __future__ import annotations
 import asyncio
 import itertools
 import os
+from collections import defaultdict
 from collections.abc import Awaitable, Callable
 from dataclasses import replace
 from pathlib import Path
@@ -22,6 +23,8 @@ from planc_runtime.linux.host_faults.fault_rule_merging import State
 from planc_runtime.linux.supervisor.client import Incarnation, SupervisorClient
 
 RecordSync = Callable[[str | None], Awaitable[None]]
+_LAST_EXIT = 1.0
+"""The seconds to wait for the report that a finished command has left no process."""
 
 
 class SupervisedCommand:
@@ -50,6 +53,8 @@ class CommandLauncher:
         self._control = control
         self._directory = directory
         self._numbers = itertools.count(1)
+        self._ends: defaultdict[str, set[asyncio.Future[Any]]] = defaultdict(set)
+        """For each host, the ends of the commands that still have a process."""
 
     async def run(
         self,
@@ -78,8 +83,14 @@ class CommandLauncher:
         program = command_line.find_program(name, folder, env, root=root)
         is_sandboxed = launch is not None and launch.sandbox is not None
 
+        def empty_outputs() -> None:
+            for output in filter(None, (command.output, command.errors)):
+                output.write_bytes(b"")
+
         async def start(report: Path | None) -> SupervisedCommand:
             files: dict[str, Any] = {} if record_sync is None else {"command_syncs": True}
+            if command.setup is not None:
+                empty_outputs()
             if report is not None and launch is not None:
                 files["accesses"] = {"directory": str(launch.info.data), "report": str(report)}
                 files["defers_signals"] = True
@@ -97,6 +108,8 @@ class CommandLauncher:
                 auxiliary=True,
                 sandbox=is_sandboxed,
             )
+            self._ends[host].add(incarnation.ended)
+            incarnation.ended.add_done_callback(self._ends[host].discard)
             if record_sync is not None:
                 relay = asyncio.ensure_future(self._relay_syncs(incarnation, record_sync))
                 incarnation.ended.add_done_callback(lambda _: relay.cancel())
@@ -107,14 +120,14 @@ class CommandLauncher:
         from planc_runtime.backends.local.setups.configuration import Configuration
         from planc_runtime.backends.local.setups.runner import SetupRunner
 
-        for output in filter(None, (command.output, command.errors)):
-            output.touch()  # The caller reads it even if a copy replaces the command.
+        empty_outputs()  # The caller reads them even if a copy replaces the command.
         argv, file = [program, *arguments], self._directory / NAMES / f"{host}.hosts"
         hosts = file.read_text("utf-8") if file.exists() else ""
         config = Configuration(command.setup, argv, env, launch, self._directory, hosts)
-        return await SetupRunner(config, start).run(self._obstacle(bool(clock), is_sandboxed))
+        obstacle = await self._obstacle(host, bool(clock), is_sandboxed)
+        return await SetupRunner(config, start).run(obstacle)
 
-    def _obstacle(self, has_wrong_clock: bool, is_sandboxed: bool) -> str:
+    async def _obstacle(self, host: str, has_wrong_clock: bool, is_sandboxed: bool) -> str:
         """Return why no result of a `setup` command may be kept or used, if there is a reason."""
         if has_wrong_clock:
             return "a fault has changed the node's clock"
@@ -122,6 +135,9 @@ class CommandLauncher:
             return "the files of a `sandbox` belong to one scenario"
         if "slow_disk" not in self._control.capabilities:
             return "this host does not let planc observe system calls"
+        # Such a process would keep the files of the directory that a copy replaces.
+        if self._ends[host] and (await asyncio.wait(self._ends[host], timeout=_LAST_EXIT))[1]:
+            return "an earlier command has left a process"
         return ""
 
     async def _relay_syncs(self, command: Incarnation, record_sync: RecordSync) -> None:

@@ -8,7 +8,7 @@ import math
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from planc_runtime.clients.http_parser import HttpResponse as HttpResponse
 from planc_runtime.clients.tls.config import TlsConfig
@@ -46,6 +46,9 @@ from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.requests import Http
 from planc_runtime.plan.scope import Missing, Scope, StatusUnavailable
 from planc_vocabulary.cluster_tag import ClusterTag
+
+if TYPE_CHECKING:
+    from planc_runtime.interfaces.setups import Reuse
 
 _KILLED = -9
 """The exit status after SIGKILL."""
@@ -130,6 +133,8 @@ class ClusterNode:
         """Set when it is ready for the first time. A job is ready when it has completed."""
         self.failed_probe = ""
         """The reason why it failed the probe of the latest `ready(...)`, if it did."""
+        self.copied_setups: list[Reuse] = []
+        """The word of each `setup` that a copy has replaced."""
         self.starts = 0
         self.restarts = Restarts()
         self.version = version_name(service)

@@ -6,6 +6,7 @@ import asyncio
 import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass
+from functools import partial
 from itertools import zip_longest
 from typing import TYPE_CHECKING
 
@@ -105,7 +106,8 @@ class NodeStarter:
 
         lines = zip_longest(commands_in(node.service.setup), node.service.setup_reuse, fillvalue="")
         for number, (command, word) in enumerate(lines, start=1):
-            step = SetupStep(number, Reuse(word), self.config.root.absolute())
+            report_copy = partial(node.copied_setups.append, Reuse(word))
+            step = SetupStep(number, Reuse(word), self.config.root.absolute(), report_copy)
             must_run = is_under_test or step.reuse is Reuse.NEVER
             await self._run_setup(node, command, scope, None if must_run else step)
 

@@ -1,4 +1,4 @@
-"""Remarks on nodes that run the project's files: old programs, missing files and stray data."""
+"""Remarks on nodes that run the project's files: old programs, copied set-ups and stray data."""
 
 from __future__ import annotations
 
@@ -18,6 +18,7 @@ from planc_runtime.engine.startup.command_files import class_locations, named_fi
 from planc_runtime.engine.startup.stale_programs import libraries_of, newer_source
 from planc_runtime.engine.startup.stale_programs.files import closure, name_in
 from planc_runtime.engine.startup.start_advice import start_advice
+from planc_runtime.interfaces.setups import Reuse
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.output_folders import (
     is_cache_folder,
@@ -38,6 +39,7 @@ def add_remarks(
     if summary.verdict in (ScenarioVerdict.ERROR, ScenarioVerdict.FAILED):
         advice = (start_advice(each, config) for each in nodes)
         summary.because = "\n".join([summary.because, *dict.fromkeys(filter(None, advice))])
+    copies = list(_copied_setups(nodes, summary.verdict))
     nodes = list({each.service: each for each in nodes if each.starts}.values())
     tree = SourceTree(config.root)
     summary.old_programs = list(_old_programs(nodes, tree))
@@ -45,6 +47,22 @@ def add_remarks(
     if not config.options.verdict_only:
         found += _stray_data(nodes, tree, started)
     summary.remarks[:0] = dict.fromkeys(found)
+    summary.remarks += copies
+
+
+def _copied_setups(nodes: Sequence[ClusterNode], verdict: ScenarioVerdict) -> Iterator[str]:
+    """Name the copies that the plan has not asked for, and all that may explain a failure."""
+    has_failed = verdict in (ScenarioVerdict.ERROR, ScenarioVerdict.FAILED)
+    services = dict.fromkeys(
+        node.service.name
+        for node in nodes
+        if (node.copied_setups if has_failed else Reuse.IF_REPEATABLE in node.copied_setups)
+    )
+    if services:
+        yield (
+            f"a copy of an earlier result replaced the `setup` of {', '.join(services)} "
+            "(see setups.log; `setup always` prevents that)"
+        )
 
 
 def _old_programs(nodes: Sequence[ClusterNode], tree: SourceTree) -> Iterator[str]:

@@ -1,11 +1,13 @@
 """Observer of what a command reads, and of what it affects outside one directory.
 
-It decides nothing and changes no call. A copy of the directory can replace the command only if
-the report has no objection, and only while the files that the command read stay as they are.
+It refuses io_uring, through which a command would open files unseen, and changes no other call. A
+copy of the directory can replace the command only if the report has no objection, and only while
+the files that the command read stay as they are.
 """
 
 from __future__ import annotations
 
+import errno
 import functools
 import json
 import os
@@ -27,6 +29,8 @@ _USER_DATABASES = ("/run/nscd/", "/run/systemd/userdb/", "/var/lib/sss/pipes/")
 """The sockets that the C library asks for the names of users."""
 _NETLINK_DUMP = 0x300
 _MAX_PATHS = 50_000
+_MAX_LINKS = 40
+_ELF_32 = b"\x7fELF\x01"
 
 
 class Report(TypedDict):
@@ -37,8 +41,10 @@ class Report(TypedDict):
     """Paths outside the directory that did not exist, and that it may have created."""
     objection: str
     """An effect that no copy has, as the end of the sentence "it ...". Empty if there is none."""
-    is_complete: bool
-    """False if it used io_uring, through which it could have opened files unseen."""
+    was_interrupted: bool
+    """True if a signal ended a call's wait for the observer. `stat` can then fail with EINTR."""
+    was_refused: bool
+    """True if it asked for io_uring. Most programs then use ordinary calls."""
 
 
 class AccessObserver:
@@ -49,7 +55,10 @@ class AccessObserver:
         self._own = f"{os.path.realpath(directory)}/"
         self._spellings = (self._own, f"{directory}/")
         self._names = syscall_sets.numbers(syscall_sets.ACCESSES)
-        self._report = Report(read={}, listed=[], created=[], objection="", is_complete=True)
+        self._report = Report(
+            read={}, listed=[], created=[], objection="", was_interrupted=False, was_refused=False
+        )
+        self._next_id: int | None = None
         self._seen: set[tuple[str, PathUse]] = set()
         self._real_folder = functools.cache(os.path.realpath)
         self._created: set[str] = set()
@@ -64,6 +73,8 @@ class AccessObserver:
         if os.path.isfile(path) and os.access(path, os.R_OK):
             with open(path, "rb") as program:
                 line = program.readline(256)
+            if line.startswith(_ELF_32):
+                self._object("runs a 32-bit program, whose calls planc cannot see")
             if line.startswith(b"#!") and (words := line[2:].split()) and words[0][:1] == b"/":
                 self._use(os.fsdecode(words[0]), PathUse.READ)
 
@@ -72,6 +83,7 @@ class AccessObserver:
         if leaves_processes:
             self._object("leaves a process running")
         self._report["created"] = sorted(self._created)
+        self._report["was_interrupted"] |= self._broker.has_answered_too_late
         self._broker.gate = self._next_gate
         try:
             with open(self._file, "w", encoding="utf-8") as file:
@@ -83,7 +95,15 @@ class AccessObserver:
         self._report["objection"] = self._report["objection"] or reason
 
     def _pass(self, call: Call) -> None:
+        # The kernel numbers the calls, and drops one that is interrupted before it is received.
+        if self._next_id not in (None, call.id):
+            self._report["was_interrupted"] = True
+        self._next_id = call.id + 1
         if not self._report["objection"] and (name := self._names.get(call.number)):
+            if name == "io_uring_setup":
+                self._report["was_refused"] = True
+                self._broker.respond(call, errno.ENOSYS)
+                return
             try:
                 self._note(name, call)
             except (OSError, OverflowError, ValueError, struct.error):
@@ -124,8 +144,6 @@ class AccessObserver:
                 if at:
                     address = caller.memory(at, min(length, 128))
                     self._note_message(caller, address, caller.number(vectors) or 0)
-            case "io_uring_setup":
-                self._report["is_complete"] = False
             case "mount" | "umount2" | "sethostname":
                 self._object("changes its host")
 
@@ -160,15 +178,30 @@ class AccessObserver:
             return
         exists = os.path.lexists(real)
         if use is PathUse.READ or (use is PathUse.CREATE and exists):
-            self._report["read"].setdefault(
-                real if path.startswith(self._spellings) else path, exists
-            )
+            if not real.startswith(_KERNEL):  # As with /etc/mtab.
+                path = self._from_outside(path)
+                self._report["read"].setdefault(path, os.path.exists(path))
         elif exists:
             self._object(f"changes {real}, which is outside the node's directory")
         else:
             self._created.add(real)
         if len(self._report["read"]) > _MAX_PATHS:
             self._object(f"reads more than {_MAX_PATHS} files")
+
+    def _from_outside(self, path: str) -> str:
+        """Resolve the links within the directory. Those outside it may change, and so remain."""
+        for _ in range(_MAX_LINKS):
+            if not (own := next(filter(path.startswith, self._spellings), "")):
+                return path
+            parts = path.removeprefix(own).split("/")
+            for count in range(1, len(parts) + 1):
+                if os.path.islink(link := os.path.join(own, *parts[:count])):
+                    target = os.path.join(os.path.dirname(link), os.readlink(link))
+                    path = os.path.join(os.path.normpath(target), *parts[count:])
+                    break
+            else:
+                break
+        return os.path.realpath(path)
 
     def _note_message(self, caller: Caller, address: bytes, content: int) -> None:
         if _family(address) != socket.AF_NETLINK:

@@ -81,6 +81,10 @@ class SyscallBroker:
             self._interrupted = call.id
         return was_waiting
 
+    @property
+    def has_answered_too_late(self) -> bool:
+        return bool(self._interrupted)
+
     def is_waiting(self, call: Call) -> bool:
         return seccomp.is_waiting(self._listener, call)
 

@@ -13,7 +13,7 @@ from pathlib import Path
 from planc_runtime.interfaces.node import Launch
 from planc_runtime.interfaces.setups import Reuse, SetupStep
 
-_FORMAT = 1
+_FORMAT = 2
 _OF_THE_CALLER = frozenset({"_", "OLDPWD", "SHLVL"})
 """Variables in which a shell notes how it has started planc."""
 _OF_THE_RUN = frozenset({"PLANC_FILES", "PLANC_NODE_TMPDIR", "PLANC_TERMINAL", "PLANC_BUDGET"})
@@ -67,7 +67,8 @@ class Configuration:
     def key(self, before: str) -> str:
         """Return the key of the command in a directory with the digest `before`.
 
-        It names the node, so that no two nodes of a scenario share a random identity.
+        It names the node, so that no two nodes of a scenario share a random identity. A planted
+        bug reaches a command only through its arguments and its environment.
         """
         info = self.launch.info
         env = {
@@ -80,7 +81,7 @@ class Configuration:
         texts = [*self.argv, str(self.launch.cwd), *(f"{name}={env[name]}" for name in sorted(env))]
         facts = (
             (_FORMAT, self.step.reuse.value, before, len(self.argv), self._portable(texts)),
-            (self.launch.service, info.cluster, info.name, sorted(info.planted)),
+            (self.launch.service, info.cluster, info.name),
             "" if self._has_random_address else info.address,
             "" if self.is_asked_for else str(self.step.project),
             (os.geteuid(), os.getegid(), sorted(os.getgroups()), _umask(), tuple(os.uname())),

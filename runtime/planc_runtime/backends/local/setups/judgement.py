@@ -51,11 +51,10 @@ def record_of(report: Report, config: Configuration, started: float, ended: floa
     }
     found = {path: inputs.of_file(path) for path in (*read, *report["created"])}
     listings = {path: inputs.of_listing(path) for path in set(report["listed"])}
-    objection = report["objection"] or _objection(report, [*read, *listings], config)
+    objection = effect_of(report) or _unstable_input([*read, *listings], config)
     if not objection and (
-        any(was and found[path] == inputs.ABSENT for path, was in read.items())
-        or any(inputs.has_changed(path, started) for path in read)
-        or any(inputs.has_changed(path, started, is_listed=True) for path in listings)
+        any(was != os.path.exists(path) for path, was in read.items())
+        or _has_changed(read, listings, started)
     ):
         return None
     if objection:
@@ -66,14 +65,17 @@ def record_of(report: Report, config: Configuration, started: float, ended: floa
             if not inputs.has_changed(path, started) and not _is_below(path, config.run_values)
         }
         listings = {}
+    temporary = _spellings(config.places["temporary"]) if "temporary" in config.places else ()
     used = [
         *(path for path, was in read.items() if was or path not in report["created"]),
         *listings,
+        # What it has tried to remove from this project may exist in another.
+        *(path for path in report["created"] if not _is_below(path, temporary)),
     ]
     context = {
         name: place
         for name, place in config.places.items()
-        if any(_is_below(path, (place, os.path.realpath(place))) for path in used)
+        if any(_is_below(path, _spellings(place)) for path in used)
     }
     if "/etc/hosts" in read:
         context["hosts"] = config.context["hosts"]
@@ -81,15 +83,37 @@ def record_of(report: Report, config: Configuration, started: float, ended: floa
     return Record(started, ended, found, listings, context, config.seed, objection=objection)
 
 
-def _objection(report: Report, read: Iterable[str], config: Configuration) -> str:
-    for path in report["created"]:
-        if os.path.lexists(path):
-            return f"creates {path}, which is outside the node's directory"
+def effect_of(report: Report) -> str:
+    """Return an objection if the command has affected more than the node's directory."""
+    left = (path for path in report["created"] if os.path.lexists(path))
+    created = (f"creates {path}, which is outside the node's directory" for path in left)
+    return report["objection"] or next(created, "")
+
+
+def is_distorted(report: Report, status: int) -> bool:
+    """Return whether the command may have ended otherwise without the observer."""
+    return report["was_interrupted"] or (status != 0 and report["was_refused"])
+
+
+def had_same_inputs(earlier: Record, record: Record) -> bool:
+    """Return whether an earlier run, which may have been unobserved, found the same files."""
+    return not _has_changed(record.inputs, record.listings, earlier.started)
+
+
+def _has_changed(files: Iterable[str], listings: Iterable[str], since: float) -> bool:
+    return any(inputs.has_changed(path, since) for path in files) or any(
+        inputs.has_changed(path, since, is_listed=True) for path in listings
+    )
+
+
+def _spellings(folder: str) -> tuple[str, ...]:
+    return folder, os.path.realpath(folder)
+
+
+def _unstable_input(read: Iterable[str], config: Configuration) -> str:
     for path in read:
         if _is_below(path, config.run_values) or inputs.is_stream(path):
             return f"reads {path}, which differs from run to run"
-    if not report["is_complete"] and not config.is_asked_for:
-        return f"uses io_uring, which hides what it reads{_ASK}"
     return ""
 
 

@@ -11,7 +11,7 @@ import json
 import tempfile
 import time
 from collections.abc import Awaitable, Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TypeVar
 
@@ -19,11 +19,13 @@ from planc_runtime.backends.local.setups import judgement, packed_tree
 from planc_runtime.backends.local.setups.configuration import Configuration
 from planc_runtime.backends.local.setups.store import Record, Store
 from planc_runtime.interfaces.backend import RunningCommand
+from planc_runtime.linux.syscalls.access_observer import Report
 
 T = TypeVar("T")
 
 LOG = "setups.log"
 """The file in the scenario's directory that says what became of each command."""
+_NOT_COPYABLE = "what the earlier commands left cannot be copied"
 _FILE_CLOCK_LAG = 0.02
 """The seconds by which the time of a file can be behind the clock."""
 
@@ -59,7 +61,7 @@ class SetupRunner:
         try:
             tree = await _in_thread(packed_tree.scan, self._config.data, judgement.MAX_RESULT)
         except (OSError, packed_tree.NotCopyable):
-            return await self._run_plainly("what the earlier commands left cannot be copied")
+            return await self._run_plainly(_NOT_COPYABLE)
         self._before, self._key = tree.digest, self._config.key(tree.digest)
         self._times_before = {each.path: each.modified for each in tree.entries}
         record = await _in_thread(self._restore, store)
@@ -67,12 +69,15 @@ class SetupRunner:
             async with store.turn(self._key):
                 if (record := await _in_thread(self._restore, store)) is None:
                     return await self._observe(store)
-        if record is not None and record.objection:
+        if record is None:
+            return await self._measure(store)
+        if record.objection:
             return await self._run_plainly(f"it {record.objection}")
-        if record is None or not record.entries:
+        if not record.entries:
             return await self._observe(store)
         seconds, age = record.ended - record.started, time.time() - record.ended
         self._log(f"copied the result that took {seconds:.1f} s to prepare {age:.0f} s ago")
+        self._config.step.report_copy()
         return _Finished(0)
 
     async def _run_plainly(self, reason: str) -> RunningCommand:
@@ -84,22 +89,27 @@ class SetupRunner:
         with store.reading(self._key) as found:
             if found is None or not judgement.is_current(found[0], self._config, time.time()):
                 return None
-            (record, pack), data = found, self._config.data
-            if not record.entries:
-                return record
-            try:
-                with tempfile.TemporaryDirectory("", ".", data.parent, True) as folder:
-                    new, old = Path(folder, "new"), Path(folder, "old")
-                    packed_tree.unpack(self._as_of_now(record), pack, new)
-                    data.rename(old)
-                    try:
-                        new.rename(data)
-                    except OSError:
-                        old.rename(data)
-                        raise
-            except OSError:
+            record, pack = found
+            if record.entries and not self._replace_directory(self._as_of_now(record), pack):
                 return None
             return record
+
+    def _replace_directory(self, entries: list[packed_tree.Entry], pack: int) -> bool:
+        """Return False if the node's directory had to stay as it is."""
+        data = self._config.data
+        try:
+            with tempfile.TemporaryDirectory("", ".", data.parent, True) as folder:
+                new, old = Path(folder, "new"), Path(folder, "old")
+                packed_tree.unpack(entries, pack, new)
+                data.rename(old)
+                try:
+                    new.rename(data)
+                except OSError:
+                    old.rename(data)
+                    raise
+        except OSError:
+            return False
+        return True
 
     def _as_of_now(self, record: Record) -> list[packed_tree.Entry]:
         """Give the files the times that they would have if the command had just ended."""
@@ -111,32 +121,75 @@ class SetupRunner:
             for each in record.entries
         ]
 
-    async def _observe(self, store: Store) -> RunningCommand:
-        report = self._config.scenario.absolute() / f".command-{self._key}.json"
+    async def _finish(self, report: Path | None) -> int:
+        running = await self._start(report)
         try:
-            started = time.time()
-            running = await self._start(report)
-            try:
-                status = await running.wait()
-            except BaseException:
-                await running.kill()
-                raise
-            if status == 0:
-                self._log(await _in_thread(self._learn, store, report, started, time.time()))
-        finally:
-            report.unlink(missing_ok=True)
+            return await running.wait()
+        except BaseException:
+            await running.kill()
+            raise
+
+    async def _measure(self, store: Store) -> RunningCommand:
+        """Run a command unobserved. Most are too fast or change no file, and so stay unobserved."""
+        started = time.time()
+        if (status := await self._finish(None)) == 0:
+            record = Record(started, time.time(), {}, {}, {}, self._config.seed)
+            self._log(await _in_thread(self._learn, store, record))
         return _Finished(status)
 
-    def _learn(self, store: Store, report: Path, started: float, ended: float) -> str:
+    async def _observe(self, store: Store) -> RunningCommand:
+        with contextlib.ExitStack() as stack:
+            data = self._config.data
+            try:
+                pack = stack.enter_context(tempfile.TemporaryFile(dir=data.parent)).fileno()
+                before = await _in_thread(packed_tree.scan, data, judgement.MAX_RESULT, (), pack)
+            except (OSError, packed_tree.NotCopyable):
+                return await self._run_plainly(_NOT_COPYABLE)
+            started = time.time()
+            status, report = await self._run_observed()
+            has_failed = status != 0
+            if report and judgement.is_distorted(report, status):
+                if judgement.effect_of(report):
+                    self._log("was disturbed by planc's observer, and cannot be repeated")
+                elif await _in_thread(self._replace_directory, before.entries, pack):
+                    self._log("began again, because planc's observer had disturbed it")
+                    status = await self._finish(None)
+                else:
+                    report = None
+        if status == 0 and report:
+            record = await _in_thread(
+                judgement.record_of, report, self._config, started, time.time()
+            )
+            if record and has_failed:
+                record = replace(record, objection="fails while planc observes it")
+            self._log(await _in_thread(self._learn, store, record))
+        elif status == 0:
+            self._log("ran, and planc could not observe it")
+        return _Finished(status)
+
+    async def _run_observed(self) -> tuple[int, Report | None]:
+        file = self._config.scenario.absolute() / f".command-{self._key}.json"
+        try:
+            status = await self._finish(file)
+            with contextlib.suppress(OSError, ValueError):
+                return status, json.loads(file.read_bytes())
+            return status, None
+        finally:
+            file.unlink(missing_ok=True)
+
+    def _learn(self, store: Store, record: Record | None) -> str:
         """Store what a successful run has shown, and return the sentence for the log."""
+        if record is None:
+            return "ran, and a file that it read changed meanwhile"
         config = self._config
         try:
-            record = judgement.record_of(json.loads(report.read_bytes()), config, started, ended)
-            if record is None:
-                return "ran, and a file that it read changed meanwhile"
             with store.reading(self._key) as found, store.drafting() as draft:
-                earlier = found[0] if found and found[0].digest else None
-                if earlier and not judgement.is_current(earlier, config, time.time()):
+                # An unobserved run has no inputs, and can confirm no result.
+                earlier = found[0] if found and found[0].digest and record.inputs else None
+                if earlier and not (
+                    judgement.is_current(earlier, config, time.time())
+                    and judgement.had_same_inputs(earlier, record)
+                ):
                     earlier = None
                 if not record.objection:
                     record = judgement.with_result(

@@ -1,7 +1,7 @@
 """The user's cache of what is known about `setup` commands, with one file for each key.
 
-A file holds the packed result, if any, then a record as JSON, and then that record's length. It is
-synced before it gets its name, and any file may be deleted at any time.
+A file holds the packed result, if any, a record as JSON, that record's length, and their
+checksum. It is synced before it gets its name, and any file may be deleted at any time.
 """
 
 from __future__ import annotations
@@ -13,6 +13,7 @@ import json
 import os
 import tempfile
 import time
+import zlib
 from collections.abc import AsyncIterator, Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -24,7 +25,8 @@ MAX_FILES = 1000
 _PATIENCE = 120.0
 """Seconds to wait for another run. Two runs whose commands wait for other nodes could deadlock."""
 _POLL = 0.05
-_LENGTH = 8
+_LENGTH, _CHECKSUM = 8, 4
+_CHUNK = 1 << 20
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,8 +69,10 @@ class Store:
         with contextlib.ExitStack() as stack:
             try:
                 file = stack.enter_context((self._folder / key).open("rb"))
-                end = file.seek(-_LENGTH, os.SEEK_END)
+                end = file.seek(-_LENGTH - _CHECKSUM, os.SEEK_END)
                 length = int.from_bytes(file.read(_LENGTH))
+                if file.read() != _checksum(file.fileno(), end + _LENGTH):
+                    raise ValueError(key)
                 file.seek(end - length)
                 raw = json.loads(file.read(length))
                 record = Record(**{**raw, "entries": [Entry(*each) for each in raw["entries"]]})
@@ -136,9 +140,18 @@ class Draft:
         text = json.dumps({name: getattr(record, name) for name in record.__slots__}).encode()
         with open(self.pack, "ab", closefd=False) as file:
             file.write(text + len(text).to_bytes(_LENGTH))
+            file.flush()
+            file.write(_checksum(self.pack, file.tell()))
         if record.entries:
             os.fsync(self.pack)
         self.path.replace(self.path.with_name(key))
+
+
+def _checksum(descriptor: int, size: int) -> bytes:
+    value = 0
+    for start in range(0, size, _CHUNK):
+        value = zlib.crc32(os.pread(descriptor, min(_CHUNK, size - start), start), value)
+    return value.to_bytes(_CHECKSUM)
 
 
 def _try_lock(path: Path) -> int | None:
