@@ -76,7 +76,7 @@ class SessionRequest:
     direct: bool = False
     """Allows a fork server to run the only scenario without pytest, for its verdict alone."""
     side_by_side: bool = False
-    """Allows real scenarios to run at once while the host has idle time."""
+    """Allows scenarios to run at once while the host has idle time."""
     lengths: Mapping[str, float] = field(default_factory=dict)
     """The declared seconds of each `PLAN::TEST`."""
     stop_at: int | None = None

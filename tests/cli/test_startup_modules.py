@@ -24,9 +24,13 @@ def record(moment):
         for each in profile.getstats()
         if each.code.co_filename in own and each.code.co_name.isidentifier()
     )
-    with open(os.path.join(os.path.dirname(__file__), moment), "w") as file:
-        json.dump({"modules": list(sys.modules), "calls": calls, "listed": listed}, file)
+    row = {"moment": moment, "modules": list(sys.modules), "calls": calls, "listed": listed}
+    os.write(records, json.dumps(row).encode() + b"\\n")
     profile.enable()
+
+def end_fork(status, end=os._exit):
+    record("lane")
+    end(status)
 
 def audit(event, arguments):
     if event == "os.scandir":
@@ -35,9 +39,17 @@ def audit(event, arguments):
         record("before the session")
 
 profile, listed = cProfile.Profile(builtins=False, subcalls=False), []
+path = os.path.join(os.path.dirname(__file__), "records")
+records = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+os.register_at_fork(after_in_child=profile.clear)
+os._exit = end_fork
 atexit.register(record, "session" if "planc_runtime.forkserver" in sys.orig_argv else "command")
 sys.addaudithook(audit)
 profile.enable()
+"""
+TWO_CPUS = """
+from planc_vocabulary.system_calls import resources
+resources.idle_cpus = lambda: 2
 """
 MOST_OWN_MODULES = {"before the session": 19, "command": 228, "session": 678}
 """Import a new feature where it is used, instead of raising these."""
@@ -54,11 +66,17 @@ def test_the_demo_imports_and_calls_only_what_it_needs(tmp_path: Path) -> None:
     assert main(["compile", str(demo / "plans")]) == 0
     (tmp_path / "sitecustomize.py").write_text(RECORDER)
     variables = {"PYTHONPATH": str(tmp_path), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
-    variables["PYTEST_ADDOPTS"] = "-p planc_runtime.pytest_plugin"
+    (tmp_path / "two_cpus.py").write_text(TWO_CPUS)
+    variables["PYTEST_ADDOPTS"] = "-p planc_runtime.pytest_plugin -p two_cpus"
     command = [sys.executable, "-m", "planc", "run"]
     subprocess.run(command, cwd=demo, env=os.environ | variables, check=True)
 
-    records = {each: json.loads((tmp_path / each).read_text()) for each in MOST_OWN_MODULES}
+    rows = [*map(json.loads, (tmp_path / "records").read_text().splitlines())]
+    records = {each["moment"]: each for each in rows if each["moment"] != "lane"}
+    lanes, session = [each for each in rows if each["moment"] == "lane"], records["session"]
+    assert lanes
+    session["calls"] += sum(each["calls"] for each in lanes)
+    session["modules"] = {name for each in (session, *lanes) for name in each["modules"]}
     modules = {moment: record["modules"] for moment, record in records.items()}
     counts = {each: sum(n.startswith("planc") for n in names) for each, names in modules.items()}
     calls = {each: records[each]["calls"] for each in MOST_OWN_CALLS}

@@ -23,6 +23,27 @@ def usable_cpus() -> set[int]:
     return set(range(os.cpu_count() or 1))
 
 
+def idle_cpus() -> int:
+    """Return how many CPUs this process could fill at this instant, including its own.
+
+    Its parent does not count, because a command only prepares the report while its session runs.
+    """
+    with suppress(OSError, ValueError, IndexError):
+        runnable = int(_text("/proc/loadavg").split()[3].partition("/")[0])
+        runnable -= _text(f"/proc/{os.getppid()}/stat").rpartition(")")[2].split()[0] == "R"
+        count = min(len(usable_cpus()), (os.cpu_count() or 1) - (runnable - 1))
+        with suppress(OSError, ValueError):
+            quota, period = map(int, _text("/sys/fs/cgroup/cpu.max").split())
+            count = min(count, quota // period)
+        return max(1, count)
+    return 1
+
+
+def _text(path: str) -> str:
+    with open(path, encoding="utf-8", errors="replace") as file:
+        return file.read()
+
+
 def seconds_since_boot() -> float:
     if sys.platform == "linux":
         return time.clock_gettime(time.CLOCK_BOOTTIME)

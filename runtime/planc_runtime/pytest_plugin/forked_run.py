@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 import os
+import shutil
 import signal
 import sys
 import tempfile
@@ -16,15 +17,17 @@ import warnings
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import replace
-from typing import NamedTuple
+from typing import IO, NamedTuple
 
 import pytest
 
 from planc_runtime.engine.options import Options
+from planc_runtime.engine.scenario_folder import alias_of
 from planc_runtime.linux.process.libc import die_with_parent
 from planc_runtime.pytest_plugin.execution import (
     folder_of,
     imported_declaration,
+    options_of,
     run_item,
     secret_redactor,
     write_initial_summary,
@@ -72,7 +75,7 @@ class ForkedRun:
                 self._ending_file.flush()
 
         try:
-            self._process = _fork(work)
+            self._process = fork(work)
         finally:
             os.close(write_end)
 
@@ -126,7 +129,7 @@ class ForkedRun:
         return Ending(error=f"its process died with {cause} {exited.si_status}")
 
 
-def _fork(work: Callable[[], None]) -> int:
+def fork(work: Callable[[], None]) -> int:
     session = os.getpid()
     try:
         with warnings.catch_warnings():
@@ -146,26 +149,39 @@ def _fork(work: Callable[[], None]) -> int:
 
 
 def _run(item: pytest.Function, options: Options) -> Ending:
+    with tempfile.TemporaryFile("a+", encoding="utf-8", errors="replace") as output:
+        return run_capturing(item, options, output)
+
+
+def run_capturing(item: pytest.Function, options: Options, output: IO[str]) -> Ending:
+    """Run a scenario in a fork. Its standard streams go to `output`, which must be appended to."""
     waits = [0.0]
     ending, declaration = Ending(), imported_declaration(item)
-    with tempfile.TemporaryFile("a+", encoding="utf-8", errors="replace") as output:
-        for descriptor in (1, 2):
-            os.dup2(output.fileno(), descriptor)
-        try:
-            # The same error recurs in the run, where it is reported.
-            with suppress(Exception):
-                write_initial_summary(item, declaration)
-            run_item(item, declaration, replace(options, on_cpu_wait=waits.append))
-        except (KeyboardInterrupt, pytest.exit.Exception):
-            ending = Ending(is_interrupted=True)
-        except pytest.fail.Exception as error:
-            ending = Ending(error=str(error))
-        except BaseException as error:
-            traceback.print_exc()
-            ending = Ending(error="".join(traceback.format_exception_only(error)).strip())
-        for stream in (sys.stdout, sys.stderr):
-            stream.flush()
-        output.seek(0)
-        # Only this process knows the secrets that the scenario has named while it ran.
-        message, text = secret_redactor().data([ending.error, output.read()])
+    output.truncate(0)
+    for descriptor in (1, 2):
+        os.dup2(output.fileno(), descriptor)
+    try:
+        # The same error recurs in the run, where it is reported.
+        with suppress(Exception):
+            write_initial_summary(item, declaration)
+        run_item(item, declaration, replace(options, on_cpu_wait=waits.append))
+    except (KeyboardInterrupt, pytest.exit.Exception):
+        ending = Ending(is_interrupted=True)
+    except pytest.fail.Exception as error:
+        ending = Ending(error=str(error))
+    except BaseException as error:
+        traceback.print_exc()
+        ending = Ending(error="".join(traceback.format_exception_only(error)).strip())
+    for stream in (sys.stdout, sys.stderr):
+        stream.flush()
+    output.seek(0)
+    # Only this process knows the secrets that the scenario has named while it ran.
+    message, text = secret_redactor().data([ending.error, output.read()])
     return ending._replace(error=message, output=text, cpu_wait=max(waits))
+
+
+def discard(item: pytest.Function) -> None:
+    """Remove the files of a run that does not count."""
+    folder = folder_of(item)
+    alias_of(folder, options_of(item, imported_declaration(item))).unlink(missing_ok=True)
+    shutil.rmtree(folder, ignore_errors=True)

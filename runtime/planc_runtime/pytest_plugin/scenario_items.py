@@ -89,6 +89,12 @@ def declaration_of(item: object) -> ScenarioDeclaration | None:
     return getattr(getattr(item, "function", None), DECLARATION, None)
 
 
+def may_be_skipped(item: pytest.Item) -> bool:
+    """Return whether a mark may keep a test from running."""
+    marks = item.iter_markers()
+    return any(e.name in ("skip", "skipif") or not e.kwargs.get("run", True) for e in marks)
+
+
 def title_of(item: pytest.Item, declaration: ScenarioDeclaration) -> str:
     """Return a scenario's title, with the values of this test's table row filled in."""
     title = declaration.title

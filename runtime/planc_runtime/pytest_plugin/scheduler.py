@@ -37,7 +37,7 @@ from planc_runtime.pytest_plugin.forked_run import ForkedRun
 from planc_runtime.pytest_plugin.neighbours import Departure, Neighbours
 from planc_runtime.pytest_plugin.project_setup import setup_around
 from planc_runtime.pytest_plugin.run_records import RunRecord
-from planc_runtime.pytest_plugin.scenario_items import declaration_of, title_of
+from planc_runtime.pytest_plugin.scenario_items import declaration_of, may_be_skipped, title_of
 from planc_runtime.pytest_plugin.session import Session
 from planc_runtime.pytest_plugin.starved_runs import have_competed, lack_of_cpu
 from planc_runtime.results.progress_messages import Phase, ScenarioAdvanced, decode
@@ -327,8 +327,7 @@ def starts_cluster(item: pytest.Item) -> bool:
     """Return whether a test runs a scenario on a backend that gives each its own cluster."""
     if not isinstance(item, pytest.Function) or (declaration := declaration_of(item)) is None:
         return False
-    marks = list(item.iter_markers())
-    if any(e.name in ("skip", "skipif") or not e.kwargs.get("run", True) for e in marks):
+    if may_be_skipped(item):
         return False
     return _is_allowed(item) and traits_of(options_of(item, declaration).backend).side_by_side
 

@@ -1,4 +1,4 @@
-"""Pytest plug-in with which `planc run` runs real scenarios at once while the host has idle time.
+"""Pytest plug-in with which `planc run` runs scenarios at once while the host has idle time.
 
 A scenario runs ahead of its test, in a fork. When it has ended, its test goes through pytest's
 usual protocol and takes the result, so reports, marks and `-x` work as without forks. All other
@@ -7,27 +7,35 @@ tests run in the session's process while no fork exists.
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Generator
 from contextlib import closing
 from typing import TYPE_CHECKING
 
 import pytest
 
+from planc_runtime.pytest_plugin.execution import RESULT_AHEAD
 from planc_runtime.pytest_plugin.project_setup import has_own_loop
-from planc_runtime.pytest_plugin.session import Session
+from planc_runtime.pytest_plugin.scenario_items import declaration_of
+from planc_runtime.pytest_plugin.session import Session, request_of
 from planc_vocabulary.system_calls.processes import FORKS_ANY_WORK
+from planc_vocabulary.system_calls.resources import idle_cpus
 
 if TYPE_CHECKING:
     from planc_runtime.pytest_plugin.scheduler import Scheduler
+    from planc_runtime.pytest_plugin.simulation_lanes import SimulationLanes
 
 _IN_SEQUENCE = ("collectonly", "setuponly", "usepdb", "trace", "stepwise", "cov_source")
 """The options of pytest and its plug-ins that need each test to run in this process."""
+_WORTH_A_FORK = 10.0
+"""The simulated seconds of load that take longer than the start of a lane."""
 
 
 class SideBySide:
     def __init__(self, session: Session) -> None:
         self._session = session
         self._scheduler: Scheduler | None = None
+        self._lanes: SimulationLanes | None = None
 
     def pytest_runtestloop(self, session: pytest.Session) -> bool | None:
         config = session.config
@@ -36,6 +44,10 @@ class SideBySide:
         if is_chosen or session.testsfailed or len(session.items) < 2 or not FORKS_ANY_WORK:
             return None
         if any(config.getoption(name, None) for name in _IN_SEQUENCE) or has_own_loop(config):
+            return None
+        request = request_of(config)
+        if request.backend == "sim" and not (request.stack_backend and _has_stack(session)):
+            self._start_lanes(session)
             return None
         from planc_runtime.pytest_plugin.scheduler import Scheduler, starts_cluster
 
@@ -52,9 +64,63 @@ class SideBySide:
                     raise session.Interrupted(session.shouldstop)
         return True
 
+    def _start_lanes(self, session: pytest.Session) -> None:
+        request = request_of(session.config)
+        if request.coverage or request.skip_known_bugs or _is_traced():
+            return
+        lengths = [_seconds_of_load(each) for each in session.items]
+        if sum(lengths) - max(lengths) >= _WORTH_A_FORK and (count := idle_cpus()) > 1:
+            from planc_runtime.pytest_plugin.simulation_lanes import SimulationLanes
+
+            self._lanes = SimulationLanes(self._session, session.items)
+            self._lanes.start(count)
+
+    @pytest.hookimpl(wrapper=True)
+    def pytest_runtest_setup(self, item: pytest.Item) -> Generator[None]:
+        try:
+            return (yield)
+        except BaseException:
+            # In sequence, the scenario would not have run.
+            if self._lanes is not None and RESULT_AHEAD in item.stash:
+                self._lanes.close()
+            raise
+
+    @pytest.hookimpl(wrapper=True, tryfirst=True)
+    def pytest_sessionfinish(self) -> Generator[None]:
+        if self._lanes is not None:
+            self._lanes.close()
+        return (yield)
+
     @pytest.hookimpl(wrapper=True)
     def pytest_pyfunc_call(self, pyfuncitem: pytest.Function) -> Generator[None, object, object]:
+        if self._lanes is not None:
+            self._lanes.await_result(pyfuncitem)
         if self._scheduler is None:
             return (yield)
         with self._scheduler.calling(pyfuncitem):
             return (yield)
+
+
+def _has_stack(session: pytest.Session) -> bool:
+    from planc_runtime.plan.entities import uses_compose
+
+    return any(uses_compose(e.clusters) for e in map(declaration_of, session.items) if e)
+
+
+def _is_traced() -> bool:
+    """Return whether a debugger or a measurement of coverage is attached to this process."""
+    if sys.version_info >= (3, 12):
+        tools = (sys.monitoring.DEBUGGER_ID, sys.monitoring.COVERAGE_ID)
+        if any(map(sys.monitoring.get_tool, tools)):
+            return True
+    return sys.gettrace() is not None
+
+
+def _seconds_of_load(item: pytest.Item) -> float:
+    """Estimate the work of a simulated test. One without a load costs about a second of one."""
+    if not isinstance(item, pytest.Function) or (declaration := declaration_of(item)) is None:
+        return 0.0
+    if declaration.stated_facts is not None and not declaration.stated_facts.workloads:
+        return 1.0
+    name = f"{declaration.plan.source}::{item.originalname}"
+    return max(1.0, request_of(item.config).lengths.get(name, 0.0))

@@ -205,8 +205,7 @@ class _Run:
 
     def request(self) -> RunRequest:
         options = self.options
-        is_real = _backends(options, self.selection) != ["sim"]
-        side_by_side = is_real and not (options.n or options.dask or options.hold)
+        side_by_side = not (options.n or options.dask or options.hold)
         return RunRequest(
             root=self.project.root,
             run_id=self.id,
