@@ -13,7 +13,7 @@ import pytest
 from planc.cli.main import main
 
 RECORDER = """
-import atexit, cProfile, json, os, sys
+import atexit, cProfile, fcntl, json, os, sys
 
 def record(moment):
     profile.disable()
@@ -40,7 +40,8 @@ def audit(event, arguments):
 
 profile, listed = cProfile.Profile(builtins=False, subcalls=False), []
 path = os.path.join(os.path.dirname(__file__), "records")
-records = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND)
+# A lane may open no such file, and a session renumbers its low descriptors.
+records = fcntl.fcntl(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND), fcntl.F_DUPFD, 200)
 os.register_at_fork(after_in_child=profile.clear)
 os._exit = end_fork
 atexit.register(record, "session" if "planc_runtime.forkserver" in sys.orig_argv else "command")

@@ -14,7 +14,6 @@ from dataclasses import replace
 from math import inf
 from typing import NamedTuple
 
-from planc_runtime.clients.http_cookie_dates import parse_cookie_date
 from planc_runtime.clients.http_parser import CookieLines
 from planc_runtime.clients.spec import HttpRequest
 
@@ -151,8 +150,10 @@ def _lifetime(attributes: Sequence[tuple[str, str]], date: str | None) -> float:
     for name, text in reversed(attributes):
         if name == "max-age" and _MAX_AGE.fullmatch(text):
             return float(text)
-    for name, text in reversed(attributes):
-        if name == "expires" and (expires := parse_cookie_date(text)) is not None:
+    for text in (text for name, text in reversed(attributes) if name == "expires"):
+        from planc_runtime.clients.http_cookie_dates import parse_cookie_date
+
+        if (expires := parse_cookie_date(text)) is not None:
             now = parse_cookie_date(date or "")
             return expires - (time.time() if now is None else now)
     return inf

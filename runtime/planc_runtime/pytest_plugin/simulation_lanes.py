@@ -26,6 +26,7 @@ from _pytest.warnings import catch_warnings_for_item
 
 import planc_runtime.engine.run
 import planc_runtime.pytest_plugin.project_patches  # noqa: F401  (once, and not in each lane)
+from planc_runtime.backends.sim.code_cache import CODE_CACHE
 from planc_runtime.backends.sim.host_guard import HostGuard, sees_all_loaded_code
 from planc_runtime.backends.sim.stdlib_patching import install
 from planc_runtime.engine.scenario_folder import alias_of
@@ -234,7 +235,7 @@ def _prepare_once() -> None:
     """Do what each lane would otherwise repeat."""
     ScenarioSummary.model_rebuild()
     with install():
-        pass
+        CODE_CACHE.share()
     resume_collections()
     for stream in (sys.stdout, sys.stderr):
         stream.flush()

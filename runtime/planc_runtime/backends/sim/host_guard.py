@@ -20,7 +20,7 @@ from planc_runtime.backends.sim.real_filesystem import path_of, real, status
 from planc_runtime.backends.sim.sqlite.vfs import NAME as SIMULATED_VFS
 
 _WRITING = os.O_WRONLY | os.O_RDWR | os.O_CREAT | os.O_TRUNC
-_UNAUDITED = frozenset({"_dbm", "_gdbm", "_multiprocessing", "_posixshmem"})
+_UNAUDITED = frozenset({"_dbm", "_gdbm", "multiprocessing.shared_memory"})
 """These parts of the standard library create files without an audit event."""
 _BEYOND_THE_PROCESS = (
     "builtins.breakpoint", "builtins.input", "fcntl.ioctl", "os.exec", "os.fork", "os.forkpty",
