@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import json
 import os
-import shutil
 import signal
 import sys
 import tempfile
@@ -22,12 +21,10 @@ from typing import IO, NamedTuple
 import pytest
 
 from planc_runtime.engine.options import Options
-from planc_runtime.engine.scenario_folder import alias_of
 from planc_runtime.linux.process.libc import die_with_parent
 from planc_runtime.pytest_plugin.execution import (
     folder_of,
     imported_declaration,
-    options_of,
     run_item,
     secret_redactor,
     write_initial_summary,
@@ -178,10 +175,3 @@ def run_capturing(item: pytest.Function, options: Options, output: IO[str]) -> E
     # Only this process knows the secrets that the scenario has named while it ran.
     message, text = secret_redactor().data([ending.error, output.read()])
     return ending._replace(error=message, output=text, cpu_wait=max(waits))
-
-
-def discard(item: pytest.Function) -> None:
-    """Remove the files of a run that does not count."""
-    folder = folder_of(item)
-    alias_of(folder, options_of(item, imported_declaration(item))).unlink(missing_ok=True)
-    shutil.rmtree(folder, ignore_errors=True)

@@ -10,6 +10,7 @@ from __future__ import annotations
 import json
 import os
 import select
+import shutil
 import signal
 import struct
 import sys
@@ -37,7 +38,7 @@ from planc_runtime.pytest_plugin.execution import (
     imported_declaration,
     options_of,
 )
-from planc_runtime.pytest_plugin.forked_run import discard, fork, run_capturing
+from planc_runtime.pytest_plugin.forked_run import fork, run_capturing
 from planc_runtime.pytest_plugin.project_setup import setup_around
 from planc_runtime.pytest_plugin.scenario_items import declaration_of, may_be_skipped
 from planc_runtime.pytest_plugin.session import Session
@@ -143,7 +144,7 @@ class SimulationLanes:
             if RESULT_AHEAD in item.stash:
                 del item.stash[RESULT_AHEAD]
             if item in self._ahead and item is not awaited:
-                discard(item)
+                _discard(item)
 
     def _result(self, item: pytest.Function) -> ScenarioSummary:
         print(self._outputs.pop(item), end="")
@@ -223,6 +224,12 @@ def _run(item: pytest.Function, guard: HostGuard, output: IO[str]) -> str | None
     with catch_warnings_for_item(item.config, item.ihook, "runtest", item):
         ending = run_capturing(item, replace(options, seat=_NO_SEAT), output)
     return None if ending.error or ending.is_interrupted else ending.output
+
+
+def _discard(item: pytest.Function) -> None:
+    folder = folder_of(item)
+    alias_of(folder, options_of(item, imported_declaration(item))).unlink(missing_ok=True)
+    shutil.rmtree(folder, ignore_errors=True)
 
 
 def _is_plain_simulation(item: pytest.Function) -> bool:

@@ -12,6 +12,8 @@ from pathlib import Path
 
 import pytest
 
+from planc.cli.main import main
+
 pytestmark = [pytest.mark.process, pytest.mark.only_on("Linux")]
 
 CPUS = """
@@ -19,6 +21,12 @@ import os
 from planc_runtime.pytest_plugin import side_by_side
 side_by_side.idle_cpus = lambda: int(os.environ["CPUS"])
 side_by_side._WORTH_A_FORK = 0
+"""
+NO_RUN_IN_THE_SESSION = """
+from planc_runtime.pytest_plugin import execution, simulation_lanes
+def refuse(*_):
+    raise AssertionError("ran in the session")
+execution.run_item = refuse
 """
 SIGN_OF_WAITING = """
 from planc_runtime.pytest_plugin.simulation_lanes import SimulationLanes
@@ -117,6 +125,15 @@ def test_lanes_give_way_to_the_session_before_a_shared_write(tmp_path: Path) -> 
     first, second, third, fourth = processes(tmp_path, 4)
     assert third == fourth
     assert third not in (first, second)
+
+
+def test_a_violation_of_safety_stays_in_its_lane(tmp_path: Path) -> None:
+    assert main(["init", str(tmp_path)]) == 0
+    (tmp_path / "cpus.py").write_text(CPUS + NO_RUN_IN_THE_SESSION)
+    output = run(tmp_path, 2, "--plant", "stale_read")
+    assert "2 failed" in output
+    assert "linearizable" in output
+    assert "ran in the session" not in output
 
 
 def test_scenarios_after_a_limit_on_failures_have_not_run(tmp_path: Path) -> None:

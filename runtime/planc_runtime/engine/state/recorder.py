@@ -226,7 +226,9 @@ class Recorder:
             measured=verdict.measured,
         )
         if result is Result.FAILED:
-            if concern is Concern.SAFETY and Seat.current is not None:
+            # An evicted simulation is repeated with the same history, so it loses no finding.
+            is_real = not traits_of(self._config.options.backend).simulated
+            if concern is Concern.SAFETY and Seat.current is not None and is_real:
                 Seat.current.note_violation()
             self.check_failed(location)
         if self._config.options.debug and result is Result.FAILED and not self.quiet:
