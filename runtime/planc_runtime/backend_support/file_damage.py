@@ -12,7 +12,6 @@ from pathlib import Path
 from random import Random
 from typing import NamedTuple
 
-from planc_runtime.backend_support.installed_code import InstalledCode, describe_spared
 from planc_runtime.interfaces.backend import Damage
 from planc_runtime.interfaces.fault_evidence import Effect, Evidence, installed, skipped
 
@@ -57,6 +56,8 @@ def matching_code(
     data: Path, pattern: str, ready: float, volumes: Volumes | None = None
 ) -> frozenset[str]:
     """Return the matching files that damage spares: code, unless the pattern selects only code."""
+    from planc_runtime.backend_support.installed_code import InstalledCode
+
     roots = {"": data} | {f"{point}/": folder for point, folder in (volumes or {}).items()}
     code = {start: InstalledCode(root, ready, start[:-1]) for start, root in roots.items()}
 
@@ -70,6 +71,8 @@ def matching_code(
 
 
 def with_spared(evidence: Evidence, spared: Collection[str]) -> Evidence:
+    from planc_runtime.backend_support.installed_code import describe_spared
+
     return replace(evidence, spared=describe_spared(spared))
 
 

@@ -14,7 +14,6 @@ from random import Random
 from typing import Any, NamedTuple
 
 from planc_runtime.backend_support.fault_effect_reports import power_cut_effect
-from planc_runtime.backend_support.installed_code import describe_spared
 from planc_runtime.backend_support.torn_writes import SECTOR, DirtyFile, Tear, tear
 from planc_runtime.interfaces.fault_evidence import Evidence, InjectionStatus
 from planc_vocabulary.disk_outcomes import ChosenOutcome, DiskOutcome
@@ -219,6 +218,8 @@ class Loss(NamedTuple):
 
 def with_changes(evidence: Evidence, node: str, loss: Loss) -> Evidence:
     """Add what a power cut rolled back, spared and could not do to its evidence."""
+    from planc_runtime.backend_support.installed_code import describe_spared
+
     shortfall = _SHORTFALLS[loss.missed] if loss.missed else ""
     evidence = replace(evidence, effect=power_cut_effect(node, loss.seen, shortfall))
     if not loss.matched:

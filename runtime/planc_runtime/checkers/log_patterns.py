@@ -13,7 +13,6 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from planc_runtime.checkers.log_traceback_parser import exception_name
 from planc_runtime.checkers.operation_formatting import plural, seconds
 from planc_runtime.history.log_timestamps import LogSizes
 from planc_runtime.history.verdict import Result, Verdict
@@ -107,6 +106,8 @@ def no_line_matches(
 def _verdict(
     found: Sequence[Line], unread: Sequence[str], count: int, logs: int, wanted: str
 ) -> Verdict:
+    from planc_runtime.checkers.log_traceback_parser import exception_name
+
     scanned = f"{plural(count, 'line')} of {plural(logs, 'log')}"
     if not found:
         if unread:

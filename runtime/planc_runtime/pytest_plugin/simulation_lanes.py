@@ -16,7 +16,7 @@ import struct
 import sys
 import tempfile
 from collections import defaultdict, deque
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
@@ -103,7 +103,8 @@ class SimulationLanes:
             self.close()
             return
         for item in self._items:
-            item.stash[RESULT_AHEAD] = partial(self._result, item)
+            result: Callable[[], ScenarioSummary] = partial(self._result, item)
+            item.stash[RESULT_AHEAD] = result
 
     def await_result(self, item: pytest.Function) -> None:
         """Return when the test has a result, or else may run the scenario itself."""

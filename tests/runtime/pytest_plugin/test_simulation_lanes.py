@@ -130,7 +130,7 @@ def test_lanes_give_way_to_the_session_before_a_shared_write(tmp_path: Path) -> 
 def test_a_violation_of_safety_stays_in_its_lane(tmp_path: Path) -> None:
     assert main(["init", str(tmp_path)]) == 0
     (tmp_path / "cpus.py").write_text(CPUS + NO_RUN_IN_THE_SESSION)
-    output = run(tmp_path, 2, "--plant", "stale_read")
+    output = run(tmp_path, 2, "--plant", "stale_read", "--repeat", "2")
     assert "2 failed" in output
     assert "linearizable" in output
     assert "ran in the session" not in output

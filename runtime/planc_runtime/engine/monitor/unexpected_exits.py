@@ -8,7 +8,6 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 
-from planc_runtime.checkers.log_traceback_parser import exception_name
 from planc_runtime.engine.nodes.log_tail import LogEnd, excerpt, last_lines, read_end
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -97,6 +96,8 @@ class UnexpectedExits:
         key = (node, node.starts)
         if node.state is not NodeState.CRASHED or node.killed or key in self._seen:
             return
+        from planc_runtime.checkers.log_traceback_parser import exception_name
+
         self._seen.add(key)
         node.forget()
         exit_text = f"exited unexpectedly, with {describe_exit(node.node.exit_status)}"
