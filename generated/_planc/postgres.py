@@ -183,7 +183,7 @@ postgres = planc.service(
         planc.text(
             "sh -c 'if [ ",
             planc.var("node")["index"],
-            ' = 1 ]; then initdb -D "$0" -U postgres -A trust -E UTF8 --no-locale; else\n             until pg_basebackup -D "$0" -R -c fast -U postgres -p ',
+            ' = 1 ]; then initdb -D "$0" -U postgres -A trust -E UTF8 --no-locale -N; else\n             until pg_basebackup -D "$0" -R -c fast -U postgres -p ',
             planc.var("port")["sql"],
             " -h ",
             planc.if_else(

@@ -29,6 +29,8 @@ HEALED_BY_START = frozenset(
     {"crash", "stop", "restart", "lose_unsynced", "delete_pod", "evict", "drain", *VERSION_CHANGES}
 )
 """The faults that end when the node runs again."""
+KILLING_FAULTS = frozenset({"crash", "crash_child", "lose_unsynced"})
+"""The faults that end a process without a chance to clean up."""
 ON_PORT = "on_port"
 """The capability to limit a link fault to one port. The fault's own capability is needed too."""
 _SLOT = re.compile(r"\{(\w+)\}")

@@ -14,6 +14,7 @@ import pytest
 from planc.cli.main import main
 from planc_runtime.backends.local.setups import judgement, packed_tree, store
 from planc_runtime.backends.local.setups.store import Record, Store
+from planc_runtime.backends.local.setups.write_back import write_back
 
 from .conftest import Project
 
@@ -300,6 +301,19 @@ def test_a_copy_equals_its_original(tmp_path):
     subprocess.run(["diff", "-r", "--no-dereference", original, copy], check=True)
     assert (copy / "sparse").stat().st_blocks * 512 < 1 << 20
     assert (copy / "reserved").stat().st_blocks * 512 >= 1 << 20
+
+
+@pytest.mark.parametrize(
+    ("fault", "sizes"), [("pause", [1 << 20]), ("crash", [1, 1 << 20]), ("fill_disk", [1, 1 << 20])]
+)
+def test_small_files_are_synced_only_before_a_recovery(tmp_path, monkeypatch, fault, sizes):
+    (tmp_path / "small").write_bytes(b"x")
+    (tmp_path / "large").write_bytes(bytes(1 << 20))
+    os.mkfifo(tmp_path / "pipe")
+    synced = []
+    monkeypatch.setattr(os, "fsync", lambda file: synced.append(os.fstat(file).st_size))
+    write_back(tmp_path, frozenset({fault}))
+    assert sorted(synced) == sizes
 
 
 def test_a_text_is_found_across_the_parts_of_a_file(tmp_path):

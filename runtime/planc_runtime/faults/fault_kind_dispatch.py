@@ -10,14 +10,14 @@ from planc_runtime.faults import hook_faults, host_faults, link_faults, pod_faul
 from planc_runtime.faults.capability_checks import needed_by, require
 from planc_runtime.faults.handle import CallbackHandle
 from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
-from planc_runtime.faults.reply_cuts import KILLING_FAULTS, begin_cuts
+from planc_runtime.faults.reply_cuts import begin_cuts
 from planc_runtime.faults.target_resolver import Targets
 from planc_runtime.interfaces.backend import FaultHandle
 from planc_runtime.interfaces.fault_evidence import Evidence, skipped
 from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.entities import Hook
-from planc_vocabulary.faults import HOOKED_FAULTS
+from planc_vocabulary.faults import HOOKED_FAULTS, KILLING_FAULTS
 
 LINK_FAULTS = frozenset(
     {
@@ -36,6 +36,7 @@ async def apply_fault(
     """Apply a fault to its targets. Each returned handle carries its evidence."""
     with needed_by(fault.kind):
         require(fault.kind, topology.world)
+        # The kernel closes the sockets of a killed process as if it had finished its replies.
         end_cuts = begin_cuts(topology, targets.all if fault.kind in KILLING_FAULTS else ())
         try:
             return await _apply(fault, targets, topology, rng)

@@ -13,8 +13,6 @@ from typing import TYPE_CHECKING, Any
 if TYPE_CHECKING:
     from planc_runtime.faults.interfaces import FaultTopology
 
-KILLING_FAULTS = frozenset({"crash", "crash_child", "lose_unsynced"})
-"""The kernel closes the sockets of a killed process as if it had finished its replies."""
 Place = tuple[str, int | None]
 """An address and a port. The port None stands for all ports."""
 WasCut = Callable[[], bool]

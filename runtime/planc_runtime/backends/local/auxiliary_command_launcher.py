@@ -18,7 +18,7 @@ from typing import Any
 
 from planc_runtime.backend_support.launch import command_line
 from planc_runtime.backends.local.network_setup import NAMES
-from planc_runtime.interfaces.backend import HostCommand, RunningCommand
+from planc_runtime.interfaces.backend import HostCommand, RunningCommand, Settings
 from planc_runtime.linux.host_faults.fault_rule_merging import State
 from planc_runtime.linux.supervisor.client import Incarnation, SupervisorClient
 
@@ -47,11 +47,11 @@ class SupervisedCommand:
 
 
 class CommandLauncher:
-    """The launcher of a world's commands. `directory` is the scenario directory."""
+    """The launcher of a world's commands."""
 
-    def __init__(self, control: SupervisorClient, directory: Path) -> None:
+    def __init__(self, control: SupervisorClient, settings: Settings) -> None:
         self._control = control
-        self._directory = directory
+        self._directory, self._faults = settings.directory, settings.faults
         self._numbers = itertools.count(1)
         self._ends: defaultdict[str, set[asyncio.Future[Any]]] = defaultdict(set)
         """For each host, the ends of the commands that still have a process."""
@@ -125,7 +125,7 @@ class CommandLauncher:
         hosts = file.read_text("utf-8") if file.exists() else ""
         config = Configuration(command.setup, argv, env, launch, self._directory, hosts)
         obstacle = await self._obstacle(host, bool(clock), is_sandboxed)
-        return await SetupRunner(config, start).run(obstacle)
+        return await SetupRunner(config, start, self._faults).run(obstacle)
 
     async def _obstacle(self, host: str, has_wrong_clock: bool, is_sandboxed: bool) -> str:
         """Return why no result of a `setup` command may be kept or used, if there is a reason."""

@@ -93,7 +93,7 @@ class LocalWorld(WatchedWorld):
         self._network = network
         self._control = control
         self._host_faults = LocalHostFaults(control, settings.seed)
-        self._commands = CommandLauncher(control, settings.directory)
+        self._commands = CommandLauncher(control, settings)
         self._children = ServerChildren()
         self._cpu_meter = CpuWaitMeter()
         self._nodes: dict[str, LocalNode] = {}

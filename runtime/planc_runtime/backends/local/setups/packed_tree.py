@@ -1,6 +1,6 @@
 """A directory tree as a list of entries, and its contents as aligned ranges of one file.
 
-One file can be published, synced and deleted atomically, and stays readable while it is open. The
+One file can be published and deleted atomically, and stays readable while it is open. The
 ranges are aligned so that Btrfs and XFS can share their blocks with each copy. An archive format
 would lose that, and `tarfile` cannot write sparse files.
 """
@@ -136,7 +136,7 @@ class _Reader:
 
 
 def unpack(entries: Sequence[Entry], pack: int, root: Path) -> None:
-    """Create a tree at `root`, and sync it. Raises OSError."""
+    """Create a tree at `root`. Raises OSError."""
     for entry in entries:
         file = root / entry.path
         if stat.S_ISDIR(entry.mode):
@@ -155,11 +155,6 @@ def unpack(entries: Sequence[Entry], pack: int, root: Path) -> None:
             os.setxattr(file, name, bytes.fromhex(value), follow_symlinks=False)
         if not stat.S_ISLNK(entry.mode):
             file.chmod(stat.S_IMODE(entry.mode))
-    # Otherwise the node's first syncs would pay for the copy, and seem slow.
-    for entry in entries:
-        if entry.ranges:
-            with (root / entry.path).open("rb", buffering=0) as opened:
-                os.fdatasync(opened.fileno())
 
 
 def _fill(file: Path, entry: Entry, pack: int) -> None:
@@ -173,8 +168,6 @@ def _fill(file: Path, entry: Entry, pack: int) -> None:
             done = 0
             while done < length:
                 done += _copy(pack, start + done, target, offset + done, length - done)
-        # This starts the write-back, so that the syncs of all files overlap.
-        os.posix_fadvise(target, 0, 0, os.POSIX_FADV_DONTNEED)
 
 
 def _copy(source: int, start: int, target: int, offset: int, length: int) -> int:

@@ -18,6 +18,7 @@ from typing import TypeVar
 from planc_runtime.backends.local.setups import judgement, packed_tree
 from planc_runtime.backends.local.setups.configuration import Configuration
 from planc_runtime.backends.local.setups.store import Record, Store
+from planc_runtime.backends.local.setups.write_back import write_back
 from planc_runtime.interfaces.backend import RunningCommand
 from planc_runtime.linux.syscalls.access_observer import Report
 
@@ -47,13 +48,20 @@ class _Finished:
 class SetupRunner:
     """The runner of one command of one node."""
 
-    def __init__(self, config: Configuration, start: Start) -> None:
-        self._config, self._start = config, start
+    def __init__(self, config: Configuration, start: Start, faults: frozenset[str]) -> None:
+        self._config, self._start, self._faults = config, start, faults
+        self._is_copied = False
         self._before = self._key = ""
         self._times_before: dict[str, int] = {}
 
     async def run(self, obstacle: str = "") -> RunningCommand:
-        """Start the command, or return it finished. An `obstacle` is a reason against reuse."""
+        """Run the command to its end. An `obstacle` is a reason against reuse."""
+        status = await self._run(obstacle)
+        if status == 0 and (self._is_copied or self._config.is_asked_for):
+            await _in_thread(write_back, self._config.data, self._faults)
+        return _Finished(status)
+
+    async def _run(self, obstacle: str) -> int:
         if obstacle:
             return await self._run_plainly(obstacle)
         if (store := Store.of_user()) is None:
@@ -78,11 +86,12 @@ class SetupRunner:
         seconds, age = record.ended - record.started, time.time() - record.ended
         self._log(f"copied the result that took {seconds:.1f} s to prepare {age:.0f} s ago")
         self._config.step.report_copy()
-        return _Finished(0)
+        self._is_copied = True
+        return 0
 
-    async def _run_plainly(self, reason: str) -> RunningCommand:
+    async def _run_plainly(self, reason: str) -> int:
         self._log(f"ran, because {reason}")
-        return await self._start(None)
+        return await self._finish(None)
 
     def _restore(self, store: Store) -> Record | None:
         """Return the current record, if any. Its result has then replaced the node's directory."""
@@ -129,15 +138,15 @@ class SetupRunner:
             await running.kill()
             raise
 
-    async def _measure(self, store: Store) -> RunningCommand:
+    async def _measure(self, store: Store) -> int:
         """Run a command unobserved. Most are too fast or change no file, and so stay unobserved."""
         started = time.time()
         if (status := await self._finish(None)) == 0:
             record = Record(started, time.time(), {}, {}, {}, self._config.seed)
             self._log(await _in_thread(self._learn, store, record))
-        return _Finished(status)
+        return status
 
-    async def _observe(self, store: Store) -> RunningCommand:
+    async def _observe(self, store: Store) -> int:
         with contextlib.ExitStack() as stack:
             data = self._config.data
             try:
@@ -165,7 +174,7 @@ class SetupRunner:
             self._log(await _in_thread(self._learn, store, record))
         elif status == 0:
             self._log("ran, and planc could not observe it")
-        return _Finished(status)
+        return status
 
     async def _run_observed(self) -> tuple[int, Report | None]:
         file = self._config.scenario.absolute() / f".command-{self._key}.json"

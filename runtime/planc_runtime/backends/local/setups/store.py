@@ -1,7 +1,7 @@
 """The user's cache of what is known about `setup` commands, with one file for each key.
 
 A file holds the packed result, if any, a record as JSON, that record's length, and their
-checksum. It is synced before it gets its name, and any file may be deleted at any time.
+checksum. It therefore needs no sync, and any file may be deleted at any time.
 """
 
 from __future__ import annotations
@@ -142,8 +142,6 @@ class Draft:
             file.write(text + len(text).to_bytes(_LENGTH))
             file.flush()
             file.write(_checksum(self.pack, file.tell()))
-        if record.entries:
-            os.fsync(self.pack)
         self.path.replace(self.path.with_name(key))
 
 
