@@ -186,6 +186,16 @@ def test_a_scenario_with_a_fault_in_the_first_start_runs_the_command(project):
     assert prepared not in out
 
 
+@on_local
+def test_a_spare_node_is_set_up_when_it_starts(project):
+    text = services(project, "once", db="cat /proc/sys/kernel/random/uuid > out")
+    text = text.replace("of db_service }", "of db_service; spare 1 of db_service }")
+    body = 'start db.n2; eventually within 60s log(db.n2) contains "up"'
+    first, second = (run(project, text, body) for _ in range(2))
+    assert COPIED in second["db.n2"][0]
+    assert first["db"][1] != first["db.n2"][1] == second["db.n2"][1]
+
+
 IS_OBSERVED = """import ctypes, sys
 libc = ctypes.CDLL(None, use_errno=True)
 libc.syscall(425, 0, None)  # io_uring_setup

@@ -133,6 +133,8 @@ class ClusterNode:
         """Set when it is ready for the first time. A job is ready when it has completed."""
         self.failed_probe = ""
         """The reason why it failed the probe of the latest `ready(...)`, if it did."""
+        self.late_setup: Callable[[], Awaitable[None]] | None = None
+        """Runs the `setup` commands of a spare node, before its first start."""
         self.copied_setups: list[Reuse] = []
         """The word of each `setup` that a copy has replaced."""
         self.starts = 0
@@ -376,6 +378,9 @@ class ClusterNode:
 
     async def start(self) -> Evidence:
         """Start a new incarnation, whose status is unknown until it responds."""
+        if (set_up := self.late_setup) is not None:
+            self.late_setup = None
+            await set_up()
         await self.restarts.interrupt()
         return await self.begin_incarnation()
 

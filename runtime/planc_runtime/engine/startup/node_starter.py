@@ -58,6 +58,9 @@ class NodeStarter:
         Raises CannotRun for the first node that fails. With `usable`, dependent clusters may start
         next. If the start `is_under_test`, no prepared result replaces a setup command.
         """
+        for node in nodes:
+            if node.spare:
+                node.late_setup = partial(self._set_up, node, is_under_test)
         for dependency in depends:
             if dependency.cluster not in self.topology.clusters and nodes:
                 raise CannotRun(
