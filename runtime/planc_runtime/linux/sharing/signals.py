@@ -30,8 +30,9 @@ _FEW_ALARMS = 10
 class SignalWatch:
     """The watch over the programs of one node supervisor."""
 
-    def __init__(self, seat: Seat, who: str) -> None:
-        self._seat, self._who = seat, who
+    def __init__(self, seat: Seat, who: str, last: int) -> None:
+        """`last` is the signal that the supervisor sends just before it kills."""
+        self._seat, self._who, self._final = seat, who, _FINAL | {last}
         self._interrupting: set[int] = set()
         self._frequent = set(_REAL_TIME)
         self._alarms: dict[int, int] = {}
@@ -67,7 +68,7 @@ class SignalWatch:
     def _add_handler(self, number: int, thread: int) -> None:
         if number in _OF_TIMERS:
             self._alarms.setdefault(thread, 0)
-        if number not in _FINAL and number not in self._interrupting:
+        if number not in self._final and number not in self._interrupting:
             self._interrupting.add(number)
             self._seat.note_interruptible(self._clause(number))
 

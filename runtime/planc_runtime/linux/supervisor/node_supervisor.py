@@ -157,7 +157,8 @@ class NodeSupervisor:
         who = f"a program on {host}" if self._auxiliary else host
         own_seat = Seat(Path(seat["folder"]))
         policy = SharingPolicy(own_seat, seat["own"], who, env)
-        SharingGuard(self._injector.broker, policy, SignalWatch(own_seat, who), others, self._evict)
+        signals = SignalWatch(own_seat, who, coverage_flush.SIGNAL)
+        SharingGuard(self._injector.broker, policy, signals, others, self._evict)
         self._is_guarded = True
 
     def _evict(self) -> None:

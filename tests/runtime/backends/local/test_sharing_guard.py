@@ -124,10 +124,10 @@ def test_frequent_signals_that_interrupt_calls_end_the_guard(source, execute):
     assert (execute(HANDLE + source), Seat.current.cause) == (-9, Cause.SIGNALS)
 
 
-def test_the_handlers_of_nginx_are_only_noted(execute):
+def test_the_handlers_of_nginx_and_of_coverage_do_not_end_the_guard(execute):
     source = """
 handle(g.SIGALRM), handle(g.SIGIO), handle(g.SIGCHLD), g.pthread_sigmask(g.SIG_BLOCK, [g.SIGIO])
-fcntl.fcntl(os.pipe()[0], fcntl.F_SETOWN, os.getpid()), g.setitimer(0, 9)
+fcntl.fcntl(os.pipe()[0], fcntl.F_SETOWN, os.getpid()), g.setitimer(0, 9), handle(g.SIGRTMIN + 13)
 """
     assert (execute(HANDLE + source), Seat.current.need) == (0, None)
     assert "SIGCHLD" in Seat.current.interruptible
