@@ -7,7 +7,7 @@ import pytest
 
 from planc_runtime.engine import run, single_run
 from planc_runtime.engine.verdicts import finished_run
-from planc_runtime.pytest_plugin.starved_runs import reason_to_repeat
+from planc_runtime.pytest_plugin.starved_runs import lack_of_cpu
 
 from .recovery_cases import WORKS_AGAIN, Case, has_not_recovered
 from .runner import run_plan
@@ -90,7 +90,7 @@ def test_an_outage_that_does_not_come_again_is_no_pass(play):
 
     assert summary.verdict == "inconclusive"
     assert "did not show its outage again" in "".join(summary.remarks)
-    assert not reason_to_repeat(summary, [], 0.0)
+    assert not lack_of_cpu(summary, 0.0)
 
 
 @pytest.mark.parametrize(
