@@ -24,15 +24,15 @@ class RunRecord:
 
     def discard(self, reason: str, *, is_starved: bool = False, was_killed: bool = False) -> None:
         """Move the last run out of the folder, which the next run empties."""
-        run = DiscardedRun(
-            folder=f"discarded-{len(self._discarded) + 1}", is_starved=is_starved, reason=reason
-        )
         # The end of an evicted node is no finding.
-        if not was_killed and (summary := self.summary):
-            if summary.verdict is not ScenarioVerdict.INTERRUPTED:
-                run.verdict, run.because = summary.verdict, summary.because.partition("\n")[0]
-            elif failed := [e for e in summary.expectations if e.result is Result.FAILED]:
-                run.verdict, run.because = ScenarioVerdict.FAILED, failed[0].text.partition("\n")[0]
+        verdict, because = _outcome(None if was_killed else self.summary)
+        run = DiscardedRun(
+            folder=f"discarded-{len(self._discarded) + 1}",
+            is_starved=is_starved,
+            reason=reason,
+            verdict=verdict,
+            because=because.partition("\n")[0],
+        )
         self.remark(f"this run does not count, because {reason}")
         with suppress(OSError):
             self._alias.unlink(missing_ok=True)
@@ -84,3 +84,12 @@ class RunRecord:
     def _write(self, summary: ScenarioSummary) -> None:
         with suppress(OSError):
             summary.write(self._folder)
+
+
+def _outcome(summary: ScenarioSummary | None) -> tuple[ScenarioVerdict | None, str]:
+    if summary is None:
+        return None, ""
+    if summary.verdict is not ScenarioVerdict.INTERRUPTED:
+        return summary.verdict, summary.because
+    failed = [each.text for each in summary.expectations if each.result is Result.FAILED]
+    return (ScenarioVerdict.FAILED, failed[0]) if failed else (None, "")
