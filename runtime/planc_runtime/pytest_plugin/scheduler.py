@@ -34,6 +34,7 @@ from planc_runtime.pytest_plugin.execution import (
     options_of,
 )
 from planc_runtime.pytest_plugin.forked_run import ForkedRun
+from planc_runtime.pytest_plugin.load_demand import Activity, LoadDemand
 from planc_runtime.pytest_plugin.neighbours import Departure, Neighbours
 from planc_runtime.pytest_plugin.project_setup import setup_around
 from planc_runtime.pytest_plugin.run_records import RunRecord
@@ -51,6 +52,7 @@ from planc_vocabulary.host_admission import (
 )
 from planc_vocabulary.host_load import HostLoad
 from planc_vocabulary.startup_tuning import resume_collections
+from planc_vocabulary.system_calls.resources import usable_cpus
 from planc_vocabulary.temporary_folders import parent_of_tmpdirs, run_tmpdir
 
 _FAILURES = (ScenarioVerdict.FAILED, ScenarioVerdict.ERROR)
@@ -64,7 +66,7 @@ class _Run:
     seat: Path
     resources: ExitStack
     neighbours: list[_Run] = field(default_factory=list)
-    is_building: bool = True
+    phase: str = Phase.BUILD
     is_interrupted: bool = False
     void_because: str = ""
     lack_of_cpu: str = ""
@@ -88,6 +90,7 @@ class Scheduler:
         self._resources = ExitStack()
         self._neighbours = self._resources.enter_context(Neighbours())
         self._admission = HostAdmission(HostLoad().read)
+        self._demand = LoadDemand(HostLoad().read, len(usable_cpus()))
 
     def turns(self) -> Iterator[tuple[pytest.Item, pytest.Item | None]]:
         """Yield each test when pytest may run it, with the following one if that is known."""
@@ -171,10 +174,13 @@ class Scheduler:
 
     def _start(self, item: pytest.Item) -> bool:
         assert isinstance(item, pytest.Function)
+        running = self._activities()
         # All that wait for a build look idle, and would then start their clusters at once.
-        if len(self._running) >= most_clusters() or any(e.is_building for e in self._running):
+        if len(self._running) >= most_clusters() or any(e.phase == Phase.BUILD for e in running):
             return False
         if any(each.void_because for each in self._running) or not self._admission.has_room():
+            return False
+        if not self._demand.has_room(running, imported_declaration(item).plan.key):
             return False
         if (seat := self._neighbours.admit(imported_declaration(item))) is None:
             return False
@@ -194,6 +200,13 @@ class Scheduler:
         self._records.setdefault(item, RunRecord(folder, alias_of(folder, options)))
         return True
 
+    def _activities(self) -> list[Activity]:
+        declarations = (imported_declaration(each.item) for each in self._running)
+        return [
+            Activity(declared.plan.key, run.phase, bool(declared.facts.workloads))
+            for run, declared in zip(self._running, declarations, strict=True)
+        ]
+
     @cached_property
     def _tmpdirs(self) -> Path:
         return self._resources.enter_context(parent_of_tmpdirs())
@@ -208,6 +221,7 @@ class Scheduler:
     def _wait(self) -> None:
         self._relay_progress()
         self._admission.sample()
+        self._demand.observe(self._activities())
         for run in list(self._running):
             if run.fork.ending is not None:
                 self._conclude(run)
@@ -222,8 +236,8 @@ class Scheduler:
         poll.poll(PERIOD * 1000)
         for run in active:
             for line in run.fork.progress():
-                if run.is_building and isinstance(message := decode(line), ScenarioAdvanced):
-                    run.is_building = message.phase == Phase.BUILD
+                if isinstance(message := decode(line), ScenarioAdvanced):
+                    run.phase = message.phase or run.phase
                 self._session.write_line(line)
 
     def _conclude(self, run: _Run) -> None:

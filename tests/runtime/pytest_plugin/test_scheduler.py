@@ -103,6 +103,7 @@ def stage(tmp_path, monkeypatch):
     fakes = {
         "ForkedRun": lambda item, options, *_: ScriptedRun(stage, item, options.seat),
         "HostAdmission": Mock(),
+        "LoadDemand": Mock(),
         "PERIOD": 0,
         "declaration_of": lambda _: declaration,
         "imported_declaration": lambda _: declaration,

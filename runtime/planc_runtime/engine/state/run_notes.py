@@ -8,6 +8,8 @@ from enum import Enum, auto
 
 from planc_runtime.results.verdict_rule import Ending
 
+SLOW_READING = "slow_reading"
+"""The key in a pass's data for the seconds of a reading that outlasted the check's bound."""
 UNRECOVERED = "unrecovered"
 """The entry of a verdict's data with the workload and the operation that do not work again."""
 

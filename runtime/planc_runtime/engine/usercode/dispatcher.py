@@ -53,7 +53,9 @@ _WORKER_ENV = {"PYTHONUNBUFFERED": "1", "PYTHONFAULTHANDLER": "1"}
 """These settings preserve the worker's output and stack trace if it crashes."""
 _BOOTSTRAP_CODE = (
     "import json, sys; sys.path[:] = json.loads(sys.argv.pop(1));"
-    "from planc_runtime.engine.usercode.worker import main; main()"
+    "from planc_vocabulary import startup_tuning as tuning;"
+    "tuning.postpone_collections(); tuning.defer_dataclass_methods();"
+    "from planc_runtime.engine.usercode.worker import main; tuning.resume_collections(); main()"
 )
 
 

@@ -45,6 +45,7 @@ from planc_runtime.engine.evidence.cross_service_rounds import Pair, Rounds
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.run_notes import SLOW_READING
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state.wait_extender import Evidence, WaitExtender
 from planc_runtime.engine.task_groups import run_concurrently
@@ -616,7 +617,8 @@ def _with_slow_pass(verdict: Verdict, seconds: float, within: float) -> Verdict:
     if verdict.result is not Result.PASSED or seconds <= within + tolerance(within):
         return verdict
     measured = f"{verdict.measured}; reading every key took {seconds:.1f} s"
-    return replace(verdict, measured=measured, remarks=[SLOW_PASS])
+    data = {**verdict.data, SLOW_READING: round(seconds, 3)}
+    return replace(verdict, measured=measured, remarks=[SLOW_PASS], data=data)
 
 
 def _is_unknown(subject: ComparedPart) -> bool:

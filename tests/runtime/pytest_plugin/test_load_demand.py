@@ -1,0 +1,47 @@
+"""A further scenario starts only if the loads of all would get their CPU time."""
+
+import pytest
+
+from planc_runtime.pytest_plugin.load_demand import Activity, LoadDemand
+from planc_runtime.results.progress_messages import Phase
+from planc_vocabulary.host_load import Reading
+
+
+class Host:
+    def __init__(self):
+        self.time = self.busy = 0.0
+        self.demand = LoadDemand(lambda: Reading(self.time, self.busy, 1e12), cores=2)
+
+    def spend(self, seconds, share, running):
+        for _ in range(seconds * 4):
+            self.time, self.busy = self.time + 0.25, self.busy + share / 4
+            self.demand.observe(running)
+
+
+def runs(count, phase=Phase.LOAD, plan="a", has_load=True):
+    return [Activity(plan, phase, has_load)] * count
+
+
+def test_one_scenario_for_each_core_starts_before_a_load_is_known():
+    host = Host()
+    host.spend(5, 0.0, runs(2, Phase.START))
+    assert host.demand.has_room(runs(1, Phase.START), "a")
+    assert not host.demand.has_room(runs(2, Phase.START), "a")
+    assert host.demand.has_room(runs(2, Phase.CHECK, has_load=False), "a")
+
+
+@pytest.mark.parametrize(("share", "most"), [(0.28, 6), (0.5, 3), (0.7, 2), (1.0, 1)])
+def test_the_load_decides_and_neither_a_start_nor_an_outage(share, most):
+    host = Host()
+    host.spend(3, 1.0, runs(2, Phase.START))
+    host.spend(2, share, runs(2))
+    host.spend(10, 0.0, runs(2))
+    assert host.demand.has_room(runs(most - 1), "a")
+    assert not host.demand.has_room(runs(most), "a")
+
+
+def test_each_plan_is_measured():
+    host = Host()
+    host.spend(2, 0.1, runs(2))
+    assert host.demand.has_room(runs(2), "b")
+    assert not host.demand.has_room(runs(2, Phase.START, "b"), "b")
