@@ -27,6 +27,7 @@ _WINDOW = 2.0
 _MAX_BUSY, _MAX_BUSY_BESIDE_ALONE = 0.75, 0.35
 """The share of the CPUs in use above which no further run starts. The load of one run says little
 about that of the next, because a cluster's start takes far more than its waits."""
+_MAX_BUSY_FOR_A_START = 0.9
 _RUNS_TO_RECOVER, _SECONDS_TO_RECOVER = 10, 30.0
 """The number of runs, or their length, after which an overloaded host gets one more at once."""
 _MEMORY_RESERVE = 256 << 20
@@ -81,11 +82,14 @@ class HostAdmission:
         finally:
             self.release(slot)
 
-    def has_room(self) -> bool:
-        """Return whether a further run may start now, for a caller that cannot wait in `slot`."""
+    def has_room(self, *, is_light: bool = False) -> bool:
+        """Return whether a further run may start now, for a caller that cannot wait in `slot`.
+
+        `is_light` says that the run's load is known to fit, so that only its start needs room.
+        """
         with self._changed:
             self.sample()
-            return self._has_room(Slot(alone=False))
+            return self._has_room(Slot(alone=False), is_light=is_light)
 
     def admit(self) -> Slot:
         """Count a run that starts, until its slot is released."""
@@ -151,7 +155,7 @@ class HostAdmission:
             return False
         return all(each.priority is not slot.priority for each in self._running)
 
-    def _has_room(self, slot: Slot) -> bool:
+    def _has_room(self, slot: Slot, *, is_light: bool = False) -> bool:
         running, now = len(self._running), self._readings[-1]
         if not running:
             return True
@@ -166,6 +170,8 @@ class HostAdmission:
         if running + 1 > self._limit or now.time - self._last_admission.time < SPACING:
             return False
         recent = next(each for each in self._readings if now.time - each.time <= SPACING)
+        if is_light:
+            return _busy_share(recent, now) <= _MAX_BUSY_FOR_A_START
         busy = max(_busy_share(self._readings[0], now), _busy_share(recent, now))
         return busy <= (_MAX_BUSY_BESIDE_ALONE if needs_calm else _MAX_BUSY)
 

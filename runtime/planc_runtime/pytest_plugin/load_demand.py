@@ -18,6 +18,9 @@ _SAMPLE = 1.0
 """The seconds of load after which the demand of a plan counts as known."""
 _CAPACITY = 0.9
 """The share of the CPUs that all loads together may need."""
+_STAGGER, _CORES_PER_READING = 30.0, 2
+"""A check that reads every key fills two cores, with its client and the service, and has a bound to
+meet. Scenarios of one plan tend to be equally long, so those with such checks start apart."""
 
 
 class Activity(NamedTuple):
@@ -27,6 +30,9 @@ class Activity(NamedTuple):
     phase: str
     has_load: bool
     """Whether it runs a load at any time."""
+    reads_every_key: bool = False
+    seconds: float = 0.0
+    """The time since it was admitted."""
 
 
 class LoadDemand:
@@ -55,12 +61,19 @@ class LoadDemand:
                 # The mean falls during outages, after which the load returns.
                 self._demands[plan] = max(self._demands.get(plan, 0.0), busy / seconds)
 
-    def has_room(self, running: Sequence[Activity], plan: str) -> bool:
-        """Return whether a further scenario of a plan is expected to get its CPU time."""
+    def is_known(self, plan: str) -> bool:
+        return plan in self._demands
+
+    def has_room(self, running: Sequence[Activity], further: Activity) -> bool:
+        """Return whether a further scenario is expected to get its CPU time."""
+        readers = sum(each.reads_every_key and each.seconds < _STAGGER for each in running)
+        if further.reads_every_key and readers >= max(1, self._cores // _CORES_PER_READING):
+            return False
         loaded = [each.plan for each in running if each.has_load]
         known = [self._demands[each] for each in loaded if each in self._demands]
         if len(loaded) - len(known) >= self._cores:
             return False
         if not known:
             return True
-        return sum(self._demands.get(e, fmean(known)) for e in (*loaded, plan)) <= _CAPACITY
+        plans = (*loaded, further.plan)
+        return sum(self._demands.get(each, fmean(known)) for each in plans) <= _CAPACITY

@@ -10,6 +10,7 @@ It has no thread and no event loop, because the session's process forks.
 from __future__ import annotations
 
 import select
+import time
 from collections import deque
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
@@ -51,6 +52,7 @@ from planc_vocabulary.host_admission import (
     most_clusters,
 )
 from planc_vocabulary.host_load import HostLoad
+from planc_vocabulary.scenario_facts import Feature
 from planc_vocabulary.startup_tuning import resume_collections
 from planc_vocabulary.system_calls.resources import usable_cpus
 from planc_vocabulary.temporary_folders import parent_of_tmpdirs, run_tmpdir
@@ -67,6 +69,7 @@ class _Run:
     resources: ExitStack
     neighbours: list[_Run] = field(default_factory=list)
     phase: str = Phase.BUILD
+    began: float = field(default_factory=time.monotonic)
     is_interrupted: bool = False
     void_because: str = ""
     lack_of_cpu: str = ""
@@ -178,9 +181,12 @@ class Scheduler:
         # All that wait for a build look idle, and would then start their clusters at once.
         if len(self._running) >= most_clusters() or any(e.phase == Phase.BUILD for e in running):
             return False
-        if any(each.void_because for each in self._running) or not self._admission.has_room():
+        if any(each.void_because for each in self._running):
             return False
-        if not self._demand.has_room(running, imported_declaration(item).plan.key):
+        further = _activity(item)
+        if not self._demand.has_room(running, further):
+            return False
+        if not self._admission.has_room(is_light=self._demand.is_known(further.plan)):
             return False
         if (seat := self._neighbours.admit(imported_declaration(item))) is None:
             return False
@@ -201,11 +207,8 @@ class Scheduler:
         return True
 
     def _activities(self) -> list[Activity]:
-        declarations = (imported_declaration(each.item) for each in self._running)
-        return [
-            Activity(declared.plan.key, run.phase, bool(declared.facts.workloads))
-            for run, declared in zip(self._running, declarations, strict=True)
-        ]
+        now = time.monotonic()
+        return [_activity(each.item, each.phase, now - each.began) for each in self._running]
 
     @cached_property
     def _tmpdirs(self) -> Path:
@@ -360,6 +363,13 @@ def _is_excluded(item: pytest.Item) -> bool:
     if item.get_closest_marker("skip") is None and _is_allowed(item):
         return False
     return item.get_closest_marker(EXCLUSIVE) is None and not setup_around(item)
+
+
+def _activity(item: pytest.Function, phase: str = "", seconds: float = 0.0) -> Activity:
+    declaration = imported_declaration(item)
+    facts = declaration.facts
+    reads_every_key = Feature.AGREES in facts.features
+    return Activity(declaration.plan.key, phase, bool(facts.workloads), reads_every_key, seconds)
 
 
 def _options(item: pytest.Function) -> Options:

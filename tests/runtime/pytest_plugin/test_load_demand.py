@@ -6,6 +6,8 @@ from planc_runtime.pytest_plugin.load_demand import Activity, LoadDemand
 from planc_runtime.results.progress_messages import Phase
 from planc_vocabulary.host_load import Reading
 
+FURTHER = Activity("a", "", True)
+
 
 class Host:
     def __init__(self):
@@ -25,9 +27,9 @@ def runs(count, phase=Phase.LOAD, plan="a", has_load=True):
 def test_one_scenario_for_each_core_starts_before_a_load_is_known():
     host = Host()
     host.spend(5, 0.0, runs(2, Phase.START))
-    assert host.demand.has_room(runs(1, Phase.START), "a")
-    assert not host.demand.has_room(runs(2, Phase.START), "a")
-    assert host.demand.has_room(runs(2, Phase.CHECK, has_load=False), "a")
+    assert host.demand.has_room(runs(1, Phase.START), FURTHER)
+    assert not host.demand.has_room(runs(2, Phase.START), FURTHER)
+    assert host.demand.has_room(runs(2, Phase.CHECK, has_load=False), FURTHER)
 
 
 @pytest.mark.parametrize(("share", "most"), [(0.28, 6), (0.5, 3), (0.7, 2), (1.0, 1)])
@@ -36,12 +38,19 @@ def test_the_load_decides_and_neither_a_start_nor_an_outage(share, most):
     host.spend(3, 1.0, runs(2, Phase.START))
     host.spend(2, share, runs(2))
     host.spend(10, 0.0, runs(2))
-    assert host.demand.has_room(runs(most - 1), "a")
-    assert not host.demand.has_room(runs(most), "a")
+    assert host.demand.has_room(runs(most - 1), FURTHER)
+    assert not host.demand.has_room(runs(most), FURTHER)
 
 
 def test_each_plan_is_measured():
     host = Host()
     host.spend(2, 0.1, runs(2))
-    assert host.demand.has_room(runs(2), "b")
-    assert not host.demand.has_room(runs(2, Phase.START, "b"), "b")
+    assert host.demand.has_room(runs(2), Activity("b", "", True))
+    assert not host.demand.has_room(runs(2, Phase.START, "b"), Activity("b", "", True))
+
+
+def test_scenarios_that_read_every_key_start_apart():
+    demand, reader = Host().demand, Activity("a", Phase.LOAD, True, reads_every_key=True)
+    assert not demand.has_room([reader._replace(seconds=29)], reader)
+    assert demand.has_room([reader._replace(seconds=31)], reader)
+    assert demand.has_room([reader], FURTHER)

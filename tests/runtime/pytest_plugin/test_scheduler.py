@@ -19,6 +19,7 @@ from planc_runtime.pytest_plugin.execution import RESULT_AHEAD
 from planc_runtime.pytest_plugin.forked_run import Ending
 from planc_runtime.results.progress_messages import Phase, ScenarioAdvanced, encode
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
+from planc_vocabulary.scenario_facts import Facts
 
 pytestmark = pytest.mark.only_on("Linux")
 LONG = ["idle"] * 9
@@ -99,7 +100,7 @@ class ScriptedRun:
 @pytest.fixture
 def stage(tmp_path, monkeypatch):
     stage = Stage(tmp_path)
-    declaration = Mock(only_on=(), skip_on=(), xfail="", clusters=(), builds=())
+    declaration = Mock(only_on=(), skip_on=(), xfail="", clusters=(), builds=(), facts=Facts())
     fakes = {
         "ForkedRun": lambda item, options, *_: ScriptedRun(stage, item, options.seat),
         "HostAdmission": Mock(),

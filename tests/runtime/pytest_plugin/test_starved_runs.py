@@ -2,6 +2,7 @@
 
 import pytest
 
+from planc_runtime.engine.state.run_notes import SLOW_READING
 from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.pytest_plugin.starved_runs import lack_of_cpu
 from planc_runtime.results.summary import (
@@ -46,9 +47,17 @@ def test_which_runs_are_repeated(verdict, fields, if_starved, otherwise):
 
 @pytest.mark.parametrize("verdict", ["passed", "failed"])
 @pytest.mark.parametrize(
-    ("offered", "reached", "is_thin"), [(10, 10, False), (10, 7, True), (None, 900, True)]
+    ("offered", "reached", "is_thin"), [(10, 10, False), (10, 7, True), (None, 900, False)]
 )
 def test_a_thin_load_lowers_the_limit_only_for_a_pass(verdict, offered, reached, is_thin):
     loads = [WorkloadSummary(name="", offered=offered, reached=reached)]
     run = ScenarioSummary(plan="", source="", title="", test="", verdict=verdict, workloads=loads)
     assert bool(lack_of_cpu(run, 0.3)) is (is_thin and verdict == "passed")
+
+
+def test_a_pass_whose_check_fell_behind_has_the_lower_limit():
+    late = ExpectationSummary(line="", text="", result=Result.PASSED, data={SLOW_READING: 14.0})
+    run = ScenarioSummary(plan="", source="", title="", test="", verdict="passed")
+    assert not lack_of_cpu(run, 0.3)
+    run.expectations = [late]
+    assert lack_of_cpu(run, 0.3)

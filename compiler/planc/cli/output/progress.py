@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import os
 import sys
+import textwrap
 import time
 from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING
@@ -31,6 +32,8 @@ STYLE = {
 }
 MAX_RUNNING = 8
 """The maximum number of running scenarios that are listed."""
+MAX_ACTIVITY = 100
+"""The characters that a log shows of what a scenario does. A step can be a whole block."""
 MIN_SILENCE, MAX_SILENCE = 10.0, 60.0
 """The seconds without a line after which a log lists the running scenarios. Between these limits
 it is a tenth of the elapsed time, so that a run of hours does not flood the log."""
@@ -80,7 +83,8 @@ class LineDisplay:
     def _list_running(self, progress: RunProgress, now: float) -> None:
         for each in list(progress.running.values())[:MAX_RUNNING]:
             line = f"running      {each.line}  {each.title} ({now - each.since:.0f} s)"
-            self._print(sanitize(" ".join(f"{line}  {each.activity}".rstrip().splitlines())))
+            activity = textwrap.shorten(each.activity, MAX_ACTIVITY, placeholder=" ...")
+            self._print(sanitize(" ".join(f"{line}  {activity}".rstrip().splitlines())))
         if (hidden := len(progress.running) - MAX_RUNNING) > 0:
             self._print(f"running      {hidden} more")
 
