@@ -58,8 +58,7 @@ class LoadDemand:
             busy += (now.busy - last.busy) / len(running)
             self._samples[plan] = seconds, busy
             if seconds >= _SAMPLE:
-                # The mean falls during outages, after which the load returns.
-                self._demands[plan] = max(self._demands.get(plan, 0.0), busy / seconds)
+                self._demands[plan] = busy / seconds
 
     def is_known(self, plan: str) -> bool:
         return plan in self._demands

@@ -33,11 +33,10 @@ def test_one_scenario_for_each_core_starts_before_a_load_is_known():
 
 
 @pytest.mark.parametrize(("share", "most"), [(0.28, 6), (0.5, 3), (0.7, 2), (1.0, 1)])
-def test_the_load_decides_and_neither_a_start_nor_an_outage(share, most):
+def test_the_load_decides_and_not_the_start(share, most):
     host = Host()
     host.spend(3, 1.0, runs(2, Phase.START))
     host.spend(2, share, runs(2))
-    host.spend(10, 0.0, runs(2))
     assert host.demand.has_room(runs(most - 1), FURTHER)
     assert not host.demand.has_room(runs(most), FURTHER)
 
