@@ -86,6 +86,8 @@ def test_only_a_result_that_repeats_is_reused_unasked(project):
     for name in ("clock", "identity"):
         assert "`setup once`" in third[name][0]
         assert len({each[name][1] for each in (first, second, third)}) == 3
+    [summary] = project.root.glob("reports/**/summary.json")
+    assert summary.read_text().count("write `setup once`") == 2
 
 
 @on_local

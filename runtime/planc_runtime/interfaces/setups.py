@@ -28,3 +28,5 @@ class SetupStep:
     project: Path
     report_copy: Callable[[], None]
     """Called if a copy has replaced the command."""
+    remark: Callable[[str], None]
+    """Adds a remark to the scenario's result."""

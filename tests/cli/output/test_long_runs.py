@@ -63,6 +63,8 @@ def lines_until(display_type, seconds, capsys):
     """Return the output of each second in which a display prints something."""
     progress = progress_of(
         (0, ScenarioStarted("a", title="it recovers", line="a.plan:3")),
+        (0, ScenarioStarted("b")),
+        (0, ScenarioAdvanced("b", Phase.ENDED)),
         (0, ScenarioAdvanced("a", Phase.LOAD, run="stress")),
         (0, ScenarioAdvanced("a", text='exec "x\n::error::\x1b[2J"')),
     )

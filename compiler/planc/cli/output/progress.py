@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 from planc.cli.console import colored, rich_console
 from planc.runner.pytest_supervisor import RunObserver
 from planc.runner.result import RunningScenario, RunProgress
-from planc_runtime.results.progress_messages import ScenarioResult
+from planc_runtime.results.progress_messages import Phase, ScenarioResult
 from planc_vocabulary.text_sanitizer import sanitize
 
 if TYPE_CHECKING:
@@ -81,11 +81,13 @@ class LineDisplay:
             self._list_running(progress, now)
 
     def _list_running(self, progress: RunProgress, now: float) -> None:
-        for each in list(progress.running.values())[:MAX_RUNNING]:
+        # A scenario that has ended may still wait for the verdicts before its own.
+        running = [each for each in progress.running.values() if each.phase != Phase.ENDED]
+        for each in running[:MAX_RUNNING]:
             line = f"running      {each.line}  {each.title} ({now - each.since:.0f} s)"
             activity = textwrap.shorten(each.activity, MAX_ACTIVITY, placeholder=" ...")
             self._print(sanitize(" ".join(f"{line}  {activity}".rstrip().splitlines())))
-        if (hidden := len(progress.running) - MAX_RUNNING) > 0:
+        if (hidden := len(running) - MAX_RUNNING) > 0:
             self._print(f"running      {hidden} more")
 
     def _print(self, line: str) -> None:

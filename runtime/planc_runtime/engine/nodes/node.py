@@ -137,6 +137,7 @@ class ClusterNode:
         """Runs the `setup` commands of a spare node, before its first start."""
         self.copied_setups: list[Reuse] = []
         """The word of each `setup` that a copy has replaced."""
+        self.setup_remarks: list[str] = []
         self.starts = 0
         self.restarts = Restarts()
         self.version = version_name(service)

@@ -110,7 +110,8 @@ class NodeStarter:
         lines = zip_longest(commands_in(node.service.setup), node.service.setup_reuse, fillvalue="")
         for number, (command, word) in enumerate(lines, start=1):
             report_copy = partial(node.copied_setups.append, Reuse(word))
-            step = SetupStep(number, Reuse(word), self.config.root.absolute(), report_copy)
+            remark = node.setup_remarks.append
+            step = SetupStep(number, Reuse(word), self.config.root.absolute(), report_copy, remark)
             must_run = is_under_test or step.reuse is Reuse.NEVER
             await self._run_setup(node, command, scope, None if must_run else step)
 

@@ -39,7 +39,8 @@ def add_remarks(
     if summary.verdict in (ScenarioVerdict.ERROR, ScenarioVerdict.FAILED):
         advice = (start_advice(each, config) for each in nodes)
         summary.because = "\n".join([summary.because, *dict.fromkeys(filter(None, advice))])
-    copies = list(_copied_setups(nodes, summary.verdict))
+    of_setups = list(_copied_setups(nodes, summary.verdict))
+    of_setups += (remark for each in nodes for remark in each.setup_remarks)
     nodes = list({each.service: each for each in nodes if each.starts}.values())
     tree = SourceTree(config.root)
     summary.old_programs = list(_old_programs(nodes, tree))
@@ -47,7 +48,7 @@ def add_remarks(
     if not config.options.verdict_only:
         found += _stray_data(nodes, tree, started)
     summary.remarks[:0] = dict.fromkeys(found)
-    summary.remarks += copies
+    summary.remarks += of_setups
 
 
 def _copied_setups(nodes: Sequence[ClusterNode], verdict: ScenarioVerdict) -> Iterator[str]:

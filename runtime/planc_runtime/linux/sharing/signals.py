@@ -20,6 +20,8 @@ _FINAL = frozenset({
     signal.SIGFPE, signal.SIGSEGV, signal.SIGPIPE, signal.SIGSYS,
 })  # fmt: skip
 """These end a program, or come from the thread itself."""
+_ON_REQUEST = frozenset({signal.SIGTERM, signal.SIGHUP, signal.SIGWINCH})
+"""Most servers handle these, and get them only when someone stops or reloads them."""
 _REAL_TIME = frozenset(range(34, 65)) - {62}
 """The JVM sends 62 only to a thread that is blocked on a channel that is being closed."""
 _SETS_OWNER = (8, 10, 15)
@@ -32,7 +34,7 @@ class SignalWatch:
 
     def __init__(self, seat: Seat, who: str, last: int) -> None:
         """`last` is the signal that the supervisor sends just before it kills."""
-        self._seat, self._who, self._final = seat, who, _FINAL | {last}
+        self._seat, self._who, self._final = seat, who, _FINAL | _ON_REQUEST | {last}
         self._interrupting: set[int] = set()
         self._frequent = set(_REAL_TIME)
         self._alarms: dict[int, int] = {}

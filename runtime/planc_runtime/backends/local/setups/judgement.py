@@ -19,7 +19,10 @@ SHORTEST = 0.3
 TICK = 1.0
 """The seconds between two runs after which a time in their results differs."""
 _HOUR, _DAY = 3600, 86400
-_ASK = "; write `setup once` if that does no harm"
+VARIES = (
+    "leaves other bytes each time, such as a time or id; write `setup once` if that does no harm"
+)
+"""The one objection that a plan can overrule."""
 
 
 def is_current(record: Record, config: Configuration, now: float) -> bool:
@@ -130,7 +133,9 @@ def with_result(
     """
     is_asked_for = config.is_asked_for
     if record.ended - record.started < SHORTEST and not is_asked_for:
-        return replace(record, objection="is as fast as a copy")
+        return replace(
+            record, objection=f"takes less than {SHORTEST:g} s, so planc looks no further"
+        )
     may_keep = is_asked_for or earlier is not None
     texts = [*config.run_values, *config.places.values()]
     try:
@@ -138,7 +143,7 @@ def with_result(
     except packed_tree.NotCopyable as reason:
         return replace(record, objection=str(reason))
     if tree.digest == before:
-        return replace(record, objection="changes no file, so it is a check or a wait")
+        return replace(record, objection="changes no file of its node, like a check or a migration")
     for text, description in config.run_values.items():
         if text in tree.mentions:
             return replace(record, objection=f"writes {description} into its result")
@@ -149,9 +154,7 @@ def with_result(
     if earlier is None:
         return record
     if earlier.digest != tree.digest:
-        return replace(
-            record, objection=f"leaves other bytes each time, such as a time or id{_ASK}"
-        )
+        return replace(record, objection=VARIES)
     is_later = record.started >= max(earlier.ended, earlier.started + TICK)
     is_independent = is_later and (record.seed is None or record.seed != earlier.seed)
     is_independent = is_independent and record.ended >= earlier.ended + TICK

@@ -80,6 +80,7 @@ class SetupRunner:
         if record is None:
             return await self._measure(store)
         if record.objection:
+            self._advise(record)
             return await self._run_plainly(f"it {record.objection}")
         if not record.entries:
             return await self._observe(store)
@@ -209,10 +210,20 @@ class SetupRunner:
         except (OSError, ValueError) as error:
             return f"ran, and its result could not be kept: {error}"
         if record.objection:
+            self._advise(record)
             return f"ran, because it {record.objection}"
         if record.entries:
             return "ran, and later runs get a copy of its result"
         return "ran, and its result is kept if a later run leaves the same"
+
+    def _advise(self, record: Record) -> None:
+        if record.objection == judgement.VARIES:
+            info, seconds = self._config.launch.info, record.ended - record.started
+            name = f"{info.cluster}.{info.name}"
+            self._config.step.remark(
+                f"setup {self._config.step.number} of {name} takes {seconds:.1f} s in each run, "
+                f"because it {record.objection}"
+            )
 
     def _log(self, sentence: str) -> None:
         # A node's own log is not the place, because probes and checks search it.
