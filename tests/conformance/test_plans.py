@@ -20,7 +20,7 @@ from support.ordinary_user import OrdinaryUser
 NOT_SETTINGS = {*dict(fields(m.Declaration)), "kind", "folder", "tolerates"}
 CONTAINERS_ONLY = {"compose", "image", "build", "entrypoint", "container", "volumes"}
 """Settings that only `docker` has, so that the backends cannot differ in them."""
-LOCAL_ONLY = {"sandbox"}
+LOCAL_ONLY = {"sandbox", "setup_reuse"}
 
 
 def test_every_setting_of_a_service_has_a_case() -> None:
