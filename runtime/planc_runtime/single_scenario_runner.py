@@ -54,7 +54,7 @@ def run_direct(request: SessionRequest, module_path: Path) -> NoReturn:
     module = import_generated(module_path.resolve())
     name = [each for each in vars(module) if each.startswith("test_")][-1]
     declaration = getattr(getattr(module, name), DECLARATION)
-    exclusive = EXCLUSIVE in (*declaration.plan.tags, *declaration.tags)
+    exclusive = EXCLUSIVE in declaration.all_tags
     exclusive = exclusive or request.backend == "external"
     with nullcontext() if request.backend == "sim" else host_lock(Path(), exclusive=exclusive):
         summary, folder = run_scenario(declaration, {}, options, Test(name))

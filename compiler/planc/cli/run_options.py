@@ -191,8 +191,7 @@ def _add_execution(parser: Parser) -> None:
         "-n",
         type=_processes,
         metavar="N",
-        help="run in N processes, or `auto` (default: 1, but on local and docker as many as the "
-        "host has idle time for)",
+        help="run in N processes, or `auto` (default: as many as the host has idle time for)",
     )
     parser.allow_host()
     engine_options.add_option(parser)

@@ -53,7 +53,7 @@ def run_scenario(
     run = partial(_run_and_join, declaration, parameters, options, test)
     # A hunt asks what happens at the very step, and a control must repeat the run that it compares.
     is_exact = options.stop_at is not None or options.survey or options.control is not None
-    if is_exact or NEIGHBOURING_STEPS not in (*declaration.plan.tags, *declaration.tags):
+    if is_exact or NEIGHBOURING_STEPS not in declaration.all_tags:
         return run(None)
     from planc_runtime.engine.fallback_runs import run_with_fallback
 

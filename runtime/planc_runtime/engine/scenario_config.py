@@ -61,7 +61,7 @@ class ScenarioConfig:
 
     @property
     def is_in_rounds(self) -> bool:
-        return IN_ROUNDS in (*self.declaration.plan.tags, *self.declaration.tags)
+        return IN_ROUNDS in self.declaration.all_tags
 
     @property
     def is_hurried(self) -> bool:

@@ -82,6 +82,11 @@ class ScenarioDeclaration:
     """See `scenario`."""
 
     @property
+    def all_tags(self) -> tuple[str, ...]:
+        """The tags of its plan, followed by its own."""
+        return tuple(dict.fromkeys((*self.plan.tags, *self.tags)))
+
+    @property
     def columns(self) -> list[str]:
         return [name for names, _ in self.parameters for name in names]
 
@@ -466,6 +471,11 @@ def bound(declaration: ScenarioDeclaration, parameters: Mapping[str, Any]) -> di
     """Return the arguments of the body: one test's parameters as named values, and its fixtures."""
     named = {name: e if names_of_clusters(e) else let(name, e) for name, e in parameters.items()}
     return {**named, **declaration.fixtures}
+
+
+def with_cluster_names(parameters: Mapping[str, Any]) -> dict[str, Any]:
+    """Return a case as its title shows it, with each cluster replaced by its name."""
+    return {name: names_of_clusters(each) or each for name, each in parameters.items()}
 
 
 def names_of_clusters(value: Any) -> str | list[str] | None:

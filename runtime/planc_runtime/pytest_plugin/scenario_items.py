@@ -102,12 +102,11 @@ def title_of(item: pytest.Item, declaration: ScenarioDeclaration) -> str:
         return title
     from planc_runtime.engine.nodes.template_rendering import render_template
     from planc_runtime.errors import PlancError
-    from planc_runtime.plan.scenario import names_of_clusters
+    from planc_runtime.plan.scenario import with_cluster_names
     from planc_runtime.plan.scope import Scope
 
-    row = {name: names_of_clusters(each) or each for name, each in parameters_of(item).items()}
     try:
-        return render_template(title, Scope(row))
+        return render_template(title, Scope(with_cluster_names(parameters_of(item))))
     except PlancError:
         # The error is reported when the scenario runs.
         return str(title.describe()).strip('"')

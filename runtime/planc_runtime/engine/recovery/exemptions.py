@@ -57,7 +57,7 @@ class Exemptions:
     @property
     def is_tagged(self) -> bool:
         declaration = self.config.declaration
-        return SERVES_AGAIN in (*declaration.plan.tags, *declaration.tags)
+        return SERVES_AGAIN in declaration.all_tags
 
     @property
     def of_loads(self) -> Checked:

@@ -72,10 +72,7 @@ class MissedDeadlines:
         options, declaration = self.config.options, self.config.declaration
         if traits_of(options.backend).simulated:
             return min(max(within, _MIN_SIMULATED), _MAX_EXTRA)
-        is_hunted = options.verdict_only or SERVES_AGAIN in (
-            *declaration.plan.tags,
-            *declaration.tags,
-        )
+        is_hunted = options.verdict_only or SERVES_AGAIN in declaration.all_tags
         return min(max(within, _MIN_REAL), _MAX_EXTRA if is_hunted else _MAX_AWAITED)
 
     async def finish(self, summary: ScenarioSummary) -> None:

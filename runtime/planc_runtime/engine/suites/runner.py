@@ -82,7 +82,7 @@ class SuiteRunner:
     @property
     def is_hunted(self) -> bool:
         declaration = self.command.config.declaration
-        return SERVES_AGAIN in (*declaration.plan.tags, *declaration.tags)
+        return SERVES_AGAIN in declaration.all_tags
 
     @property
     def cluster(self) -> str:

@@ -9,7 +9,7 @@ from planc_runtime.engine import replay_command
 from planc_runtime.engine.nodes.template_rendering import plain, render_template
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.plan.location import SourceLocation
-from planc_runtime.plan.scenario import ScenarioDeclaration, names_of_clusters
+from planc_runtime.plan.scenario import ScenarioDeclaration, with_cluster_names
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.sourcemap import locate, statements_of
 from planc_runtime.results.summary import (
@@ -25,7 +25,7 @@ def initial_summary(
     plan = declaration.plan
     seeds = (options.seed, declaration.seed, plan.seed, 0)
     seed = next(seed for seed in seeds if seed is not None) + test.repeat
-    parameters = {name: names_of_clusters(each) or each for name, each in parameters.items()}
+    parameters = with_cluster_names(parameters)
     scope = Scope(dict(parameters))
     summary = ScenarioSummary(
         plan=plan.key,
@@ -45,7 +45,7 @@ def initial_summary(
         repeat=test.repeat,
         owner=plan.owner,
         severity=declaration.severity or plan.severity,
-        tags=list(dict.fromkeys([*plan.tags, *declaration.tags])),
+        tags=list(declaration.all_tags),
         covers=list(declaration.covers),
         catches=list(declaration.catches),
         known_bug=declaration.xfail,

@@ -72,7 +72,7 @@ def build_checks(
         overload_check,
         config.errors,
     )
-    is_at_point = NEIGHBOURING_STEPS in (*config.declaration.plan.tags, *config.declaration.tags)
+    is_at_point = NEIGHBOURING_STEPS in config.declaration.all_tags
     overlaps = OverlapCheck(oplog, phases, is_required=not is_at_point)
     cross_service = cache(partial(_cross_service_checks, run, evidence, dead_nodes))
     evaluator = ExpectationEvaluator(
