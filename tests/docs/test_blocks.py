@@ -29,6 +29,7 @@ STORIES = {
 SLOW = {"docs/mutation.md"}
 """The tutorial runs `planc mutate` too."""
 SIMULATED = {
+    "README.md",
     "docs/how-to/read-a-report.md",
     "docs/how-to/use-in-ci.md",
     "docs/mutation.md",
@@ -85,8 +86,9 @@ def test_ci_configurations_are_valid(block: Block, tmp_path: Path) -> None:
     )
 
 
-def test_the_plan_of_the_readme_is_formatted() -> None:
-    (plan,) = (block.text for block in pages()["README.md"] if block.language == "plan")
+def test_the_scenario_of_the_readme_is_formatted() -> None:
+    (scenario,) = (block.text for block in pages()["README.md"] if block.language == "plan")
+    plan = f'plan "example"\n\n{scenario}'
 
     assert format_source(plan) == plan
 

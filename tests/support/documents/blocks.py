@@ -7,6 +7,8 @@ A page is plain Markdown. These annotations say how a block runs:
     <!-- needs: go -->                   the page is skipped if this program is missing
     <!-- digits: any -->                 the numbers in the next block vary between runs
     <!-- brings: plans/x as y -->        a folder of the repository to copy into the project
+    <!-- before: COMMAND -->             a command that the page does not show, and that runs first
+    <!-- appends: plans/first.plan -->   the next block is added to the end of this file
     <!-- not run: REASON -->             the next block is not run, for this reason
 """
 
@@ -27,7 +29,9 @@ GENERATED = re.compile("<!-- Made from |This page is made from")
 """The marker of a generated page, whose examples its generator's tests run."""
 
 _WITH_FIGURES = ("docs/internals/", "docs/decisions/")
-_REMARK = re.compile(r"<!--\s*(status|needs|brings|digits|not run):\s*(.+?)\s*-->", re.DOTALL)
+_REMARK = re.compile(
+    r"<!--\s*(status|needs|brings|before|appends|digits|not run):\s*(.+?)\s*-->", re.DOTALL
+)
 _TITLE = re.compile(r'title="([^"]+)"')
 
 

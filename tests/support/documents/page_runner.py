@@ -11,7 +11,7 @@ import re
 import shutil
 import subprocess
 import sys
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from support.documents.blocks import ROOT, Block
@@ -41,9 +41,14 @@ class PageRunner:
         if brought := block.remarks.get("brings"):
             source, _, target = brought.partition(" as ")
             shutil.copytree(ROOT / source, self.folder / target, dirs_exist_ok=True)
+        if hidden := block.remarks.get("before"):
+            self._run(hidden, [], replace(block, remarks={}))
         if block.language == "console":
             for command, shown in commands(block):
                 self._run(command, shown, block)
+        elif extended := block.remarks.get("appends"):
+            file = self.folder / extended
+            file.write_text(f"{file.read_text('utf-8')}\n{block.text}", "utf-8")
         elif block.title:
             file = self.folder / block.title
             file.parent.mkdir(parents=True, exist_ok=True)
