@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from planc.diagnostics.codes import all_codes
 from planc.diagnostics.codes.reference import FILE, render
 from support.documents.blocks import ROOT
@@ -14,6 +16,6 @@ def test_page_is_made_from_the_codes() -> None:
 
 
 def test_every_code_is_an_anchor() -> None:
-    headings = {line for line in render().splitlines() if line.startswith("### ")}
+    anchors = re.findall(r'<a id="(\w+)">', render())
 
-    assert headings == {f"### {code}" for code in all_codes()}
+    assert anchors == [code.lower() for code in all_codes()]

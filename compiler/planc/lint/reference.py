@@ -20,8 +20,10 @@ _INTRODUCTION = """\
 <!-- Made from compiler/planc/lint/rules: python -m planc.lint.reference docs/reference -->
 
 `planc lint` warns about plans that are valid but weak or suspicious. It never runs or imports
-anything that a plan names. Warnings make the exit status 1, but notes do not. `planc explain RULE`
-describes one rule.
+anything that a plan names. Warnings make the exit status 1, but notes do not.
+
+This page is an index. `planc explain RULE` prints why a rule exists, a plan that it reports, and
+the corrected plan.
 
 To accept a finding, add an `allow` with a reason to the scenario or to the top of the file. An
 `allow` that suppresses nothing is itself reported.
@@ -38,8 +40,10 @@ lint:
   ignore: [covers-nothing]        # or select: [...], to run only the listed rules
   plugins: [our-rules]            # entry points of installed packages
 ```
-
+"""
+_CUSTOM_RULES = """\
 ## Rules of your own
+
 A package provides rules as entry points in the group `planc.lint_rules`, and a project enables them
 under `lint.plugins` in planc.yaml. A rule is a function that receives a `planc.lint.Subject`, which
 holds the model of a plan, the static timeline of each scenario, and the source files:
@@ -54,35 +58,32 @@ def check(plan):
 ```
 
 A finding can carry a `fix`. `--fix` applies it, so it must keep the plan's meaning.
-
 """
 
 
 def page() -> str:
-    rules = list(all_rules().values())
-    rows = [f"| [{each.name}](#{each.name}) | {_cell(each.summary)} | {_fix(each)} |"
-            for each in rules]  # fmt: skip
     parts = [
         _INTRODUCTION,
         "## All rules",
-        "| rule | reports | automatic fix |\n| --- | --- | --- |",
-        *rows,
         "",
-        "The examples below are appended to a plan that begins like this:",
+        "| rule | reports | automatic fix |\n| --- | --- | --- |",
+        *map(_row, all_rules().values()),
+        "",
+        "The examples of `planc explain RULE` continue a plan that begins like this:",
         "",
         _block(HEAD),
         "",
         "The plan uses this library:",
         "",
         _block(LIBRARY),
+        "",
+        _CUSTOM_RULES,
     ]
-    return "\n".join([*parts, *map(_section, rules)])
+    return "\n".join(parts)
 
 
-def _section(rule: Rule) -> str:
-    lines = ["", f"## {rule.name}", f"{rule.summary}.", "", rule.why, "", "Reported:", ""]
-    lines += [_block(rule.bad), "", "Not reported:", "", _block(rule.good)]
-    return "\n".join([*lines, ""])
+def _row(rule: Rule) -> str:
+    return f'| <a id="{rule.name}"></a>`{rule.name}` | {_cell(rule.summary)} | {_fix(rule)} |'
 
 
 def _block(text: str) -> str:

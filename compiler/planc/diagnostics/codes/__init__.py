@@ -1,7 +1,7 @@
 """Registry of the compiler's diagnostic codes, loaded from the TOML files in this directory.
 
-A code is permanent: it is never reused or renumbered. `planc explain` and the manual show the same
-text.
+A code is permanent: it is never reused or renumbered. `planc explain` prints its text, and the
+manual has an index.
 
     PLC00xx source     encoding, size and hidden characters of a file
     PLC01xx syntax     syntax errors

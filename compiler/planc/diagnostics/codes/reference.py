@@ -1,4 +1,4 @@
-"""Generator of docs/reference/diagnostics.md from the catalogue of codes.
+"""Generator of docs/reference/diagnostics.md, the index of the catalogue of codes.
 
 Each code is its own anchor, so a link such as `diagnostics.md#plc0301` is permanent.
 
@@ -18,8 +18,12 @@ _HEAD = """# Diagnostics
 
 <!-- Made from compiler/planc/diagnostics/codes: python -m planc.diagnostics.codes.reference -->
 
-Every diagnostic has a permanent code. `planc explain CODE` prints the entry from this page.
-`planc check` also shows the location in the plan, the specific error and a suggested fix.
+Every diagnostic has a permanent code and a permanent name. Its message shows the location in the
+plan, the specific error and a suggested fix.
+
+This page is an index. `planc explain` prints the full explanation of a code, with its causes, an
+example and the remedy. It accepts the code or the name, as in `planc explain PLC0301` or `planc
+explain missing-unit`.
 """
 _RANGES = {
     "source": "Source files",
@@ -31,6 +35,8 @@ _RANGES = {
     "backends": "Backends",
     "compile": "Generated modules",
     "diff": "Plan comparison",
+    "grpc": "gRPC",
+    "web": "Flows, forms and streams",
 }
 
 
@@ -41,12 +47,12 @@ def render() -> str:
         entries = list(group)
         first, last = entries[0].code, entries[-1].code
         parts += [f"## {_RANGES.get(name, name.capitalize())} ({first} to {last})\n"]
-        parts += [_entry(code) for code in entries]
+        parts += ["".join(_entry(code) for code in entries)]
     return "\n".join(parts).rstrip() + "\n"
 
 
 def _entry(code: Code) -> str:
-    return f"### {code.code}\n\n**{code.title}** (`{code.name}`)\n\n{code.explain}"
+    return f'- <a id="{code.code.lower()}"></a>{code.code} `{code.name}`: {code.title}\n'
 
 
 def main(folder: Path) -> None:

@@ -35,7 +35,7 @@ _EXAMPLE = """
 
 @rule(
     "mortal-job",
-    "a `mortal` service that is used as a job",
+    "A `mortal` service that is used as a job",
     bad=_EXAMPLE % "mortal",
     good=_EXAMPLE % "job",
 )
