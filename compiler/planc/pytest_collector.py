@@ -7,6 +7,8 @@ An unchanged plan is not compiled, and its module is imported only when one of i
 Collection reads names, tags and lines from the compiler's index. Parametrized scenarios are the
 exception, because pytest names their cases. The runtime's pytest plug-in handles options, verdicts
 and reports, and sees the same test functions as in `pytest generated/`.
+
+The modules of a session with `--planc-request` were just compiled, and are not compared.
 """
 
 from __future__ import annotations

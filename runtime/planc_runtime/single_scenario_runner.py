@@ -3,6 +3,9 @@ runs of `planc hunt`.
 
 Starting and ending a pytest session takes as long as such a trial. The result is reported with the
 same progress line that the plug-in writes.
+
+Trials also skip power analysis, the history file and the message log. If the project has a
+conftest.py, or if a trial cannot start this way, pytest runs it.
 """
 
 from __future__ import annotations

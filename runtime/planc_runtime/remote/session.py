@@ -1,4 +1,7 @@
-"""One pytest session in the runner, whose progress and files go to the `planc` command."""
+"""One pytest session in the runner, whose progress and files go to the `planc` command.
+
+A scenario's files are sent before the progress line that ends the scenario.
+"""
 
 from __future__ import annotations
 

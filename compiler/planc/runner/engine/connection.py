@@ -1,4 +1,8 @@
-"""The connection to a runner container, from its creation to its removal."""
+"""The connection to a runner container, from its creation to its removal.
+
+The API does not tell where the engine's socket is on its own host, so the usual paths are tried
+until the runner finds itself through one.
+"""
 
 from __future__ import annotations
 

@@ -3,6 +3,10 @@
 The namespace must exist before the node starts and outlive its crashes. A container's namespace
 disappears with its last process, and the engine cannot join one that it did not create. So an idle
 container owns the namespace and the node's containers share it, as in a Kubernetes pod.
+
+A holder runs a static program without the engine's network setup, host mounts or a system call
+filter, which would triple its start-up time. A node with Compose's `network_mode: service:NAME` has
+no holder, and joins that of the other node.
 """
 
 from __future__ import annotations

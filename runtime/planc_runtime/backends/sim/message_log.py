@@ -2,6 +2,8 @@
 
 A message is a datagram, or the data that a program writes to one connection at one instant. Traffic
 of clients and of the observer is omitted; the history records client requests.
+
+Segments that a partition stalls are logged as lost, and logged again when they are retransmitted.
 """
 
 from __future__ import annotations

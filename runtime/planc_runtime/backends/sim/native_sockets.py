@@ -3,6 +3,10 @@
 Python's sockets are never really bound or connected during a simulation. A new descriptor with a
 real local port therefore belongs to C code. A socket that failed may be closed at once, but leaves
 the kernel's error in `errno`, which no simulated call sets.
+
+`errno` is read when a node logs, formats a traceback or exits. A socket that C code has closed
+again goes unnoticed if it had no such error, or if the error was overwritten or stayed in a thread
+that reports nothing.
 """
 
 from __future__ import annotations

@@ -1,5 +1,9 @@
 """Lifecycle of one run of a simulated node's program, from the call of `main` until its exit or
 crash.
+
+A kill must run no cleanup code, but Python runs the `finally` blocks of a suspended coroutine when
+it is discarded. These coroutines are therefore kept until the scenario ends, and are then closed
+where they cannot write or send anything.
 """
 
 from __future__ import annotations

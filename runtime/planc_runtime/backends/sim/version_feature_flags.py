@@ -3,6 +3,11 @@ reproduce.
 
 Saved findings pin a seed. A change that alters what a seed does to a working service therefore
 needs a new version and a switch here. Older versions keep their behaviour.
+
+Besides these switches, version 1 continues after a power loss although C code has written files,
+and its workloads do not reserve keys, keep a queue backlog or send real fencing tokens. The loads
+of versions 3 to 7 are in `engine.frozen_loads`, and tests/compatibility/test_pinned_seeds.py
+compares versions 1 to 7 with recorded runs.
 """
 
 from __future__ import annotations

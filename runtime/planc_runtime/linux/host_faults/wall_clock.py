@@ -1,4 +1,8 @@
-"""Fault that shifts the wall clock of all processes of a node, including those that start later."""
+"""Fault that shifts the wall clock of all processes of a node, including those that start later.
+
+A node that starts while its clock is wrong is patched before its first instruction. A program that
+it executes later is patched within 250 ms, so a shorter-lived one can see the real time.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,8 @@
 """Loss of single TCP connections without FIN or RST.
 
 Their frames are dropped as they enter the bridge, before the switch could delay one past the fault.
+
+Healing destroys the target's sockets before it removes that rule, so their RST is lost too.
 """
 
 from __future__ import annotations
