@@ -1,4 +1,8 @@
-"""Admission of the runs of `planc hunt`, and the repetition of those that others have disturbed."""
+"""Admission of the runs of `planc hunt`, and the repetition of those that others have disturbed.
+
+A run whose cluster does not start is repeated once alone, in every stage. That requires that a
+cluster of the scenario has started or, until one has failed alone, that other runs were executing.
+"""
 
 from __future__ import annotations
 

@@ -1,5 +1,8 @@
 """Loader that extracts fault-free versions of a project's scenarios, into which `planc hunt`
 injects generated faults.
+
+Invariants across services that the plan has in a `together` stay concurrent after the last fault,
+where they take their whole bound.
 """
 
 from __future__ import annotations

@@ -1,6 +1,8 @@
 """Extraction of the set-up and the checks that a scenario keeps in `fault` blocks.
 
 A hunt replaces faults, so it would lose those steps along with their block.
+
+An `eventually` in such a block that comes before the load is awaited, and not checked.
 """
 
 from __future__ import annotations

@@ -1,5 +1,8 @@
 """Replacement of the blocks around a `run` by one pass through them, so that `planc hunt` can use
 the load in a `repeat`, `for`, `find largest` or `when`. The blocks around checks go too.
+
+The pass through a loop is its first round. For a `when`, the hunt waits until the condition selects
+the branch with the load.
 """
 
 from __future__ import annotations

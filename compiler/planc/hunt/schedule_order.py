@@ -1,4 +1,7 @@
-"""The order of a hunt's random schedules: claimed faults, then unclaimed ones."""
+"""The order of a hunt's random schedules: claimed faults, then unclaimed ones.
+
+Each base scenario gets a schedule before any gets a second random one.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Main loop of `planc hunt`: the list of its stages, and the workers that run them."""
+"""Main loop of `planc hunt`: the list of its stages, and the workers that run them.
+
+After the finding of `--first`, only confirmations and reductions go on.
+"""
 
 from __future__ import annotations
 

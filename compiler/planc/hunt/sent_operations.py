@@ -1,4 +1,8 @@
-"""The operations that a scenario's workloads send, as the text of workloads that send only one."""
+"""The operations that a scenario's workloads send, as the text of workloads that send only one.
+
+The operations use the workload's first keys in turn, so that a write replaces a value. With `values
+size A..B`, it replaces the largest.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""Shrinker that reduces a failing generated test case to a minimal one with the same violation."""
+"""Shrinker that reduces a failing generated test case to a minimal one with the same violation.
+
+A shrunk finding has no more clients than the plan, or says that it is not fully shrunk.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""The place of the `TMPDIR` that each run of a hunt gets on `local`."""
+"""The place of the `TMPDIR` that each run of a hunt gets on `local`.
+
+Builds, which runs share, and a `sandbox`, which has its own copy of the files, use the usual one.
+"""
 
 from __future__ import annotations
 

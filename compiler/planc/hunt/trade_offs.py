@@ -1,4 +1,11 @@
-"""The failures under tolerated faults that are choices of design, and so only advisories."""
+"""The failures under tolerated faults that are choices of design, and so only advisories.
+
+An exit is `exit-without-dependency` if that process started during an outage of a direct or
+indirect dependency or of its own links, no new outage began after that one, and it exited soon
+after the end. Checks of liveness, unanswered queries, and an `appears` that only misses items
+belong to that exit while the node stays down. Once the node runs again, the checks are watched for
+their whole bound.
+"""
 
 from __future__ import annotations
 

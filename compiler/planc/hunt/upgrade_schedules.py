@@ -2,6 +2,8 @@
 
 A hunt cannot invent a version. It keeps the scenario's upgrades and rollbacks, in their order and
 with their intervals, and varies when they begin relative to the faults.
+
+Outside a stack, an upgrade counts as one node that is down.
 """
 
 from __future__ import annotations

@@ -2,6 +2,8 @@
 
 The functions need the privileges of the node's user. A worker process reaches them through
 `node_inspector`. They use only the standard library, because they may run in the netns server.
+
+An SQLite file is copied with its log or journal, until the file is the same before and after.
 """
 
 from __future__ import annotations

@@ -3,6 +3,11 @@
 The requirements follow from what a condition reads: the response to a call, or the state of nodes.
 A condition says less about its purpose than a property does, so most of its requirements are shared
 with the scenario's other checks.
+
+A response that succeeded needs `error-responses`, and a rejected one `false-successes`. A value
+that an earlier step wrote needs `dropped-writes`, and also `lost-data` if a node was stopped
+meanwhile. Reading it on another node, or `same(...)` of nodes, needs `isolated-replicas`. Any
+response, status or role after a fault needs `no-recovery`.
 """
 
 from __future__ import annotations

@@ -1,4 +1,8 @@
-"""Derivation of the deliberate defects that an invariant across services must detect."""
+"""Derivation of the deliberate defects that an invariant across services must detect.
+
+The defects of `appears` act on the operation that it names. `false-failures` needs a workload, and
+is not tried with `per`.
+"""
 
 from __future__ import annotations
 

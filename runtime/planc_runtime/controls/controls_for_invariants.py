@@ -1,4 +1,8 @@
-"""Derivation of the deliberate defects that an `always` or `never` must detect."""
+"""Derivation of the deliberate defects that an `always` or `never` must detect.
+
+One that reads the status or the role of nodes needs `wrong-status`. One that reads only `running`
+or `ready` needs `brief-crash`, if one of its nodes runs at its end. Neither requirement is shared.
+"""
 
 from __future__ import annotations
 

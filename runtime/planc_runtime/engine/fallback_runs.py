@@ -2,6 +2,9 @@
 
 A fix often removes the step that a trigger names. The scenario then runs again for each step that
 came instead, and passes if each of them was tried and none of those runs fails.
+
+The checks of such a scenario need no overlapping operations, because the fault may end the load at
+its first request.
 """
 
 from __future__ import annotations

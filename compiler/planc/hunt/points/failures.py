@@ -2,6 +2,10 @@
 
 A trial's cluster has survived the trials before it, so a failure there may not be that trial's own.
 Its first plan therefore has all of them, and the reduction keeps as few as it needs.
+
+Only the first failure of each symptom is reduced. If its trial had cut a `wait` short or ended on a
+suspicion, it is first repeated on new clusters, and then with whole waits. If a power cut fails
+only because the start left files unsynced, the later trials start from a flushed disk.
 """
 
 from __future__ import annotations

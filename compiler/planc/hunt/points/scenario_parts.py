@@ -1,6 +1,10 @@
 """The loads and checks from which the points stage builds its scenarios.
 
 They use the declarations of the user's plan, and add workloads that send one kind of operation.
+
+A check therefore loses its `of WORKLOAD`. Another workload's flow may send the same operation and
+then change its record. That workload stays out of the operation's trials, and the check keeps its
+`of` in those of the flow and of the whole load.
 """
 
 from __future__ import annotations

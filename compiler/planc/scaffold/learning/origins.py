@@ -1,4 +1,8 @@
-"""Search for the origins of one value of a request, among all that came before it."""
+"""Search for the origins of one value of a request, among all that came before it.
+
+A short value such as `1` is bound only if the nouns match, as in `board_id` and `POST /boards`, or
+if it is in the place of an id.
+"""
 
 from __future__ import annotations
 

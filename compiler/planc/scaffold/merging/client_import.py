@@ -1,4 +1,10 @@
-"""Import of a learned plan's operations into the clients of an existing plan, on demand."""
+"""Import of a learned plan's operations into the clients of an existing plan, on demand.
+
+An operation goes to the client that has the login, the headers and the `ok on` that it needs, or
+else to a new client. A new flow calls an existing operation if that takes and returns the same
+values, and new checks then look for that operation's text. Otherwise the flow gets its own copy, as
+does one whose changes an existing check would take for lost writes.
+"""
 
 from __future__ import annotations
 

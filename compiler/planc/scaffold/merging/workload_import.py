@@ -1,4 +1,8 @@
-"""Import of new operations into the load of an existing plan."""
+"""Import of new operations into the load of an existing plan.
+
+They join the matching workload if that has enough clients and think time. Otherwise each `run` that
+precedes the checks gets a new workload.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""The HTTP ports of a stack, and which of them stands for each origin of a recording."""
+"""The HTTP ports of a stack, and which of them stands for each origin of a recording.
+
+Among origins that are not on loopback, the site of the pages wins over other sites. If the origin
+with the writes serves no pages, a service that depends on a database is preferred.
+"""
 
 from __future__ import annotations
 

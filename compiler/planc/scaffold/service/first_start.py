@@ -1,4 +1,9 @@
-"""The `python` step that finds the ports of a service, and the request that shows it ready."""
+"""The `python` step that finds the ports of a service, and the request that shows it ready.
+
+It ignores debuggers' ports, and random ports beside a fixed one. Of the usual health paths and `/`,
+it keeps the first with a 2xx status. Otherwise any status below 500 shows the service ready, and
+for a port without HTTP, an accepted connection does.
+"""
 
 from __future__ import annotations
 

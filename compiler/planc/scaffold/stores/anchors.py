@@ -1,4 +1,9 @@
-"""The choice of the cell by which a query recognises the row of a write."""
+"""The choice of the cell by which a query recognises the row of a write.
+
+Each table has at most one, which may be inside JSON. If its text differs between replays or has
+other digits, such as a date, `captures` extracts the number. For k equal cells, the query has
+`having count(*) = k`.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""What the SQL databases have in common: the reading of recent rows, and the text of queries."""
+"""What the SQL databases have in common: the reading of recent rows, and the text of queries.
+
+The recent rows of a large table are found by its sequence, its `xmin` or its order of insertion. If
+it has none of these, it is searched for the numbers of the replays.
+"""
 
 from __future__ import annotations
 

@@ -1,6 +1,9 @@
 """Recorder of one session at an entry point, in which each write that works has a record's life.
 
 The trials come between its requests, but use records of their own, and are not recorded.
+
+An update or a deletion is left out if a new record cannot be found at once, as when a queue stores
+it.
 """
 
 from __future__ import annotations

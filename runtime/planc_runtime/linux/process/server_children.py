@@ -2,6 +2,10 @@
 
 Names cannot tell a wrapper from a server: npm and its server are both `node`. Sockets and the shape
 of the process tree can.
+
+The server is the topmost process that listens on a TCP port, or the common parent of several that
+do. Without a listener, connections decide in the same way, and then the first process with several
+children.
 """
 
 from __future__ import annotations
