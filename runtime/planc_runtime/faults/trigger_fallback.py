@@ -2,6 +2,11 @@
 
 The steps that came in its place are known only after a run, and a change may have moved the bug to
 any of them. Each therefore gets the fault in a run of its own.
+
+In one operation, a start or a stop, a step on a file falls back on the steps on files, and a
+message on the messages. The others count if there are none. In a longer load, only the steps on a
+copy that is renamed to the named file count, and the rare ones with the same verb or a related file
+name. If a start makes no step, the fault comes after it.
 """
 
 from __future__ import annotations

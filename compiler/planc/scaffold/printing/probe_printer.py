@@ -2,6 +2,10 @@
 
 The final checks come too late for some bugs, because a restart empties a stale cache and revives a
 worker that has lost its queue.
+
+At the start, the list that was just read must show each write. After each incident, the record's
+own read must show the write and the end of its job, and so must the list if it always shows new
+records.
 """
 
 from __future__ import annotations

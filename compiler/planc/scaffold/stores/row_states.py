@@ -1,4 +1,9 @@
-"""The choice of the column that shows that a job or a request has changed a row."""
+"""The choice of the column that shows that a job or a request has changed a row.
+
+It is a status, a flag, or a value that is no longer null. A status also counts if it has left a
+default such as `pending`, or is a word such as `done`. Counts of attempts and columns such as
+`updated_at` do not count.
+"""
 
 from __future__ import annotations
 

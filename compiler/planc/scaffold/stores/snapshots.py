@@ -1,4 +1,7 @@
-"""The recent rows of all databases at one moment, and the links between them."""
+"""The recent rows of all databases at one moment, and the links between them.
+
+A link is a foreign key, an equal long id, or a column such as `order_id`.
+"""
 
 from __future__ import annotations
 
