@@ -79,7 +79,9 @@ class MeasureDefinition:
     needs_shared_history: bool = False
     """Whether it also needs the operations of other workloads on the same keys."""
     bears_neighbours: bool = False
-    """Whether a scenario that judges it may run beside others, which take CPU time from it."""
+    """Whether a scenario that judges it may run beside others, which take CPU time from it.
+    The bounds of such a measure are seconds long, and a starved run is repeated.
+    """
     gauge: str = ""
     """The resource that the engine samples for it: "memory" or "files"."""
     variant_of: str = ""

@@ -1,7 +1,17 @@
 """Finder of the JUnit reports that one execution of a test command has written.
 
 The first execution shows where a command writes. A file that it names gets a private path from then
-on. A command that still writes to the project takes turns with those of other scenarios.
+on. A command that still writes to the project takes turns with those of other scenarios, and only
+the last version of such a file counts. The project is not searched again for a command that wrote
+nothing there. `.planc/commands/` records which commands do.
+
+The first execution in a run has its turn alone if it names a report, or if it is a shell without
+`{junit}`. Other first executions overlap, and then ignore reports in the project. If such a report
+has a failure although the status is 0, the result is inconclusive.
+
+If a file has kept all its old entries and got new ones, only the new ones count. Without times in
+the file, an old failure may have happened again, so the result is inconclusive unless that test has
+a new entry.
 """
 
 from __future__ import annotations
