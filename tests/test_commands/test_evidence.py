@@ -19,7 +19,8 @@ from planc_runtime.linux.detection import network_mode
 pytestmark = pytest.mark.system
 BROWSE = "python3 -S browse.py"
 MISSED, BLIND = "did not meet", "the command cannot fail"
-RESTART = "run tests for 500ms { crash web1 for 300ms }"
+RESTART = "crash web1\nrun tests for 400ms { at 100ms start web1 }"
+"""The first execution meets the outage however slowly it starts, because `at` waits for it."""
 OUTAGE = "run tests { at 300ms crash cache for 2s }"
 GATE = f"sh -c '{BROWSE} retries / && {BROWSE}"
 needs_curl = pytest.mark.skipif(not shutil.which("curl"), reason="needs curl")
