@@ -68,7 +68,7 @@ class ScenarioAdvanced:
 
 @dataclass(frozen=True, slots=True)
 class Notice:
-    """A line for the user: a build has advanced, a start is slow, or a scenario runs alone."""
+    """A line for the user, as when a build advances, a fault starts or a scenario runs alone."""
 
     id: str
     text: str = ""
@@ -212,6 +212,9 @@ def of_event(node_id: str, event: Mapping[str, Any]) -> ProgressLine | None:
             return ScenarioAdvanced(node_id, event["phase"], event["text"], run=event["run"])
         case "step":
             return ScenarioAdvanced(node_id, text=event["text"], t=event["t"])
+        case "fault" if event["phase"] == "start":
+            # A loop in a block is one step, which can last for minutes.
+            return Notice(node_id, event["name"])
     return None
 
 

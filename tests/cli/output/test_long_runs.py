@@ -13,6 +13,7 @@ from planc_runtime.results.progress_messages import (
     ScenarioResult,
     ScenarioStarted,
     encode,
+    of_event,
 )
 
 
@@ -89,3 +90,15 @@ def test_a_log_lists_the_running_scenarios_after_a_silence(capsys: pytest.Captur
 
 def test_a_run_that_the_user_did_not_ask_for_stays_silent(capsys: pytest.CaptureFixture[str]):
     assert lines_until(NoticeDisplay, 100, capsys) == {}
+
+
+def test_a_loop_of_incidents_shows_its_latest_fault():
+    events = [
+        {"kind": "step", "text": "repeat 1 times { crash db; pause db }", "t": 0},
+        {"kind": "fault", "phase": "start", "name": "crash db"},
+        {"kind": "fault", "phase": "start", "name": "pause db"},
+        {"kind": "fault", "phase": "end", "name": "crash db"},
+    ]
+    messages = filter(None, (of_event("a", event) for event in events))
+    progress = progress_of(*enumerate([ScenarioStarted("a"), *messages]))
+    assert (progress.running["a"].text, progress.notices) == ("pause db", [])
