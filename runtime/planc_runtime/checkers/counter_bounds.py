@@ -14,7 +14,7 @@ from math import gcd
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.linearizable.container_models import number
 from planc_runtime.checkers.realtime_order import Moment, completion, invocation
-from planc_runtime.history import Operation
+from planc_runtime.history import Operation, Outcome
 
 COUNTS = frozenset({"increment", "decrement"})
 _MOST_SIZES = 128
@@ -78,6 +78,11 @@ class CounterBounds:
     def counted(self, read: Operation) -> bool:
         """Return whether any change was acknowledged before a read was invoked."""
         return self._ended.any(invocation(read))
+
+    def first_acknowledged(self, read: Operation) -> Operation | None:
+        """Return the first of the changes that a read must include."""
+        acknowledged = (o for o, _ in self._changes if o.outcome is Outcome.OK)
+        return next((o for o in acknowledged if completion(o) < invocation(read)), None)
 
     def sums(self, read: Operation) -> list[str]:
         acknowledged = self.acknowledged(invocation(read))

@@ -37,25 +37,27 @@ def counterexample_data(
     operations: Iterable[Operation],
     culprits: Collection[int] | None = None,
     dependencies: Sequence[Dependency] = (),
-    against: int | None = None,
+    against: Operation | None = None,
     mark: str = IMPOSSIBLE,
 ) -> dict[str, Any]:
     """Return a counterexample, with its dependency cycle if it has one, as plain data.
 
     `culprits` holds the indices of the operations to highlight. The default is the ok operation
     that completed last, because the history is valid up to that operation. A cycle has no default
-    culprit. `against` is the operation that most directly contradicts the culprit, and `mark` is
-    the label that the report shows on culprits.
+    culprit. `against` is the operation that most directly contradicts the first culprit. It is
+    always included. `mark` is the label that the report shows on culprits.
     """
     unique = {operation.index: operation for operation in operations}
+    if against is not None:
+        unique.setdefault(against.index, against)
     proof = list(unique.values())
     if not dependencies:
-        proof.sort(key=lambda o: (o.invoked, o.index))
+        proof.sort(key=_order)
     if culprits is None:
         culprits = () if dependencies else _last(proof)
     shown = proof
     if len(proof) > MAX_OPERATIONS and not dependencies:
-        shown = _most_relevant(proof, culprits)
+        shown = _most_relevant(proof, culprits, against)
     return {
         "kind": "cycle" if dependencies else "operations",
         "operations": [
@@ -75,18 +77,32 @@ def counterexample_data(
             }
             for d in dependencies
         ],
-        "against": against,
+        "against": None if against is None else against.index,
         "mark": mark,
         "omitted": len(proof) - len(shown),
     }
 
 
-def _most_relevant(proof: Sequence[Operation], culprits: Collection[int]) -> list[Operation]:
+def against_first(conflicts: Iterable[tuple[Operation, Operation | None]]) -> Operation | None:
+    """Return what contradicts the first culprit, given each culprit with what contradicts it."""
+    first = min(conflicts, key=lambda pair: _order(pair[0]), default=None)
+    return first[1] if first else None
+
+
+def _order(operation: Operation) -> tuple[float, int]:
+    return operation.invoked, operation.index
+
+
+def _most_relevant(
+    proof: Sequence[Operation], culprits: Collection[int], against: Operation | None
+) -> list[Operation]:
     """Select the operations that fit into a counterexample: culprits first, but never only
     those.
     """
     others = [o.index for o in proof if o.index not in culprits]
     blamed = [o.index for o in proof if o.index in culprits]
+    if against is not None:
+        others = list(dict.fromkeys([against.index, *others]))
     selected = {*others[: max(MAX_OPERATIONS - len(blamed), MIN_CONTEXT)]}
     selected |= {*blamed[: MAX_OPERATIONS - len(selected)]}
     return [o for o in proof if o.index in selected]

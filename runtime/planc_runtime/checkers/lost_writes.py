@@ -28,7 +28,7 @@ from typing import Any
 from planc_runtime.checkers.budget import Budget
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.counter_bounds import COUNTS, CounterBounds
-from planc_runtime.checkers.counterexample import counterexample_data
+from planc_runtime.checkers.counterexample import against_first, counterexample_data
 from planc_runtime.checkers.durability_coverage_check import stored
 from planc_runtime.checkers.final_read_deduplication import without_repeated
 from planc_runtime.checkers.linearizable.container_models import elements, number
@@ -265,9 +265,8 @@ def _miscounted(key: _Key) -> Verdict | None:
         if value < least or (value > most and decrements and any(map(fits, key.answered))):
             bound = f"at least {least:g}" if value < least else f"at most {most:g}"
             measured = f"acknowledged changes were lost: {key.name} is {value:g}, not {bound}"
-            return violated(
-                _EXPECTATION, measured, [read], [describe(read), *tally.sums(read)], symptom=LOST
-            )
+            lines, first = [describe(read), *tally.sums(read)], tally.first_acknowledged(read)
+            return violated(_EXPECTATION, measured, [read], lines, against=first, symptom=LOST)
     return None
 
 
@@ -320,7 +319,10 @@ def _lost(by_key: Sequence[Sequence[_Loss]], acknowledged: int) -> Verdict:
             "lost": len(lost),
             "operations": sorted({*lost, *(loss.read.index for loss in losses)}),
             "evidence": counterexample_data(
-                [*lost.values(), *(loss.read for loss in losses)], set(lost), mark="lost"
+                [*lost.values(), *(loss.read for loss in losses)],
+                set(lost),
+                against=against_first((write, loss.read) for loss in losses for write in loss.lost),
+                mark="lost",
             ),
         },
     ).leading_with(map(_first_loss, by_key))

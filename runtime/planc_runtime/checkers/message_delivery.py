@@ -7,6 +7,7 @@ from itertools import pairwise
 from typing import Any
 
 from planc_runtime.checkers.budget import Budget
+from planc_runtime.checkers.counterexample import against_first
 from planc_runtime.checkers.message_history_extraction import (
     TAKES,
     Channel,
@@ -14,7 +15,7 @@ from planc_runtime.checkers.message_history_extraction import (
     delivered_messages,
 )
 from planc_runtime.checkers.operation_formatting import describe, plural, value_text
-from planc_runtime.checkers.realtime_order import precedes
+from planc_runtime.checkers.realtime_order import invocation, precedes
 from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Outcome, Verdict
 from planc_runtime.history.operation import READS
@@ -89,6 +90,7 @@ def _check(
             proof,
             lines,
             culprits=culprits,
+            against=against_first(_conflicts(found, anomalies)),
             mark=mark,
             symptom=symptom,
             **data,
@@ -117,6 +119,18 @@ def _why_undecided(found: Sequence[Channel]) -> str:
 def _culprits(operations: list[Operation]) -> list[Operation]:
     """Return the operations that delivered the message, or all operations if none did."""
     return [o for o in operations if o.f in TAKES | READS] or operations
+
+
+def _conflicts(
+    found: Sequence[Channel], anomalies: Sequence[Anomaly]
+) -> Iterator[tuple[Operation, Operation | None]]:
+    """Pair each anomaly's culprit with another delivery, its send, or the take that missed it."""
+    drains = {put.index: each.drained_by for each in found for _, put in each.lost()}
+    for _, operations in anomalies:
+        culprits = _culprits(operations)
+        first = min(culprits, key=invocation)
+        others = (o for o in (*culprits, *operations) if o is not first)
+        yield first, next(others, drains.get(first.index))
 
 
 def _anomaly_counts(found: Sequence[Channel]) -> dict[str, Any]:

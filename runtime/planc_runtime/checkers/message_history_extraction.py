@@ -42,8 +42,13 @@ class Channel:
     """Whether takes return lists, so that one take may remove any number of messages."""
     removed: set[Hashable] = field(default_factory=set)
     """Messages that a remove deleted or may have deleted."""
-    drained: bool = False
-    """Whether all messages that will ever be delivered have been delivered."""
+    drained_by: Operation | None = None
+    """The operation that found the channel empty, or read it whole, after the last send."""
+
+    @property
+    def drained(self) -> bool:
+        """Whether all messages that will ever be delivered have been delivered."""
+        return self.drained_by is not None
 
     def acknowledged(self) -> Iterator[tuple[Hashable, Operation]]:
         for message, puts in self.puts.items():
@@ -123,7 +128,8 @@ def channels(history: History) -> list[Channel]:
     for name, channel in found.items():
         if not consumed:
             _read_whole(channel, responses.get(name, []))
-        channel.drained = _drained(channel, responses.get(name, []) if consumed else channel.reads)
+        answered = responses.get(name, []) if consumed else channel.reads
+        channel.drained_by = _drained_by(channel, answered)
     return [channel for channel in found.values() if channel.puts]
 
 
@@ -171,11 +177,8 @@ def delivered_messages(operation: Operation) -> list[Hashable]:
     return [canonical(operation.value)]
 
 
-def _drained(channel: Channel, responses: Iterable[Operation]) -> bool:
-    """Return whether the channel was seen empty, or read whole, after the last acknowledged
-    send.
-    """
+def _drained_by(channel: Channel, responses: Iterable[Operation]) -> Operation | None:
+    """Return what saw the channel empty, or read it whole, after the last acknowledged send."""
     last: Moment = max((completion(put) for _, put in channel.acknowledged()), default=(0.0, -1))
-    return any(
-        (o.f in READS or not delivered_messages(o)) and last < invocation(o) for o in responses
-    )
+    later = (o for o in responses if last < invocation(o))
+    return next((o for o in later if o.f in READS or not delivered_messages(o)), None)

@@ -11,6 +11,7 @@ from typing import Any
 
 from planc_runtime.checkers.budget import Budget
 from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.checkers.counterexample import against_first
 from planc_runtime.checkers.operation_formatting import list_some, plural, value_text
 from planc_runtime.checkers.verdicts import inconclusive, passed, violated
 from planc_runtime.history import History, Operation, Outcome, Verdict
@@ -35,6 +36,7 @@ def replicas_equal(history: History, *, options: Mapping[str, Any], budget: Budg
                     _describe_difference(name, first, read),
                     [first, read],
                     culprits=both,
+                    against=against_first([(first, read), (read, first)]),
                     mark="differs",
                 )
     compared = sum(len(found) > 1 for found in keys.values())

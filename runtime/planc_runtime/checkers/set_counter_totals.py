@@ -13,6 +13,7 @@ from typing import Any
 from planc_runtime.checkers.budget import Budget
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.counter_bounds import COUNTS, CounterBounds
+from planc_runtime.checkers.counterexample import against_first
 from planc_runtime.checkers.final_read_deduplication import without_repeated
 from planc_runtime.checkers.linearizable.container_models import elements, number, repeated
 from planc_runtime.checkers.operation_formatting import describe, plural, value_text
@@ -22,8 +23,8 @@ from planc_runtime.history import History, Operation, Outcome, Verdict
 from planc_runtime.history.operation import READS
 
 _ADDS = frozenset({"add", "append"})
-_Anomaly = tuple[str, Operation]
-"""A description of an element's anomaly, and the operation that shows it."""
+_Anomaly = tuple[str, Operation, Operation | None]
+"""A description of an element's anomaly, the operation that shows it, and what contradicts that."""
 _MISSING = " is missing"
 _MAX_LISTED = 5
 """The maximum number of objects that a message names."""
@@ -56,11 +57,10 @@ def set_total(history: History, *, options: Mapping[str, Any], budget: Budget) -
             # Report each anomaly once across reads. Long elements can have equal truncated
             # descriptions.
             times: Counter[str] = Counter()
-            for description, operation in found:
+            for anomaly in found:
+                description = anomaly[0]
                 times[description] += 1
-                anomalies.setdefault(
-                    (_object(final, 0), description, times[description]), (description, operation)
-                )
+                anomalies.setdefault((_object(final, 0), description, times[description]), anomaly)
             witnesses.append(final)
     if anomalies:
         return _set_violation(wanted, list(anomalies.values()), witnesses)
@@ -76,19 +76,20 @@ def set_total(history: History, *, options: Mapping[str, Any], budget: Budget) -
 def _set_violation(
     wanted: str, anomalies: Sequence[_Anomaly], finals: Iterable[Operation]
 ) -> Verdict:
-    missing = sum(description.endswith(_MISSING) for description, _ in anomalies)
+    missing = sum(description.endswith(_MISSING) for description, _, _ in anomalies)
     kind = "missing" if missing == len(anomalies) else "wrong"
     are = "is" if len(anomalies) == 1 else "are"
     measured = f"{plural(len(anomalies), 'element')} of the set {are} {kind}"
     if 0 < missing < len(anomalies):
         measured += f", {missing:,} of them missing"
-    lines = [f"{description}: {describe(operation)}" for description, operation in anomalies]
-    culprits = {o.index for _, o in anomalies}
+    lines = [f"{description}: {describe(operation)}" for description, operation, _ in anomalies]
+    culprits = {o.index for _, o, _ in anomalies}
     mark = "lost" if kind == "missing" else "wrong"
-    proof = [*(o for _, o in anomalies), *finals]
-    return violated(wanted, measured, proof, lines, culprits=culprits, mark=mark).leading_with(
-        [each] for each in lines
-    )
+    proof = [*(o for _, o, _ in anomalies), *finals]
+    against = against_first((culprit, other) for _, culprit, other in anomalies)
+    return violated(
+        wanted, measured, proof, lines, culprits=culprits, against=against, mark=mark
+    ).leading_with([each] for each in lines)
 
 
 def _read_whole(name: Hashable, changes: Iterable[Operation], finals: Iterable[Operation]) -> bool:
@@ -128,10 +129,12 @@ def _wrong_elements(
         check = _absent if element not in present else _present
         anomalies += check(element, adds, removes, final)
     if any(operation.f == "add" for operation in operations):
-        twice = sorted(map(value_text, repeated(canonical(final.value))))
-        anomalies += [(f"{element} was found more than once", final) for element in twice]
+        for element in sorted(repeated(canonical(final.value)), key=value_text):
+            adds, _ = by_element.get(element, ([], []))
+            description = f"{value_text(element)} was found more than once"
+            anomalies.append((description, final, next(iter(adds), None)))
     unexpected = sorted(value_text(element) for element in present - by_element.keys() - known)
-    anomalies += [(f"{element} was never added", final) for element in unexpected]
+    anomalies += [(f"{element} was never added", final, None) for element in unexpected]
     return anomalies
 
 
@@ -141,7 +144,7 @@ def _absent(
     for add in adds:
         may_be_gone = any(r.outcome is not Outcome.FAIL and not precedes(r, add) for r in removes)
         if precedes(add, final) and not may_be_gone:
-            return [(f"{value_text(element)}{_MISSING}", add)]
+            return [(f"{value_text(element)}{_MISSING}", add, final)]
     return []
 
 
@@ -150,15 +153,11 @@ def _present(
 ) -> list[_Anomaly]:
     possible = [add for add in adds if add.outcome is not Outcome.FAIL]
     if not possible:
-        return [
-            (
-                f"{value_text(element)} is present, although its add failed",
-                adds[0] if adds else final,
-            )
-        ]
+        description = f"{value_text(element)} is present, although its add failed"
+        return [(description, adds[0], final) if adds else (description, final, None)]
     for remove in removes:
         if precedes(remove, final) and all(precedes(add, remove) for add in possible):
-            return [(f"{value_text(element)} is present, although it was removed", remove)]
+            return [(f"{value_text(element)} is present, although it was removed", remove, final)]
     return []
 
 
@@ -194,7 +193,8 @@ def counter_total(history: History, *, options: Mapping[str, Any], budget: Budge
         if not tally.can_exceed_least(read, number(canonical(read.value)) - low):
             measured = f"a read returned {value_text(read.value)}, which no choice among the "
             measured += "concurrent and unknown changes adds up to"
-            return violated(wanted, measured, [read], [describe(read), *tally.sums(read)])
+            lines = [describe(read), *tally.sums(read)]
+            return violated(wanted, measured, [read], lines, against=tally.first_acknowledged(read))
         conclusive += tally.counted(read)
     if counting and not conclusive:
         return inconclusive(wanted, "no read followed an acknowledged change")
@@ -260,7 +260,8 @@ def _miscounted(
     seen = value_text(read.value)
     measured = f"a read returned {seen}, but {possible} was possible"
     lines = [describe(read), *tally.sums(read)]
-    return violated(wanted, measured, [read], lines, low=low, high=high, seen=seen)
+    first = tally.first_acknowledged(read)
+    return violated(wanted, measured, [read], lines, against=first, low=low, high=high, seen=seen)
 
 
 def _returns_sum(operation: Operation) -> bool:

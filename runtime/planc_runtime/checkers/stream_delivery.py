@@ -13,6 +13,7 @@ from math import inf
 from typing import Any, NamedTuple
 
 from planc_runtime.checkers.budget import Budget
+from planc_runtime.checkers.counterexample import against_first
 from planc_runtime.checkers.message_delivery import order_per_sender
 from planc_runtime.checkers.message_history_extraction import PUTS, TAKES, Channel
 from planc_runtime.checkers.operation_formatting import describe, plural, seconds, value_text
@@ -41,6 +42,11 @@ class _Anomaly(NamedTuple):
     text: str
     operations: Sequence[Operation]
     """The last one is the culprit."""
+
+    @property
+    def contradiction(self) -> Operation | None:
+        """The earlier delivery or the write that the culprit contradicts."""
+        return self.operations[-2] if len(self.operations) > 1 else None
 
 
 def with_subscribers(
@@ -124,6 +130,7 @@ def _delivery(name: str, found: Sequence[Subscription], writes: Sequence[Write])
             {o.index: o for each in shown for o in each.operations}.values(),
             [line for each in shown for line in _evidence(each)],
             culprits={each.operations[-1].index for each in shown},
+            against=against_first((each.operations[-1], each.contradiction) for each in shown),
             mark={"lost": "lost", "duplicated": "again"}.get("".join(counts), "wrong"),
             symptom=anomalies[0].kind,
             **data,

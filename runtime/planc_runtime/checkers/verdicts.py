@@ -42,7 +42,7 @@ def violated(
     *,
     culprits: Collection[int] | None = None,
     cycle: Sequence[Dependency] = (),
-    against: int | None = None,
+    against: Operation | None = None,
     mark: str = IMPOSSIBLE,
     symptom: str = "",
     **data: Any,

@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from itertools import islice
 from pathlib import Path
+from typing import TYPE_CHECKING
 from urllib.parse import quote
 
 from planc_runtime.interfaces.exchange import EXAMPLES
@@ -31,6 +32,9 @@ from planc_runtime.results.summary import (
     ScenarioSummary,
     ScenarioVerdict,
 )
+
+if TYPE_CHECKING:
+    from planc_runtime.report.conflict_diagram import Conflict
 
 MAX_PICTURES = 12
 LARGEST_PICTURE = 2 * 1024 * 1024
@@ -69,6 +73,7 @@ class ScenarioView:
     wall: str
     simulated: str
     """The duration in virtual time, on the simulator."""
+    conflict: Conflict | None
     sentences: Explanation
     exchanges: list[Row]
     proofs: Sequence[CounterexampleView]
@@ -100,6 +105,11 @@ class PlanView:
     exposure: FaultCoverage
     links: Sequence[Link]
     coverage: str
+
+    @property
+    def lead(self) -> ScenarioView | None:
+        """The first scenario with a conflict, which a page shows above its lists."""
+        return next((each for each in self.scenarios if each.conflict), None)
 
 
 def view(plan: PlanReport, measured: Coverage | None) -> PlanView:
@@ -156,6 +166,7 @@ def _scenario(
         open=scenario.name in shares.opened,
         wall=seconds(summary.wall),
         simulated=seconds(summary.duration) if virtual else "",
+        conflict=_conflict(summary),
         sentences=explain_verdict(summary, scenario_events),
         exchanges=[] if summary.verdict is ScenarioVerdict.PASSED else _exchanges(summary),
         proofs=[_counterexample(each, summary) for each in summary.expectations if each.evidence],
@@ -174,6 +185,15 @@ def _scenario(
         ],
         hits=hits(summary, scenario_events),
     )
+
+
+def _conflict(summary: ScenarioSummary) -> Conflict | None:
+    if summary.verdict is not ScenarioVerdict.FAILED:
+        return None
+    # A run that passes does not pay for this import.
+    from planc_runtime.report.conflict_diagram import first_conflict
+
+    return first_conflict(summary)
 
 
 def _exchanges(summary: ScenarioSummary) -> list[Row]:

@@ -61,7 +61,7 @@ def linearizable(history: History, *, options: Mapping[str, Any], budget: Budget
             culprits = {result.culprit.operation.index} if result.culprit is not None else None
             proof = [call.operation for call in result.calls if not call.synthetic]
             against = result.against
-            newer = None if against is None or against.synthetic else against.operation.index
+            newer = None if against is None or against.synthetic else against.operation
             return violated(
                 _WANTED,
                 result.reason,

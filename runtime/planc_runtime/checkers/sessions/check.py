@@ -178,4 +178,4 @@ def _stale_read(wanted: str, access: Access, demand: Requirement) -> Verdict:
     proof += [access.version] if access.version is not None else []
     newer = f"{value_text(read.key)} = {value_text(version.args[-1])}"
     measured = f"client {read.process} {action(read)} although {_WHY[wanted].format(newer)}"
-    return violated(wanted, measured, proof, culprits={read.index})
+    return violated(wanted, measured, proof, culprits={read.index}, against=version)
