@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from tests.runtime.report.conflicts import CASES, Case, early, failure, fault, late
 from tests.runtime.report.conftest import failed, summary
 
 from planc_runtime.report import assemble
@@ -27,6 +28,7 @@ ROOT = Path(__file__).parents[3]
 CHROMIUM = shutil.which("chromium") or shutil.which("google-chrome")
 REQUIRED = bool(os.environ.get("PLANC_REQUIRE_SYSTEMS"))
 MANY = 100_000
+SCREEN = {"width": 1280, "height": 720}
 OURS = ("COVERAGE_", "COV_", "PYTEST_", "PLANC_")
 """The variables that the test suite sets for its own subprocesses must not reach this run."""
 
@@ -105,6 +107,55 @@ def test_the_verdict_comes_first_and_the_counterexample_is_drawn(page: Any, foun
     assert first.locator("svg .culprit").count() == 1
     assert first.locator("svg path.before").count() == 1
     assert first.locator(".source .failed, .failed").count() >= 1
+
+
+def first_screen(page: Any, path: Path) -> list[str]:
+    """Return the texts of the first diagram's steps, which must be visible without scrolling."""
+    page.set_viewport_size(SCREEN)
+    page.goto(path.as_uri())
+    steps = page.evaluate(
+        """Array.from(document.querySelector(".conflict ol").children, (step) => (
+             [step.getBoundingClientRect().toJSON(), step.querySelector("code")?.innerText]))"""
+    )
+    for box, _ in steps:
+        assert 0 <= box["left"] < box["right"] <= SCREEN["width"]
+        assert 0 <= box["top"] < box["bottom"] <= SCREEN["height"]
+    return [text for _, text in steps]
+
+
+def test_the_first_screen_of_a_real_run_shows_the_conflict(page: Any, found: Path) -> None:
+    write, *_, read = first_screen(page, found)
+    assert write.startswith("wrote ")
+    assert read.startswith("read ")
+
+
+def test_the_first_screen_shows_every_kind_of_conflict(page: Any, tmp_path: Path) -> None:
+    for number, case in enumerate(CASES.values()):
+        scenario = summary(plan=f"p{number}", **failure(case, fault("crash n1", 10.0)))
+        scenario.write(tmp_path / scenario.plan / "scenarios" / "test_it")
+    assemble(tmp_path)
+    for number, case in enumerate(CASES.values()):
+        shown = first_screen(page, tmp_path / f"p{number}/index.html")
+        assert shown == [case.first, "crash n1", case.last]
+
+
+def test_long_texts_and_many_scenarios_leave_the_conflict_on_the_first_screen(
+    page: Any, tmp_path: Path
+) -> None:
+    key, name = "<img src=x>" + "W" * 80, "<img src=x> partition " * 30
+    operations = [early("write", key, key), late("read", key)]
+    fields = failure(Case("linearizable", operations, "", ""), *[fault(name, 10.0)] * 40)
+    for number in range(12):
+        scenario = summary(test=f"test_{number:02}", **(fields if number == 11 else {}))
+        scenario.write(tmp_path / scenario.plan / "scenarios" / scenario.test)
+    assemble(tmp_path)
+    for path in (tmp_path / "index.html", tmp_path / scenario.plan / "index.html"):
+        shown = first_screen(page, path)
+        assert ["<img src=x>" in text for text in shown] == [True] * 3
+        page.set_viewport_size({"width": 390, "height": 844})
+        for step in page.locator(".lead .step code").all():
+            box = step.bounding_box()
+            assert box["x"] + box["width"] <= 390
 
 
 def test_wheel_buttons_and_keys_zoom_and_move(page: Any, found: Path) -> None:
