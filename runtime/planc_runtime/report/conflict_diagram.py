@@ -128,7 +128,7 @@ def _cycle(
     edge = max(known, key=lambda e: by_id[e["source"]]["start"] - by_id[e["target"]]["start"])
     first, second = by_id[edge["target"]], by_id[edge["source"]]
     name = str(first.get("label"))
-    last = _violation(second, "This must come both before and after it")
+    last = _violation(second, "No order explains this transaction")
     note = f"{second.get('label')}: {named(str(edge.get('text')), name)}"
     accepted = _accepted(first)
     accepted = replace(accepted, note=f"{name}: {accepted.note}")

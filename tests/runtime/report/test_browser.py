@@ -129,7 +129,9 @@ def test_the_first_screen_of_a_real_run_shows_the_conflict(page: Any, found: Pat
     assert read.startswith("read ")
 
 
-def test_the_first_screen_shows_every_kind_of_conflict(page: Any, tmp_path: Path) -> None:
+def test_the_first_screen_shows_every_kind_of_conflict(browser: Any, tmp_path: Path) -> None:
+    # The diagram needs no script, and drawing the timelines would take most of the time.
+    page = browser.new_page(java_script_enabled=False)
     for number, case in enumerate(CASES.values()):
         scenario = summary(plan=f"p{number}", **failure(case, fault("crash n1", 10.0)))
         scenario.write(tmp_path / scenario.plan / "scenarios" / "test_it")
@@ -137,6 +139,7 @@ def test_the_first_screen_shows_every_kind_of_conflict(page: Any, tmp_path: Path
     for number, case in enumerate(CASES.values()):
         shown = first_screen(page, tmp_path / f"p{number}/index.html")
         assert shown == [case.first, "crash n1", case.last]
+    page.close()
 
 
 def test_long_texts_and_many_scenarios_leave_the_conflict_on_the_first_screen(
