@@ -14,7 +14,7 @@ from lsprotocol import types as lsp
 
 from planc.lsp import snippets as patterns
 from planc.lsp.completion_candidates import names_for
-from planc.lsp.completion_rules import candidate_kind, likely_unit
+from planc.lsp.completion_rules import candidate_kind, is_other_spelling, likely_unit
 from planc.lsp.cursor_context import Cursor, cursor_at
 from planc.lsp.document import Document, PositionedChunk
 from planc.lsp.keyword_docs import (
@@ -29,6 +29,7 @@ from planc.lsp.positions import PositionMap
 from planc.lsp.project_index import Project
 from planc.syntax.expected_tokens import keywords
 from planc.vocabulary import FUNCTIONS, MEASURES, UNITS
+from planc_grammar.core import extension_of
 from planc_vocabulary import bundled_libraries
 
 Kind = lsp.CompletionItemKind
@@ -55,6 +56,13 @@ class Candidate:
     rank: int = 5
     snippet: bool = False
     filter: str = ""
+
+    @property
+    def sort_text(self) -> str:
+        """Forms with a keyword of an extension follow the core and the plan's own names."""
+        is_form = self.kind in (Kind.Keyword, Kind.Snippet, Kind.Property)
+        is_extension = is_form and any(map(extension_of, self.label.split()))
+        return f"{is_extension:d}{self.rank}{self.label}"
 
 
 @dataclass(slots=True)
@@ -85,14 +93,19 @@ def complete(
         return []
     context = CompletionContext(project, document, positioned, cursor, offset, snippets)
     span = positions.range(positioned.start + cursor.start, offset)
-    return [_item(each, span, markdown) for each in _unique(_candidates(context))]
+    preferred = (
+        each
+        for each in _candidates(context)
+        if not is_other_spelling(cursor.block, cursor.kinds, each.label)
+    )
+    return [_item(each, span, markdown) for each in _unique(preferred)]
 
 
 def _unique(candidates: Iterable[Candidate]) -> list[Candidate]:
     found: dict[tuple[str, str], Candidate] = {}
     for each in candidates:
         found.setdefault((each.label, each.text), each)
-    return sorted(found.values(), key=lambda each: (each.rank, each.label))
+    return sorted(found.values(), key=lambda each: each.sort_text)
 
 
 def _item(candidate: Candidate, span: lsp.Range, markdown: bool) -> lsp.CompletionItem:
@@ -104,7 +117,7 @@ def _item(candidate: Candidate, span: lsp.Range, markdown: bool) -> lsp.Completi
         kind=candidate.kind,
         detail=candidate.detail or None,
         documentation=lsp.MarkupContent(kind, text) if text else None,
-        sort_text=f"{candidate.rank}{candidate.label}",
+        sort_text=candidate.sort_text,
         filter_text=candidate.filter or None,
         insert_text_format=form,
         text_edit=lsp.TextEdit(span, candidate.text or candidate.label),

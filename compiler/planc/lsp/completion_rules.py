@@ -87,6 +87,15 @@ def candidate_kind(block: str, statement: str) -> str:
     return ""
 
 
+def is_other_spelling(block: str, statement: str, word: str) -> bool:
+    """Return whether a word would lead to a form that is accepted, but not the preferred one."""
+    if statement.endswith("EVENTUALLY"):
+        return word != "within"
+    if statement.endswith("WAIT UNTIL"):
+        return word == "within"
+    return block == "MOCK" and word == "text" and not statement.endswith(("DOT", "COLON", "LPAR"))
+
+
 def likely_unit(statement: str) -> str:
     """Return the most likely type of a quantity here, or "" if it is unknown."""
     found = (kind for pattern, kind in PREFERRED_UNITS if re.search(pattern, statement))

@@ -47,8 +47,7 @@ EXPECTATIONS: tuple[str, ...] = (
 )
 
 DECLARATIONS: dict[str, str] = {
-    "plan": 'plan "{what it shows}" {{\n  owner    "{team}"\n  tags     {tag}\n'
-    "  severity {high}\n}}",
+    "plan": 'plan "{what it shows}"',
     "library": 'library "{name}"',
     "use": 'use "{systems/x.plan}"',
     "cluster": "cluster {store} {{\n  nodes {3} of {service}\n}}",
@@ -65,7 +64,7 @@ DECLARATIONS: dict[str, str] = {
     "machine": "machine {name} of {service} {{\n  client  {client}\n  state   status.state\n"
     "  initial {created}\n  {created} -> {running} by {start}\n}}",
     "schedule": 'schedule {name} {{\n  "{anomaly}" {{\n    {early} "{begin}"\n  }}\n}}',
-    "scenario": 'scenario "{what must hold}" {{\n  covers  {id}\n  timeout {60s}\n\n'
+    "scenario": 'scenario "{what must hold}" {{\n'
     "  run {workload} for {20s} {{\n    at {5s} {}\n  }}\n\n"
     "  expect no acknowledged write is lost\n}}",
 }
