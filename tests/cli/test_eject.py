@@ -48,7 +48,7 @@ def test_the_module_runs_without_the_compiler(started: Path, planc: Planc) -> No
 
     assert done.status == 0
     assert f"wrote {MODULE}" in done.out
-    assert "remove lines 20 to 28 of plans/first.plan" in done.out
+    assert "remove lines 20 to 26 of plans/first.plan" in done.out
     text = (started / MODULE).read_text()
     assert "generated" not in text
     assert "first.plan" not in text

@@ -44,6 +44,9 @@ def shop(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, planc: Planc) -> Path:
     for name, text in files.items():
         (shop / name).parent.mkdir(exist_ok=True)
         (shop / name).write_text(text)
+    plan = shop / "plans/first.plan"
+    header, rest = plan.read_text().split("\n", 1)
+    plan.write_text(f"{header} {{ tags first }}\n{rest}")
     return shop
 
 

@@ -129,6 +129,10 @@ def test_a_scenario_without_a_load_is_not_a_base_scenario(project: Path, planc: 
 
 
 def test_a_base_scenario_keeps_only_loads_and_invariants(starter: Path) -> None:
+    plan, last = starter / "plans/first.plan", "  expect no acknowledged write is lost\n"
+    plan.write_text(
+        plan.read_text().replace(last, f"{last}  expect recovery after each fault < 5s\n")
+    )
     first, second = bases(starter)
     text = print_plan(Trial(second, (), 3000, 7))
     assert "run traffic for 3s\n" in text

@@ -13,8 +13,13 @@ from planc.diagnostics import Severity
 from planc.format import format_source
 from planc.pipeline.build import Build
 from planc.pipeline.lint_driver import EditedInputs
+from planc.scaffold.merging.operation_shapes import rewordings
+from planc.scaffold.merging.plan_index import all_of
 from planc.scaffold.merging.workload_import import _percents
 from planc.scaffold.plan_merge import Merge, NotMerged, merged
+from planc.source import SourceFile
+from planc.syntax import nodes as n
+from planc.syntax import parse
 
 COMPOSE = 'services: {api: {image: x, ports: ["80:80"]}, db: {image: postgres}, worker: {image: y}}'
 NO_WRITE = 'expect reached "a checked write (record one: run `planc init` in a terminal)"'
@@ -331,6 +336,13 @@ def test_a_plan_of_an_earlier_release_gets_the_new_writes() -> None:
     assert result.text.index("create_tag by") < result.text.index("# Services start while")
     assert "planc/incidents" not in result.text
     assert "the incidents of planc/incidents" in result.skipped[-1]
+
+
+def test_a_read_of_an_earlier_release_replaces_the_same_read_in_todays_words() -> None:
+    learned = RELEASED.replace('text contains "{n}"', '"{n}" in text')
+    old, new = (all_of(n.Operation, parse(SourceFile("", e))[0]) for e in (RELEASED, learned))
+
+    assert rewordings([*new][-1], [*old][-1]) is not None
 
 
 def test_the_files_own_style_stays() -> None:

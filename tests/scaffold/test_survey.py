@@ -320,7 +320,7 @@ def test_the_work_of_a_write_must_get_done(
 
     _, text, _ = surveyed(serve(app))
 
-    signs = " and ".join(filter(None, ['code != 404 and text contains "{n}"', condition]))
+    signs = " and ".join(filter(None, ['code != 404 and "{n}" in text', condition]))
     assert f"returns if {signs} then n" in text
 
 

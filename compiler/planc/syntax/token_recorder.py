@@ -25,8 +25,10 @@ class RecordingLexer(Lexer):
     once.
     """
 
-    def __init__(self, source: SourceFile, start: int, end: int) -> None:
-        super().__init__(source, start, end)
+    def __init__(
+        self, source: SourceFile, start: int, end: int, *, inside_text: bool = False
+    ) -> None:
+        super().__init__(source, start, end, inside_text=inside_text)
         self.tokens: list[Token] = []
 
     def next(self, row: Row) -> str:

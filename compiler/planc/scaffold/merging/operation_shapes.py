@@ -97,6 +97,10 @@ def rewordings(learned: n.Operation, existing: n.Operation) -> dict[str, str] | 
 def _neutral(expression: n.Expr | None, operation: n.Operation) -> str:
     """Describe an expression regardless of the names of the parameters."""
     text = repr(expression)
+    # Plans of 0.6.0 have `text contains x` where the printers write `x in text`.
+    for search in (each for each in all_of(n.Binary, expression) if each.op == "contains"):
+        mirrored = n.Binary(search.span, "in", search.right, search.left)
+        text = text.replace(repr(search), repr(mirrored))
     for position, each in enumerate(operation.parameters):
         text = text.replace(repr(each), f"Parameter({position})")
     return text

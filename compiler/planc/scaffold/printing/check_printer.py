@@ -125,7 +125,7 @@ class CheckPrinter:
         """Declare a read of one record. It returns a flag if it has a twin, or else the number."""
         session, step = self._session, read.step
         verb, returns = ("shows", "{}") if self.has_twin(read) else ("find", _FOUND)
-        signs = [f'{text_of(step)} contains "{{n}}"'] * (read.number_of is not None)
+        signs = [f'"{{n}}" in {text_of(step)}'] * (read.number_of is not None)
         for each in read.states:
             wanted = "!= none" if each.value is None else f"== {literal(each.value)}"
             signs.append(f"({json_field(step, each.place)} or none) {wanted}")

@@ -178,7 +178,7 @@ class ProbePrinter:
 
     def _counter(self, listing: Listing) -> str:
         step = listing.step
-        returns = f'if {text_of(step)} contains "{{n}}" then 1 else 0'
+        returns = f'if "{{n}}" in {text_of(step)} then 1 else 0'
         if listing.column is not None:
             returns = f'count(captures(str({json_field(step, listing.column)} or none), "{{n}}"))'
         text = f"(n) {self._session.action(step)} returns {returns}"

@@ -173,7 +173,8 @@ def doubt(step: Step, acknowledgement: Acknowledgement) -> str:
         pattern = re.sub(r"[][.+*?()^$|\\]", r"\\\g<0>", acknowledgement.location) + end
         # A form that is refused is shown again, or leads elsewhere.
         if acknowledgement.location.strip("/") or end:
-            return f' unknown when not ((headers.location or "") matches {literal(pattern)})'
+            found = f'captures(headers.location or "", {literal(pattern)})'
+            return f" unknown when count({found}) == 0"
         return f" unknown when code != {acknowledgement.redirect}"
     if acknowledgement.flag:
         return f" unknown when (json.{acknowledgement.flag} or none) != true"

@@ -1,0 +1,35 @@
+"""Keeps every plan that these tests let `planc init` print inside the core of the language."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from typing import Any
+
+import pytest
+
+from planc.scaffold.service.library_printer import StartLibrary
+from planc.scaffold.stack_plan import StackPlan
+from planc_grammar.core import CORE
+from support.core_keywords import keywords_in, keywords_in_fragment
+
+RECORDED = {"grpc", "body", "multipart"}
+"""The extensions that a recorded request may need. docs/language.md names them."""
+
+
+@pytest.fixture(autouse=True)
+def plans_stay_in_the_core(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
+    used: set[str] = set()
+
+    def observed(text: Callable[..., str]) -> Callable[..., str]:
+        def observed_text(printer: Any, *use: str) -> str:
+            plan = text(printer, *use)
+            # A test may pass its own service in place of the `use` statement.
+            used.update(keywords_in(plan).difference(*map(keywords_in_fragment, use)))
+            return plan
+
+        return observed_text
+
+    for printer in (StackPlan, StartLibrary):
+        monkeypatch.setattr(printer, "text", observed(printer.text))
+    yield
+    assert used - CORE - RECORDED == set()
