@@ -1,4 +1,4 @@
-"""The language on one page: its plan runs, its tables compile, and every keyword is explained."""
+"""The language on one page: its plan runs, its lists compile, and every keyword is explained."""
 
 from __future__ import annotations
 
@@ -9,20 +9,48 @@ import pytest
 
 from planc.cli.main import main
 from planc.cli.output.word_help import explain_word
+from planc.diagnostics import Severity
 from planc.pipeline import check
+from planc_grammar.core import CORE, EXTENSIONS
 from planc_grammar.keywords import load_keywords
 from planc_grammar.reference import read_pages
+from support.core_keywords import keywords_in, keywords_in_fragment
 
 PAGE = explain_word("language")
 PLAN = PAGE.split("```")[1].removeprefix("plan\n")
-ROWS = [line.rpartition(" | ")[2] for line in PAGE.splitlines() if line.startswith("| ")]
-LINES = [code.replace("\\|", "|") for row in ROWS for code in re.findall(r"`([^`]+)`", row)]
+CORE_PART, _, EXTENSIONS_PART = PAGE.partition("## Extensions")
+LINES = [
+    (place, code)
+    for place, rows in re.findall(r"\nIn an? (.+):\n\n((?:- .*\n)+)", PAGE)
+    for row in rows.splitlines()
+    for code in re.findall(r"`([^`]+)`", row.partition(": ")[2])
+]
+"""The examples of the lists, each with the place that its list names."""
+AROUND = """
+use "others.plan"
+client tables over sql "psycopg" on port 5432 {
+  connect dbname "postgres"
+  values() query "select v from kv"
+  value(k) query "select v from kv where k = {k}"
+}
+scenario "load" { run traffic for 1s }
+"""
+OTHERS = """library "What the lists refer to"
+service other {
+  command "other"
+  ports   http 8000, sql 5432
+  ready   tcp on http within 1s
+}
+cluster db { nodes 1 of other as db }
+cluster migrate { nodes 1 of other as migration }
+client account over http on port 8000 { log_in() POST "/login" returns json.token }
+"""
+COMPOSE = "services: {web: {image: web}, admin: {image: admin}}"
 SERVER = '''"""A store whose nodes share one folder, so that it needs no replication."""
-import json, os, pathlib, sys, uuid
+import json, pathlib, sys, uuid
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 SHARED = pathlib.Path({folder!r})
-is_leader = os.environ["PEERS"].startswith(sys.argv[1] + ":")
 
 class Handler(BaseHTTPRequestHandler):
     def answer(self, value):
@@ -32,23 +60,19 @@ class Handler(BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(body)
 
-    def store(self, name, **more):
+    def store(self, name):
         value = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         scratch = SHARED / uuid.uuid4().hex
-        scratch.write_text(json.dumps(value | more))
+        scratch.write_text(json.dumps(value))
         scratch.replace(SHARED / name)
         self.answer({{"id": name}})
 
     def do_GET(self):
         file = SHARED / self.path.rpartition("/")[2]
-        default = {{"ok": True, "value": None, "role": "leader" if is_leader else "follower"}}
-        self.answer(json.loads(file.read_text()) if file.exists() else default)
+        self.answer(json.loads(file.read_text()) if file.exists() else {{}})
 
     def do_PUT(self):
         self.store(self.path.rpartition("/")[2])
-
-    def do_POST(self):
-        self.store(uuid.uuid4().hex, done=True)
 
 ThreadingHTTPServer((sys.argv[1], int(sys.argv[2])), Handler).serve_forever()
 '''
@@ -71,27 +95,58 @@ def test_the_command_prints_the_page_of_the_manual(capsys: pytest.CaptureFixture
     assert len(PAGE.split()) < 1000
 
 
-def test_every_line_of_the_tables_compiles(project: Path) -> None:
-    scenarios = (
-        f'scenario "{number}" {{\n  run traffic for 3s {{ crash n3 for 1s }}\n  {line}\n}}\n'
-        for number, line in enumerate(LINES)
-    )
-    (project / "plans/page.plan").write_text(PLAN + "".join(scenarios))
+def plan_with(place: str, line: str) -> str:
+    """Return the page's declarations, with a line of a list in its place."""
+    plan = PLAN.partition("scenario ")[0] + AROUND
+    match place:
+        case "file":
+            return f"{plan}{line}\n"
+        case "service":
+            return f"{plan}extend stores {{\n{line}\n}}\n"
+        case "scenario":
+            planted = 'extend stores { plant stale "s" }'
+            return f'{plan}{planted}\nscenario "s" {{\nrun traffic for 3s\n{line}\n}}\n'
+    name = {"cluster": "stores", "client": "kv", "SQL client": "tables"}[place]
+    plan = plan.replace("  ports ", "  param fsync = true\n  ports ")
+    return re.sub(rf"(?m)^\w+ {name} .*\n", lambda head: f"{head[0]}{line}\n", plan)
+
+
+def test_every_line_of_the_lists_compiles(project: Path) -> None:
+    (project / "plans/others.plan").write_text(OTHERS)
+    (project / "plans/compose.yaml").write_text(COMPOSE)
+    (project / ".env").touch()
+    for number, (place, line) in enumerate(LINES):
+        (project / f"plans/line{number}.plan").write_text(plan_with(place, line))
+
+    errors = [each for each in check(cache=False).diagnostics if each.severity is Severity.ERROR]
 
     assert len(LINES) > 35
-    # The page's one workload cannot have the operations of every property.
-    assert [e.message for e in check(cache=False).diagnostics if e.code != "PLC0583"] == []
+    assert [(each.span.path, each.message) for each in errors] == []
+
+
+def test_the_page_shows_and_lists_the_core_and_nothing_else() -> None:
+    listed = CORE_PART.partition("## Keywords")[2]
+    inline = re.findall(r"`([^`\n]+)`", CORE_PART)
+    shown = keywords_in(PLAN).union(*map(keywords_in_fragment, inline))
+
+    assert shown == CORE
+    assert re.findall(r"\w+", listed) == sorted(CORE)
+
+
+def test_the_page_ends_with_the_extensions() -> None:
+    items = re.findall(r"(?m)^- \[(.+)\]\((.+)\): (.+)", EXTENSIONS_PART)
+
+    for (topic, page, words), each in zip(items, EXTENSIONS, strict=True):
+        assert (topic.lower(), page) == (each.topic.lower(), each.page)
+        assert set(re.findall(r"\w+", words)) <= each.keywords
 
 
 @pytest.mark.system
 def test_the_plan_passes(project: Path, capfd: pytest.CaptureFixture[str]) -> None:
-    flows = 'workload flows on stores { client jobs }\nscenario "f" { run flows for 1s at 5/s }\n'
-    (project / "plans/page.plan").write_text(PLAN + flows)
-
     status = main(["run", "--on", "local"])
 
     out = capfd.readouterr().out
-    assert (status, "4 passed" in out) == (0, True), out
+    assert (status, "3 passed" in out) == (0, True), out
 
 
 def test_every_keyword_has_a_meaning_and_an_example(monkeypatch: pytest.MonkeyPatch) -> None:

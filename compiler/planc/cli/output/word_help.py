@@ -18,6 +18,7 @@ from planc.lsp.keyword_docs import (
     fenced,
 )
 from planc.vocabulary import FAULTS, FUNCTIONS, HISTORY_PROPERTIES, MEASURES
+from planc_grammar.core import extension_of
 from planc_grammar.keywords import load_keywords
 from planc_grammar.reference import Entry, read_pages
 
@@ -69,7 +70,8 @@ def explain_word(word: str) -> str:
     # A word that a section is about needs none of the sections that only use it.
     close = [index for index in best[:_MAX_ENTRIES] if 2 * scores[index] > scores[best[0]]]
     parts = [*_definitions(word), *(_section(entries[index], word, uses) for index in close)]
-    return _LINK.sub(r"\1", "\n\n".join([f"# {word}", *parts])) + "\n" if parts else ""
+    text = "\n\n".join([f"# {word}", *_extension_note(word), *parts])
+    return _LINK.sub(r"\1", text) + "\n" if parts else ""
 
 
 def foreign_meanings(word: str) -> list[str]:
@@ -78,6 +80,14 @@ def foreign_meanings(word: str) -> list[str]:
 
     found = (thesaurus(checks=each).longest(word.split())[1] for each in (False, True))
     return sorted({each for meanings in found for each in meanings} & set(known_words()))
+
+
+def _extension_note(phrase: str) -> Iterator[str]:
+    """Yield the topic of the first keyword that is outside the core, if there is one."""
+    for word in phrase.split():
+        if found := extension_of(word):
+            yield f"`{word}` belongs to the extension for {found.topic}. See docs/{found.page}."
+            return
 
 
 def _definitions(word: str) -> Iterator[str]:
