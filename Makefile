@@ -15,7 +15,7 @@ install = { $(PIP) uv && $(BIN)/uv pip install --quiet --compile-bytecode --pyth
 	|| $(PIP) -e '.[$(1)]'
 SUITE_EXTRAS := inputs,quickstart,sql,systems,tls
 
-.PHONY: run run-go suite test test-slow test-all bytecode interpreters coverage check types lint docs renew clean
+.PHONY: run run-go suite test test-slow test-all bytecode interpreters coverage check types lint docs renew pictures clean
 
 # Each run has its own report directory, because a run replaces the merged coverage of the last.
 # Statuses 3 (inconclusive) and 4 (all skipped) mean that nothing failed. The output gives the reason.
@@ -88,6 +88,10 @@ renew: $(VENV)/.for-test
 	sed -i '/^| row/,$$d' plans/catalogue.md
 	$(BIN)/planc list --rows --format markdown >>plans/catalogue.md
 	PLANC_UPDATE_GOLDEN=1 $(BIN)/python -m pytest -q tests/golden
+
+# Replaces the stale screenshots of the manual, which needs Chromium.
+pictures: $(VENV)/.for-test
+	PYTHONPATH=tests $(BIN)/python -m support.documents.pictures
 
 # Builds docs/ as a site. Broken links and other warnings are errors.
 docs: $(VENV)/.for-test

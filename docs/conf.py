@@ -1,7 +1,7 @@
 """Sphinx configuration of the manual, with MyST for Markdown and the Furo theme.
 
-    make docs                                            builds build/docs/; warnings are errors
-    PYTHONPATH=tests python -m support.documents.pictures    regenerates the screenshots
+    make docs        builds build/docs/; warnings are errors
+    make pictures    regenerates the screenshots
 
 The pages stay plain Markdown, so that GitHub and GitLab display them too. The lists of
 index.md are the only table of contents, and this file turns them into the sidebar. The site is

@@ -11,7 +11,8 @@ import pytest
 from planc.format import format_source
 from support.documents.block_runners import RUNNERS
 from support.documents.blocks import Block, pages
-from support.documents.page_runner import PageRunner, missing
+from support.documents.page_runner import missing
+from support.documents.pictures import COMMAND, is_current, run_page
 
 MOST_NOT_RUN = 20
 """Limit on the blocks that no test runs. Each of them must give its reason."""
@@ -61,10 +62,10 @@ def test_page_runs_from_start_to_end(page: str, tmp_path: Path) -> None:
     blocks = STORIES[page]
     if lacking := missing(blocks):
         pytest.skip(f"{page} needs {lacking}: pip install 'planc[test]'")
-    story = PageRunner(tmp_path)
 
-    for block in blocks:
-        story.run_block(block)
+    stale = [each.name for each, report in run_page(page, tmp_path) if not is_current(each, report)]
+
+    assert not stale, f"the report no longer looks like its picture in {page}: run `{COMMAND}`"
 
 
 @pytest.mark.system
