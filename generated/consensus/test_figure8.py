@@ -37,6 +37,7 @@ store = planc.cluster(
     catches=["commit_old_term"],
     timeout=300.0,
     seed=1,
+    simulator=1,
     idle_faults=True,
     facts=planc.facts(
         features=["check", "expectation"],
@@ -104,8 +105,8 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
         may_fail=True,
     )
 
-    # > expect refused.status == 503
-    await s.expect(refused["status"] == 503)
+    # > expect refused.code == 503
+    await s.expect(refused["code"] == 503)
 
     # > expect n2.status.last_index > before
     await s.expect(planc.status_of(planc.node(store, "n2"))["last_index"] > before)

@@ -110,8 +110,8 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
             may_fail=True,
         )
 
-        # > expect unanswered.status == 503
-        await s.expect(unanswered["status"] == 503)
+        # > expect unanswered.code == 503
+        await s.expect(unanswered["code"] == 503)
 
     # > wait until n2.status.last_index == 5 within 3s
     await s.wait_until(
@@ -201,8 +201,8 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
         may_fail=True,
     )
 
-    # > expect refused.status == 503
-    await s.expect(refused["status"] == 503)
+    # > expect refused.code == 503
+    await s.expect(refused["code"] == 503)
 
     # > isolate n1
     await s.do(planc.isolate(planc.node(store, "n1")))

@@ -225,8 +225,8 @@ async def test_nodes_elect_one_leader_and_a_majority_is_necessary_and(
         may_fail=True,
     )
 
-    # > expect refused.status != 200
-    await s.expect(refused["status"] != 200)
+    # > expect refused.code != 200
+    await s.expect(refused["code"] != 200)
 
     # > heal
     await s.do(planc.heal())

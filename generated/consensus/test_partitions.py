@@ -207,8 +207,8 @@ async def test_an_old_leader_rejoins_as_a_follower_and_drops_its(
         may_fail=True,
     )
 
-    # > expect refused.status == 503 or refused.status == 421
-    await s.expect(planc.either(refused["status"] == 503, refused["status"] == 421))
+    # > expect refused.code == 503 or refused.code == 421
+    await s.expect(planc.either(refused["code"] == 503, refused["code"] == 421))
 
     # > wait until count(leaders(store)) == 1 within 5s
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)

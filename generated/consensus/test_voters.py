@@ -111,8 +111,8 @@ async def test_a_voter_that_restarts_during_an_election_does_not_vote_twice(
         may_fail=True,
     )
 
-    # > expect unanswered.status == 503
-    await s.expect(unanswered["status"] == 503)
+    # > expect unanswered.code == 503
+    await s.expect(unanswered["code"] == 503)
 
     # > partition voter -> late
     await s.do(planc.partition_one_way(voter, late))

@@ -95,8 +95,8 @@ async def test_writes_are_refused_until_an_operator_frees_space(
         may_fail=True,
     )
 
-    # > expect refused.status != 200
-    await s.expect(refused["status"] != 200)
+    # > expect refused.code != 200
+    await s.expect(refused["code"] != 200)
 
     # > expect refused.text contains "database space exceeded"
     await s.expect(planc.contains(refused["text"], "database space exceeded"))

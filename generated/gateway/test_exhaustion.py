@@ -177,7 +177,7 @@ async def test_reports_are_refused_when_memory_runs_out_and_their_slots(
 
     # > repeat 8 times {
     for _ in s.times(8):
-        # > expect http GET "{url(gate, http)}/report" has status == 503 and json...
+        # > expect http GET "{url(gate, http)}/report" has code == 503 and json.e...
         await s.expect(
             planc.answers(
                 planc.do_http(
@@ -185,7 +185,7 @@ async def test_reports_are_refused_when_memory_runs_out_and_their_slots(
                     planc.text(planc.url(planc.node(gate, "gate"), "http"), "/report"),
                 ),
                 planc.both(
-                    planc.var("status") == 503,
+                    planc.var("code") == 503,
                     planc.var("json")["error"] == "out of memory",
                 ),
             ),

@@ -66,8 +66,8 @@ async def test_every_valid_document_is_stored_unchanged(s: planc.Scenario) -> No
                 may_fail=True,
             )
 
-            # > expect kept.status == 200
-            await s.expect(kept["status"] == 200)
+            # > expect kept.code == 200
+            await s.expect(kept["code"] == 200)
 
             # > expect kept.json.title == paper.title
             await s.expect(kept["json"]["title"] == paper["title"])
@@ -102,8 +102,8 @@ async def test_an_invalid_document_is_rejected_without_leaking_internals(
                 may_fail=True,
             )
 
-            # > expect refused.status == 422
-            await s.expect(refused["status"] == 422)
+            # > expect refused.code == 422
+            await s.expect(refused["code"] == 422)
 
             # > expect not (refused.text matches "pydantic|Traceback|\\.py|Document")
             await s.expect(
@@ -142,7 +142,7 @@ async def test_no_malformed_token_or_path_causes_a_server_error(
                         planc.text(planc.url(gate, "http"), "/documents/a"),
                         headers={"Authorization": planc.text("Bearer ", token)},
                     ),
-                    planc.var("status") == 401,
+                    planc.var("code") == 401,
                 ),
             )
 
@@ -157,8 +157,8 @@ async def test_no_malformed_token_or_path_causes_a_server_error(
                 may_fail=True,
             )
 
-            # > expect refused.status == 422
-            await s.expect(refused["status"] == 422)
+            # > expect refused.code == 422
+            await s.expect(refused["code"] == 422)
 
             # > expect not (refused.text matches "pydantic|Traceback|\\.py")
             await s.expect(

@@ -88,7 +88,7 @@ async def test_in_read_write_delete(
                 planc.text(paper),
                 headers={"Authorization": planc.text("Bearer ", who["token"])},
             ),
-            planc.var("status") == read,
+            planc.var("code") == read,
         ),
     )
 
@@ -101,7 +101,7 @@ async def test_in_read_write_delete(
                 headers={"Authorization": planc.text("Bearer ", who["token"])},
                 json={"title": "plan", "pages": 2},
             ),
-            planc.var("status") == write,
+            planc.var("code") == write,
         ),
     )
 
@@ -113,7 +113,7 @@ async def test_in_read_write_delete(
                 planc.text(paper),
                 headers={"Authorization": planc.text("Bearer ", who["token"])},
             ),
-            planc.var("status") == delete,
+            planc.var("code") == delete,
         ),
     )
 
@@ -139,8 +139,8 @@ async def test_a_request_without_a_token_is_rejected_without_details(
         may_fail=True,
     )
 
-    # > expect reply.status == 401
-    await s.expect(reply["status"] == 401)
+    # > expect reply.code == 401
+    await s.expect(reply["code"] == 401)
 
     # > expect reply.json matches schema { error: "string" }
     await s.expect(planc.matches_schema(reply["json"], {"error": "string"}))
@@ -193,8 +193,8 @@ async def test_a_reader_of_projects_apollo_gets_for(
         may_fail=True,
     )
 
-    # > expect reply.status == status
-    await s.expect(reply["status"] == status)
+    # > expect reply.code == status
+    await s.expect(reply["code"] == status)
 
 
 # > scenario "no token of one tenant reads another tenant's data" {
@@ -229,7 +229,7 @@ async def test_no_token_of_one_tenant_reads_another_tenant_s_data(
                     planc.text(planc.url(gate, "http"), "/documents/", path),
                     headers={"Authorization": planc.text("Bearer ", rival["token"])},
                 ),
-                planc.var("status") == 404,
+                planc.var("code") == 404,
             ),
         )
 
@@ -241,7 +241,7 @@ async def test_no_token_of_one_tenant_reads_another_tenant_s_data(
                     planc.text(planc.url(gate, "http"), "/documents/", path),
                     headers={"Authorization": planc.text("Bearer ", rival["token"])},
                 ),
-                planc.var("status") == 404,
+                planc.var("code") == 404,
             ),
         )
 
@@ -306,8 +306,8 @@ async def test_the_night_guard_reads_at_o_clock(
         may_fail=True,
     )
 
-    # > expect reply.status == status
-    await s.expect(reply["status"] == status)
+    # > expect reply.code == status
+    await s.expect(reply["code"] == status)
 
 
 # > scenario "salaries are readable only from the office network" {
@@ -356,7 +356,7 @@ async def test_salaries_are_readable_only_from_the_office_network(
                 planc.text(planc.url(payroll, "exit"), "/to/", paper),
                 headers={"Authorization": planc.text("Bearer ", who["token"])},
             ),
-            planc.var("status") == 200,
+            planc.var("code") == 200,
         ),
     )
 
@@ -368,7 +368,7 @@ async def test_salaries_are_readable_only_from_the_office_network(
                 planc.text("http://", paper),
                 headers={"Authorization": planc.text("Bearer ", who["token"])},
             ),
-            planc.var("status") == 403,
+            planc.var("code") == 403,
         ),
     )
 
@@ -383,5 +383,5 @@ async def test_salaries_are_readable_only_from_the_office_network(
         may_fail=True,
     )
 
-    # > expect claim.status == 403
-    await s.expect(claim["status"] == 403)
+    # > expect claim.code == 403
+    await s.expect(claim["code"] == 403)

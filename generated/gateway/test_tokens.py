@@ -62,7 +62,7 @@ async def test_a_token_is_valid_for_15_minutes_and_can_be_renewed_once(
                 planc.text(planc.url(gate, "http"), "/audit"),
                 headers={"Authorization": planc.text("Bearer ", first["token"])},
             ),
-            planc.var("status") == 200,
+            planc.var("code") == 200,
         ),
     )
 
@@ -77,7 +77,7 @@ async def test_a_token_is_valid_for_15_minutes_and_can_be_renewed_once(
                 planc.text(planc.url(gate, "http"), "/audit"),
                 headers={"Authorization": planc.text("Bearer ", first["token"])},
             ),
-            planc.var("status") == 200,
+            planc.var("code") == 200,
         ),
     )
 
@@ -92,7 +92,7 @@ async def test_a_token_is_valid_for_15_minutes_and_can_be_renewed_once(
                 planc.text(planc.url(gate, "http"), "/audit"),
                 headers={"Authorization": planc.text("Bearer ", first["token"])},
             ),
-            planc.var("status") == 401,
+            planc.var("code") == 401,
         ),
     )
 
@@ -107,7 +107,7 @@ async def test_a_token_is_valid_for_15_minutes_and_can_be_renewed_once(
                 planc.text(planc.url(gate, "http"), "/audit"),
                 headers={"Authorization": planc.text("Bearer ", second["token"])},
             ),
-            planc.var("status") == 200,
+            planc.var("code") == 200,
         ),
     )
 
@@ -154,8 +154,8 @@ async def test_a_token_that_is_rejected(s: planc.Scenario, flaw: planc.Expr) -> 
         may_fail=True,
     )
 
-    # > expect reply.status == 401
-    await s.expect(reply["status"] == 401)
+    # > expect reply.code == 401
+    await s.expect(reply["code"] == 401)
 
 
 # > scenario "keys rotate under load, and the old key expires on time" {
@@ -199,7 +199,7 @@ async def test_keys_rotate_under_load_and_the_old_key_expires_on_time(
                 planc.text(planc.url(gate, "http"), "/audit"),
                 headers={"Authorization": planc.text("Bearer ", old["token"])},
             ),
-            planc.var("status") == 200,
+            planc.var("code") == 200,
         ),
     )
 
@@ -214,6 +214,6 @@ async def test_keys_rotate_under_load_and_the_old_key_expires_on_time(
                 planc.text(planc.url(gate, "http"), "/audit"),
                 headers={"Authorization": planc.text("Bearer ", old["token"])},
             ),
-            planc.var("status") == 401,
+            planc.var("code") == 401,
         ),
     )

@@ -247,10 +247,10 @@ async def test_a_machine_is_refused_when_the_host_lacks_memory(
         may_fail=True,
     )
 
-    # > expect refused.status == 409 and refused.json.error contains "no memo...
+    # > expect refused.code == 409 and refused.json.error contains "no memory...
     await s.expect(
         planc.both(
-            refused["status"] == 409,
+            refused["code"] == 409,
             planc.contains(refused["json"]["error"], "no memory left"),
         ),
     )
@@ -293,10 +293,10 @@ async def test_a_machine_is_refused_when_the_host_lacks_disk_space_and(
         may_fail=True,
     )
 
-    # > expect refused.status == 409 and refused.json.error contains "no disk...
+    # > expect refused.code == 409 and refused.json.error contains "no disk l...
     await s.expect(
         planc.both(
-            refused["status"] == 409,
+            refused["code"] == 409,
             planc.contains(refused["json"]["error"], "no disk left"),
         ),
     )

@@ -71,8 +71,8 @@ async def test_gets(
         may_fail=True,
     )
 
-    # > expect reply.status == status
-    await s.expect(reply["status"] == status)
+    # > expect reply.code == status
+    await s.expect(reply["code"] == status)
 
 
 # > scenario "an unexpected error gets 500 and a Redis outage gets 503, w...
@@ -99,8 +99,8 @@ async def test_an_unexpected_error_gets_500_and_a_redis_outage_gets_503(
         may_fail=True,
     )
 
-    # > expect odd.status == 500
-    await s.expect(odd["status"] == 500)
+    # > expect odd.code == 500
+    await s.expect(odd["code"] == 500)
 
     # > expect odd.json == { error: "this should not happen, and is in our lo...
     await s.expect(
@@ -117,8 +117,8 @@ async def test_an_unexpected_error_gets_500_and_a_redis_outage_gets_503(
         may_fail=True,
     )
 
-    # > expect away.status == 503
-    await s.expect(away["status"] == 503)
+    # > expect away.code == 503
+    await s.expect(away["code"] == 503)
 
     # > expect away.json == { error: "the store is away or full: try again" }
     await s.expect(away["json"] == {"error": "the store is away or full: try again"})
@@ -153,9 +153,9 @@ async def test_a_client_above_its_limit_gets_429_with_a_time_to_retry(
         may_fail=True,
     )
 
-    # > expect reply.status == 429 and reply.headers["retry-after"] == "1"
+    # > expect reply.code == 429 and reply.headers["retry-after"] == "1"
     await s.expect(
-        planc.both(reply["status"] == 429, reply["headers"]["retry-after"] == "1"),
+        planc.both(reply["code"] == 429, reply["headers"]["retry-after"] == "1"),
     )
 
     # > expect gate.status.open == 0

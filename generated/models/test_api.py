@@ -73,8 +73,8 @@ async def test_invalid_settings_are_refused_with_a_clear_message_and(
                 may_fail=True,
             )
 
-            # > expect reply.status == 422
-            await s.expect(reply["status"] == 422)
+            # > expect reply.code == 422
+            await s.expect(reply["code"] == 422)
 
             # > expect reply.json.error matches "(?s)^.+: [A-Z]"
             await s.expect(planc.matches(reply["json"]["error"], "(?s)^.+: [A-Z]"))

@@ -104,8 +104,8 @@ async def test_role_with_on_gets(
         may_fail=True,
     )
 
-    # > expect reply.status == status
-    await s.expect(reply["status"] == status)
+    # > expect reply.code == status
+    await s.expect(reply["code"] == status)
 
     # > expect reply.headers["content-type"] contains "json"
     await s.expect(planc.contains(reply["headers"]["content-type"], "json"))
@@ -130,8 +130,8 @@ async def test_requests_without_a_token_are_rejected(s: planc.Scenario) -> None:
         may_fail=True,
     )
 
-    # > expect reply.status == 401
-    await s.expect(reply["status"] == 401)
+    # > expect reply.code == 401
+    await s.expect(reply["code"] == 401)
 
     # > expect reply.json matches schema {
     await s.expect(

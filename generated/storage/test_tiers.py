@@ -121,8 +121,8 @@ async def test_settings_that_have_are_refused(
         may_fail=True,
     )
 
-    # > expect reply.status == 400
-    await s.expect(reply["status"] == 400)
+    # > expect reply.code == 400
+    await s.expect(reply["code"] == 400)
 
     # > expect reply.json.error matches says
     await s.expect(planc.matches(reply["json"]["error"], says))

@@ -161,5 +161,5 @@ async def test_gets(
         may_fail=True,
     )
 
-    # > expect reply.status == status
-    await s.expect(reply["status"] == status)
+    # > expect reply.code == status
+    await s.expect(reply["code"] == status)

@@ -27,7 +27,7 @@ def address_variables(nodes: Sequence[NodeAddress]) -> dict[str, str]:
 
 
 def _addresses(node: NodeAddress) -> dict[str, str]:
-    found = {"HOST": node.host}
+    found = dict.fromkeys(("IP", "HOST"), node.host)
     for name, port in reversed(list(node.ports.items())):
         found["PORT"] = found[f"PORT_{name}"] = str(port)
         found["URL"] = f"{'https' if name in node.tls else 'http'}://{node.host}:{port}"

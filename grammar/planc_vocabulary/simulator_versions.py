@@ -20,6 +20,7 @@ STRESS_RUNS = 8
 """The first version that measures in a declared run, and provokes races in a stress run."""
 CURRENT = 8
 VERSIONS = range(FIRST, CURRENT + 1)
+SEED_ADVICE = f"write `simulator {CURRENT}` below it, or `simulator {FIRST}` to keep a saved run"
 
 
 def version_for(named: int | None, *, pinned: bool) -> int:
@@ -27,6 +28,14 @@ def version_for(named: int | None, *, pinned: bool) -> int:
     if named is not None:
         return named
     return FIRST if pinned else CURRENT
+
+
+def seed_notice(seed: int) -> str:
+    """Describe what a seed does in a plan that names no version."""
+    return (
+        f"`seed {seed}` without `simulator` selects simulator {FIRST} on `sim`, which finds fewer"
+        " bugs: it provokes no races, and models less of TCP and disks"
+    )
 
 
 def heals_by_node(version: int | None) -> bool:

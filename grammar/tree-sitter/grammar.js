@@ -579,6 +579,7 @@ module.exports = grammar({
 
     _reply_option: $ => choice(
       $.option_json,
+      $.option_body,
       $.option_text,
       alias($._option_header_grpc_option, $.option_header),
       $.option_after,

@@ -16,7 +16,7 @@ def connect(address: str, port: int) -> RedisQueue:
 
 async def worker(node: Any) -> None:
     broker = node.peers[0]
-    queue = connect(broker.address, broker.ports["redis"])
+    queue = connect(broker.ip, broker.ports["redis"])
 
     async def record(_context: Any, *, element: int) -> None:
         await asyncio.sleep(0.2)
@@ -29,7 +29,7 @@ async def worker(node: Any) -> None:
 
 class Producer:
     def __init__(self, endpoint: Any) -> None:
-        self._queue = connect(endpoint.address, endpoint.port)
+        self._queue = connect(endpoint.ip, endpoint.port)
 
     async def add(self, element: int) -> None:
         await self._queue.enqueue("record", element=element, timeout=1, retries=5)

@@ -81,7 +81,7 @@ async def running_peers(node: Any, port: str) -> list[Any]:
     running = []
     for peer in (each for each in node.launch.info.peers if port in each.ports):
         with suppress(OSError):
-            (await asyncio.open_connection(peer.address, peer.ports[port]))[1].close()
+            (await asyncio.open_connection(peer.ip, peer.ports[port]))[1].close()
             running.append(peer)
     return running
 

@@ -38,7 +38,7 @@ _BATCH_BYTES = 1 << 22
 class Topic:
     def __init__(self, endpoint: Any) -> None:
         self._params = endpoint.params
-        self._connection = Connection(endpoint.address, endpoint.port)
+        self._connection = Connection(endpoint.ip, endpoint.port)
         acks = str(self._params.get("acks", "all"))
         if acks not in ("all", "-1", "0", "1"):
             raise ValueError(f'`acks` is {acks}, but it must be "all", 1 or 0')

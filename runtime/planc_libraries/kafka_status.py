@@ -19,7 +19,7 @@ async def ready(node: Any) -> bool:
 async def status(node: Any) -> dict[str, Any]:
     """Return a broker's view of the partition of the clients' topic."""
     place = node.placement
-    return await probe(node, lambda: Connection(place.address, place.ports["kafka"]), _status)
+    return await probe(node, lambda: Connection(place.ip, place.ports["kafka"]), _status)
 
 
 async def wait_for_brokers(first: Any) -> None:

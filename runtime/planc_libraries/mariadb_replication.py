@@ -36,14 +36,14 @@ def form(first: Any) -> None:
         if peer.name == node.name or peer.ports.get("sql") != port:
             continue
         try:
-            replica = connect(peer.address, port, root)
+            replica = connect(peer.ip, port, root)
         except pymysql.OperationalError as error:
             if error.args[0] == _CANNOT_CONNECT:
                 continue  # A spare node does not run yet.
             raise
         with closing(replica):
             follow = _FOLLOW_MARIADB if "MariaDB" in replica.get_server_info() else _FOLLOW_MYSQL
-            first_row(replica, follow, node.placement.address, port, root.password)
+            first_row(replica, follow, node.ip, port, root.password)
             first_row(replica, "start replica")
             _until(partial(is_linked, replica), f"{peer.name} did not connect to its primary")
 
@@ -59,7 +59,7 @@ class Admin:
     def promote(self) -> None:
         endpoint = self._endpoint
         try:
-            replica = connect(endpoint.address, endpoint.port, _root(endpoint.env))
+            replica = connect(endpoint.ip, endpoint.port, _root(endpoint.env))
         except pymysql.OperationalError as error:
             raise ConnectionRefusedError(str(error)) from error
         with closing(replica):

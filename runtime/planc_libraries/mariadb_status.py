@@ -26,9 +26,7 @@ async def ready(node: Any) -> bool:
 async def status(node: Any) -> dict[str, Any]:
     """Return the role of a server and the state of its replication."""
     place, credentials = node.placement, of_mysql(environment_of(node.launch))
-    return await probe(
-        node, partial(connect, place.address, place.ports["sql"], credentials), _status
-    )
+    return await probe(node, partial(connect, place.ip, place.ports["sql"], credentials), _status)
 
 
 def connect(address: str, port: int, credentials: Credentials) -> Any:

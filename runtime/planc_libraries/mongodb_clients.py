@@ -48,7 +48,7 @@ class _Client:
 
     def __init__(self, endpoint: Any) -> None:
         params = endpoint.params
-        self._connection = connect(endpoint.address, endpoint.port, endpoint.env)
+        self._connection = connect(endpoint.ip, endpoint.port, endpoint.env)
         self._read_concern = str(params.get("read_concern", "linearizable"))
         w = str(params.get("write_concern", "majority"))
         journal = None if w == "0" else bool(params.get("journal", True))

@@ -46,7 +46,7 @@ class Reader(RecordReader):
         database, _, name = collection.partition(".")
         if (key := (query.get("port", PORT), database)) not in self._connections:
             logins = logins_for(MONGODB, self._endpoint)
-            self._connections[key] = connect(self._endpoint.address, key[0], logins, database)
+            self._connections[key] = connect(self._endpoint.ip, key[0], logins, database)
         return [plain(each) for each in self._connections[key][database][name].find(condition)]
 
 

@@ -23,7 +23,7 @@ async def form(first: Any) -> None:
     info = node.launch.info
     peers = await running_peers(node, "mongodb")
     members = [
-        {"_id": index, "host": f"{peer.address}:{peer.ports['mongodb']}"}
+        {"_id": index, "host": f"{peer.ip}:{peer.ports['mongodb']}"}
         | ({} if index < MAX_VOTERS else {"votes": 0, "priority": 0})
         for index, peer in enumerate(peers)
     ]
@@ -32,7 +32,7 @@ async def form(first: Any) -> None:
         "electionTimeoutMillis": timeout,
         "heartbeatIntervalMillis": min(timeout // 4, 2000),
     }
-    connections = [connect(peer.address, peer.ports["mongodb"], {}) for peer in peers]
+    connections = [connect(peer.ip, peer.ports["mongodb"], {}) for peer in peers]
     try:
         await retry("connect", partial(connections[0].admin.command, "hello"), DEADLINE)
         config = {"_id": "planc", "members": members, "settings": settings}

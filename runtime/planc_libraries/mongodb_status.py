@@ -18,7 +18,7 @@ async def status(node: Any) -> dict[str, Any]:
     place = node.placement
     hello = await probe(
         node,
-        lambda: connect(place.address, place.ports["mongodb"], {}),
+        lambda: connect(place.ip, place.ports["mongodb"], {}),
         lambda connection: connection.admin.command("hello"),
     )
     is_primary = hello["isWritablePrimary"]

@@ -115,7 +115,7 @@ class Stream:
             endpoint = self._endpoint
             try:
                 self._nats = await nats.connect(
-                    f"nats://{endpoint.address}:{endpoint.port}",
+                    f"nats://{endpoint.ip}:{endpoint.port}",
                     user=option(endpoint.command, endpoint.env, "--user", "-user") or None,
                     password=option(endpoint.command, endpoint.env, "--pass", "-pass") or None,
                     token=option(endpoint.command, endpoint.env, "--auth", "-auth") or None,

@@ -37,7 +37,7 @@ async def status(node: Any) -> dict[str, Any]:
 def _connect(node: Any) -> Any:
     credentials = of_postgres(environment_of(node.launch))
     return psycopg.connect(
-        host=node.placement.address,
+        host=node.ip,
         port=node.placement.ports["sql"],
         user=credentials.user,
         password=credentials.password,

@@ -81,7 +81,7 @@ class Queue:
         if self._declared is None or self._declared[0].is_closed:
             await self.close()
             endpoint, params = self._endpoint, self._endpoint.params
-            self._connection = await connect(endpoint.address, endpoint.port, endpoint.env)
+            self._connection = await connect(endpoint.ip, endpoint.port, endpoint.env)
             confirms = bool(params.get("confirms", True))
             channel = await self._connection.channel(
                 publisher_confirms=confirms, on_return_raises=confirms

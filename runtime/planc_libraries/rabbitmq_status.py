@@ -41,7 +41,7 @@ async def ready(node: Any) -> bool:
 
 
 async def _accepts_client(node: Any) -> bool:
-    address, port = node.placement.address, node.placement.ports["amqp"]
+    address, port = node.ip, node.placement.ports["amqp"]
     try:
         async with asyncio.timeout(5):
             # The driver would log every refused connection.
@@ -59,7 +59,7 @@ async def wait_for_cluster(first: Any) -> None:
 
     async def has_queue(peer: Any) -> bool:
         env = environment_of(node.launch)
-        async with await connect(peer.address, peer.ports["amqp"], env) as connection:
+        async with await connect(peer.ip, peer.ports["amqp"], env) as connection:
             await (await connection.channel()).declare_queue(QUEUE, passive=True)
         return True
 
@@ -69,9 +69,7 @@ async def wait_for_cluster(first: Any) -> None:
 
 async def status(node: Any) -> dict[str, Any]:
     place = node.placement
-    page = await probe(
-        node, lambda: _Scraper(place.address, place.ports["prometheus"]), _Scraper.scrape
-    )
+    page = await probe(node, lambda: _Scraper(place.ip, place.ports["prometheus"]), _Scraper.scrape)
     return status_of(page)
 
 

@@ -49,7 +49,7 @@ class ReplicatedSets:
             endpoint = self._endpoint
             password = of_redis(endpoint.env, endpoint.command).password
             try:
-                self._connection = await Connection.open(endpoint.address, endpoint.port, password)
+                self._connection = await Connection.open(endpoint.ip, endpoint.port, password)
             except OSError as error:
                 raise ConnectionRefusedError(str(error)) from error
         return self._connection

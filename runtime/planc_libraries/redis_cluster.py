@@ -29,7 +29,7 @@ async def form(first: Any) -> None:
         nodes: list[Connection] = []
         for peer in peers:
             try:
-                connection = await Connection.open(peer.address, peer.ports["redis"])
+                connection = await Connection.open(peer.ip, peer.ports["redis"])
             except OSError:
                 if len(nodes) < count:
                     raise
@@ -37,7 +37,7 @@ async def form(first: Any) -> None:
             nodes.append(stack.enter_context(closing(connection)))
             await connection.command("CLUSTER", "SET-CONFIG-EPOCH", len(nodes))
             if len(nodes) > 1:
-                await nodes[0].command("CLUSTER", "MEET", peer.address, peer.ports["redis"])
+                await nodes[0].command("CLUSTER", "MEET", peer.ip, peer.ports["redis"])
         for index, primary in enumerate(nodes[:count]):
             slots = range(index * SLOTS // count, (index + 1) * SLOTS // count)
             await primary.command("CLUSTER", "ADDSLOTS", *slots)

@@ -63,7 +63,7 @@ async def probe(node: Any, port: str = "redis") -> AsyncIterator[Connection]:
     password = of_redis(environment_of(node.launch), command_of(node.launch)).password
     try:
         async with asyncio.timeout(1.0):
-            connection = await Connection.open(place.address, place.ports[port], password)
+            connection = await Connection.open(place.ip, place.ports[port], password)
             try:
                 yield connection
             finally:

@@ -113,7 +113,7 @@ class Reader(RecordReader):
     def _records(self, query: Query) -> list[Any]:
         if (port := query.get("port", PORT)) not in self._connections:
             logins = logins_for(REDIS, self._endpoint)
-            self._connections[port] = Connection(self._endpoint.address, port, logins)
+            self._connections[port] = Connection(self._endpoint.ip, port, logins)
         connection, pattern = self._connections[port], query["keys"]
         names = connection.names(query.get("db", 0), re.sub(r"[][?\\]", r"\\\g<0>", pattern))
         names = [e for e in names if match(pattern, e) and e not in query.get("except", ())]

@@ -37,7 +37,7 @@ _sessions: dict[tuple[str, str, int], _Session] = {}
 
 async def probe(node: Any, connect: Callable[[], Any], query: Callable[[Any], T]) -> T:
     """Run a query on a node's connection. Raises ConnectionError."""
-    key = node.cluster, node.placement.address, node.starts
+    key = node.cluster, node.ip, node.starts
     if key not in _sessions:
         _sessions[key] = _Session()
     session = _sessions[key]

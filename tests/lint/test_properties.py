@@ -15,7 +15,7 @@ from tests.lint.test_cases import CASES, NAMES
 from planc.config.coverage_catalogue_reader import rows_in
 from planc.diff import Verdict, compare
 from planc.format import format_source
-from planc.lint import all_rules
+from planc.lint import Selection, all_rules
 from planc.lint.example_fixture import LIBRARY
 from planc.pipeline.diff_snapshots import snapshot
 from planc.pipeline.lint_driver import apply_fixes, lint_files
@@ -85,10 +85,11 @@ def test_a_fix_preserves_meaning_and_is_idempotent(name: str, tmp_path: Path) ->
     (tmp_path / "a.plan").write_text((CASES / name / "bad.plan").read_text("utf-8"), "utf-8")
     root = str(tmp_path)
     before = snapshot(root, ["a.plan"])
-    first = apply_fixes(root, ["a.plan"])
+    selection = None if all_rules()[name].is_default else Selection((name,))
+    first = apply_fixes(root, ["a.plan"], selection)
     (tmp_path / "a.plan").write_text(first.texts["a.plan"], "utf-8")
 
-    assert not apply_fixes(root, ["a.plan"]).texts
+    assert not apply_fixes(root, ["a.plan"], selection).texts
     assert not [each for each in first.found if each.fix]
     changes = compare(before, snapshot(root, ["a.plan"])).changes
     assert {each.verdict for each in changes} <= {Verdict.NEUTRAL}, [c.text for c in changes]

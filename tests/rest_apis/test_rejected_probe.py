@@ -43,4 +43,4 @@ def test_the_fix_works(project: Path, has: str, verdict: str) -> None:
     [summary] = running.ran(project, text + 'scenario "it" { expect ready(app) }\n')
 
     assert summary.verdict == verdict, summary.because
-    assert ("write `has status == 404`" in summary.because) == (not has)
+    assert ("write `has code == 404`" in summary.because) == (not has)

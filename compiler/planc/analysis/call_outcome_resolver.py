@@ -11,6 +11,7 @@ from planc.analysis.call_resolver import (
     RESPONSE_FIELD_TYPES,
     CallResolver,
     visible_fields,
+    with_http_status,
 )
 from planc.analysis.operator_type_rules import condition
 from planc.analysis.scope import Local, Scope
@@ -59,4 +60,5 @@ def _response_fields(calls: CallResolver, resolved: m.Call, scope: Scope) -> dic
             protocol_fields = visible_fields(scope, calls.response_fields(resolved))
             value = () if calls.returns_nothing(resolved) else ("value",)
             names = (*value, *_OUTCOME_FIELDS, *protocol_fields)
-    return {name: Local("word", types.get(name, "any")) for name in names}
+    fields = {name: Local("word", types.get(name, "any")) for name in names}
+    return with_http_status(fields, scope) if calls.is_http(resolved) else fields

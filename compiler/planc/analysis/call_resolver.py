@@ -4,9 +4,13 @@ Python.
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+from dataclasses import replace
+
 from planc import model as m
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.form_resolver import with_form
+from planc.analysis.member_access_resolver import HTTP_STATUS
 from planc.analysis.operator_type_rules import check_pattern
 from planc.analysis.port_checks import check_published_port
 from planc.analysis.scope import Local, Scope
@@ -27,10 +31,20 @@ _HIDDEN_BY_PLAN = ("status", "errors")
 """The fields that a name of the plan hides, because plans use these words for their own values."""
 
 
-def with_words(scope: Scope, words: tuple[str, ...], texts: tuple[str, ...] = ()) -> Scope:
+def with_words(
+    scope: Scope, words: tuple[str, ...], texts: tuple[str, ...] = (), *, is_http: bool = False
+) -> Scope:
     """Add the fields of a response to a scope. Those in `texts` are strings in this protocol."""
     words = visible_fields(scope, words)
-    return scope.inner({w: Local("word", "text" if w in texts else _type_of(w)) for w in words})
+    fields = {w: Local("word", "text" if w in texts else _type_of(w)) for w in words}
+    return scope.inner(with_http_status(fields, scope) if is_http else fields)
+
+
+def with_http_status(fields: Mapping[str, Local], scope: Scope) -> dict[str, Local]:
+    """Mark the status among the fields of an HTTP response, unless a name of it has another use."""
+    is_plain = fields.keys() >= HTTP_STATUS and scope.find("code") is None
+    names = HTTP_STATUS if is_plain else ()
+    return {**fields, **{name: replace(fields[name], is_http_status=True) for name in names}}
 
 
 def visible_fields(scope: Scope, words: tuple[str, ...]) -> tuple[str, ...]:
@@ -75,14 +89,25 @@ class CallResolver:
         """Return the local variable that `let x = CALL` defines."""
         match node:
             case n.HttpCall():
-                return Local("variable", "any", node.span, HTTP_RESULT, types=RESPONSE_FIELD_TYPES)
+                types = RESPONSE_FIELD_TYPES
+                return Local(
+                    "variable", "any", node.span, HTTP_RESULT, types=types, is_http_response=True
+                )
             case n.ExecCall():
                 return Local("variable", "any", node.span, EXEC_RESULT, types=RESPONSE_FIELD_TYPES)
         if isinstance(resolved, m.ClientCall) and self.returns_nothing(resolved):
             operation_name = f"{resolved.client.name}.{resolved.operation}"
             types = dict.fromkeys(self.response_fields(resolved), "any")
-            return Local("variable", "nothing", node.span, what=operation_name, types=types)
+            local = Local("variable", "nothing", node.span, what=operation_name, types=types)
+            return replace(local, is_http_response=self.is_http(resolved))
         return Local("variable", "any", node.span)
+
+    def is_http(self, call: m.Call) -> bool:
+        """Return whether a call ends with an HTTP response."""
+        if not isinstance(call, m.ClientCall):
+            return isinstance(call, m.HttpCall)
+        client = self.resolver.names.model(call.client.key)
+        return isinstance(client, m.Client) and client.over == "http"
 
     def response_fields(self, call: m.ClientCall) -> tuple[str, ...]:
         client = self.resolver.names.model(call.client.key)

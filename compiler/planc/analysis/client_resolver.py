@@ -265,7 +265,12 @@ class _ClientResolver:
         )
 
     def response_scope(self, scope: Scope) -> Scope:
-        return with_words(scope, self.protocol.answer, self.protocol.text_fields)
+        return with_words(
+            scope,
+            self.protocol.answer,
+            self.protocol.text_fields,
+            is_http=self.protocol.name == "http",
+        )
 
     def check_stream_options(self, line: n.Operation) -> None:
         streams = self.protocol.streams and not isinstance(line.action, n.Flow)

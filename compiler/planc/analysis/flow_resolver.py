@@ -50,7 +50,7 @@ def _call(client: SettingsBlock, protocol: Protocol, node: n.FlowCall, scope: Sc
         fields = tuple(word for word in fields if word != node.name.id)
     until = None
     if node.until is not None:
-        inner = with_words(scope, fields, protocol.text_fields)
+        inner = with_words(scope, fields, protocol.text_fields, is_http=protocol.name == "http")
         until = condition(resolver, node.until, inner, "the condition after `until`")
     return m.FlowCall(
         span=node.span,

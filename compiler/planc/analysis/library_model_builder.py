@@ -6,6 +6,11 @@ from planc import model as m
 from planc.analysis.analyzer import Analyzer
 
 
+def model_of(analyzer: Analyzer, path: str) -> m.Plan | m.Library | None:
+    """Return the model of the plan or the library at `path`."""
+    return analyzer.plan(path) or library(analyzer, path)
+
+
 def library(analyzer: Analyzer, path: str) -> m.Library | None:
     """Return the model of the analysed library at `path`, or None if it is not a library."""
     file = analyzer.project.load(path)

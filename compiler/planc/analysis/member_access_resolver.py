@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from itertools import chain
+
 from planc import model as m
 from planc.analysis.builtin_function_resolver import check_status
 from planc.analysis.name_resolution import is_another_node, name_span, resolve_qualified
@@ -9,11 +11,14 @@ from planc.analysis.resolver_base import ResolverBase
 from planc.analysis.scope import Scope
 from planc.analysis.type_compatibility import describe_type
 from planc.syntax import nodes as n
+from planc_vocabulary.spellings import PREFERRED, Place
 
 NODE_FIELDS = (
     "name", "ip", "ip6", "zone", "index", "cluster", "running", "role", "status", "data", "log",
     "spare", "restarts", "version", "exit", "killed",
 )  # fmt: skip
+HTTP_STATUS = frozenset(chain(*PREFERRED[Place.RESPONSE_FIELD].items()))
+"""The names of the status of an HTTP response."""
 MOCK_FIELDS = ("url", "requests")
 WITH_FIELDS = ("any", "record", "list")
 RESULT_FIELDS = ("outcome", "error", "status", "headers", "text", "json")
@@ -35,6 +40,11 @@ def attribute(resolver: ResolverBase, node: n.Attribute, scope: Scope) -> m.Expr
         if owner.id == "env" and not (local or scope.owners("env") or scope.file.find("env")):
             name = m.Constant(span=name_span(node), type="text", value=node.name)
             return m.Apply(span=node.span, type="text", function="env", arguments=(name,))
+        if local is not None and local.is_http_response and node.name in HTTP_STATUS:
+            result = resolver.analyse(owner, scope)
+            return m.Member(
+                span=node.span, type="any", value=result, field=node.name, is_http_status=True
+            )
         if local is not None and node.name in local.types and local.type == "nothing":
             result = resolver.analyse(owner, scope)
             return m.Member(span=node.span, type="any", value=result, field=node.name)

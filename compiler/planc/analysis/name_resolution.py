@@ -41,7 +41,13 @@ class NameResolver:
     def name(self, node: n.Name, scope: Scope) -> m.Expression:
         local = scope.find(node.id)
         if local is not None:
-            return m.Reference(span=node.span, type=local.type, name=node.id, means=local.means)
+            return m.Reference(
+                span=node.span,
+                type=local.type,
+                name=node.id,
+                means=local.means,
+                is_http_status=local.is_http_status,
+            )
         if owners := scope.owners(node.id):
             return self.node(node, owners, scope)
         symbol = scope.file.find(node.id)

@@ -38,6 +38,10 @@ class Local:
     """The numbers over which it iterates, if they are known."""
     size: int = 1
     """The size of its value in characters and items, with all names expanded."""
+    is_http_status: bool = False
+    """Whether it is the status of an HTTP response, and both of its names are visible."""
+    is_http_response: bool = False
+    """Whether its fields are those of an HTTP response, and of no returned value."""
 
 
 @dataclass(slots=True)

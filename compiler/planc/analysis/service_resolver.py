@@ -222,10 +222,10 @@ class _ServiceResolver:
         """Return the scope of an expression over a probe's response."""
         if isinstance(node, n.GrpcCall):
             return grpc.response_scope(self.scope)
-        response_fields = PROTOCOLS["http"].answer
         if isinstance(node, n.ExecCall):
-            response_fields = (*PROTOCOLS["exec"].answer, "json", "text")
-        return with_words(self.scope, response_fields)
+            return with_words(self.scope, (*PROTOCOLS["exec"].answer, "json", "text"))
+        is_http = isinstance(node, n.HttpCall)
+        return with_words(self.scope, PROTOCOLS["http"].answer, is_http=is_http)
 
     def ready(self) -> m.Ready | None:
         node = self.body.only(n.Ready)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from planc import model as m
 from planc.analysis.settings_reader import SettingsBlock
 from planc.syntax import nodes as n
-from planc_vocabulary.hunt_faults import DELAY_KINDS, DELAYS, KINDS_BY_NAME
+from planc_vocabulary.hunt_faults import DELAY_KINDS, DELAYS, KINDS_BY_NAME, kind_named
 
 
 def tolerance(body: SettingsBlock) -> m.Tolerance | None:
@@ -17,8 +17,8 @@ def tolerance(body: SettingsBlock) -> m.Tolerance | None:
     for name in line.faults:
         if name.id == DELAYS:
             kinds |= DELAY_KINDS
-        elif name.id in KINDS_BY_NAME:
-            kinds.add(KINDS_BY_NAME[name.id])
+        elif kind := kind_named(name.id):
+            kinds.add(kind)
         else:
             message = f"a hunt cannot inject the fault `{name.id}`"
             known = (DELAYS, *KINDS_BY_NAME)

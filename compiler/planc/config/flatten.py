@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from planc.config import config_path
+from planc_vocabulary.spellings import Place, preferred
 
 
 @dataclass(frozen=True)
@@ -48,5 +49,7 @@ def _flatten(prefix: str, value: Any) -> Iterator[tuple[str, Any]]:
     if isinstance(value, dict) and value and not prefix.endswith("gates.code-coverage"):
         for name, inner in value.items():
             yield from _flatten(f"{prefix}.{name}" if prefix else str(name), inner)
+    elif prefix in ("hunt.faults", "hunt.without") and value:
+        yield prefix, [preferred(Place.FAULT_NAME, name) for name in value]
     elif prefix:
         yield prefix, value

@@ -27,6 +27,7 @@ _IGNORED = {
     "node_names",
     "node_services",
     "counted",
+    "is_http_status",
 }
 _UNORDERED = {
     "env",
@@ -113,9 +114,12 @@ class Canonicalizer:
             return self._lets[part.key]
         if part.key:
             return ("ref", self.side.identity(part.key))
-        if (part.means, part.name, part.type) == ("word", "status", "number"):
-            return ("name", "code")  # The two spellings of a response's status.
+        if part.is_http_status:
+            return ("name", "code")
         return env.get(part.name, ("name", part.name))
+
+    def member(self, part: m.Member, env: Env) -> Form:
+        return self.plain(part.changed(field="status") if part.is_http_status else part, env)
 
     def node(self, part: m.NodeReference, env: Env) -> Form:
         name = self.side.nodes.get((part.cluster.key, part.name), part.name)
@@ -279,6 +283,7 @@ def split_transitions(machine: m.StateMachine) -> tuple[m.Transition, ...]:
 _CONVERTERS: dict[type[Part], Callable[[Canonicalizer, Any, Env], Form]] = {
     m.Constant: Canonicalizer.constant,
     m.Reference: Canonicalizer.reference,
+    m.Member: Canonicalizer.member,
     m.NodeReference: Canonicalizer.node,
     m.Operator: Canonicalizer.operator,
     m.Apply: Canonicalizer.apply,

@@ -1,7 +1,7 @@
 """Comparison of two versions of a Boolean condition, which decides which is stricter from the
 values that each accepts.
 
-A condition refers to subjects such as `reply.status` or `count(leaders(store))`. Only finitely many
+A condition refers to subjects such as `reply.code` or `count(leaders(store))`. Only finitely many
 values of a subject can make a difference: the constants that it is compared with, and one value
 between each pair of them. Both conditions are evaluated for all of these values. The values that
 only one of them accepts show which one is stricter.

@@ -23,6 +23,7 @@ from planc_vocabulary.hunt_faults import (
     GENERATED_KINDS,
     INCIDENT_KINDS,
     KINDS_BY_NAME,
+    kind_named,
 )
 
 RELATED_KINDS = (
@@ -200,7 +201,7 @@ def build_fault_models(
         tolerated, *others = (_tolerated_by(e, tested, cluster, in_stack) for e in services)
         for other in others:
             tolerated &= other
-        tolerated = _apply_config(tolerated, config.get("faults", ()), config.get("without", ()))
+        tolerated = _apply_config(tolerated, _kinds(config, "faults"), _kinds(config, "without"))
         declared = [each.tolerates for each in services if each.tolerates]
         limits = [each.down for each in declared if each.down is not None]
         down = config.get("down")
@@ -246,12 +247,12 @@ def build_fault_models(
         elif declared:
             yield replace(model, origin="declared")
         else:
-            yield _with_inferred_faults(model, config.get("without", ()))
+            yield _with_inferred_faults(model, _kinds(config, "without"))
 
 
 def _with_inferred_faults(model: FaultModel, without: Collection[str]) -> FaultModel:
     """Complete a model that nothing declares with its implied and its unclaimed faults."""
-    excluded = {KINDS_BY_NAME[name] for name in without}
+    excluded = set(without)
     if "crash" in excluded or not model.max_down:
         excluded.add("crash_child")
     if "cut" in excluded:
@@ -304,7 +305,7 @@ def _unclaimed(model: FaultModel, without: Collection[str]) -> frozenset[str]:
         kinds.add("lose_unsynced")
     if "crash" in without or not model.max_down:
         kinds -= {"crash", "lose_unsynced"}
-    return frozenset(kinds.difference(KINDS_BY_NAME[name] for name in without))
+    return frozenset(kinds.difference(without))
 
 
 def is_stack(clusters: Sequence[m.Cluster]) -> bool:
@@ -382,21 +383,27 @@ def infer_tolerated(tested: FaultKinds) -> FaultKinds:
     return FaultKinds(DELAY_KINDS | related | (kinds & INCIDENT_KINDS), tested.cluster_wide)
 
 
-def _apply_config(
-    tolerated: FaultKinds, only: Collection[str], without: Collection[str]
-) -> FaultKinds:
-    """Apply `hunt.faults` and `hunt.without`. Raise UsageError for an unknown fault name."""
-    known = KINDS_BY_NAME
-    for name in (*only, *without):
-        if name not in known:
+def _kinds(config: Mapping[str, Any], setting: str) -> frozenset[str]:
+    """Return the kinds in `hunt.faults` or `hunt.without`. Raise UsageError for an unknown name."""
+    found = set()
+    for name in config.get(setting, ()):
+        if (kind := kind_named(name)) is None:
+            supported = f"the supported faults are {', '.join(sorted(KINDS_BY_NAME))}"
             raise UsageError(
                 f"planc.yaml: `hunt`: a hunt cannot inject the fault `{name}`",
-                suggestion(name, known, f"the supported faults are {', '.join(sorted(known))}"),
+                suggestion(name, KINDS_BY_NAME, supported),
             )
-    if selected := frozenset(known[name] for name in only):
-        tolerated = FaultKinds(selected, tolerated.cluster_wide & selected)
-    excluded = {known[name] for name in without}
-    return FaultKinds(tolerated.kinds - excluded, tolerated.cluster_wide - excluded)
+        found.add(kind)
+    return frozenset(found)
+
+
+def _apply_config(
+    tolerated: FaultKinds, only: frozenset[str], without: frozenset[str]
+) -> FaultKinds:
+    """Apply the kinds of `hunt.faults` and `hunt.without`."""
+    if only:
+        tolerated = FaultKinds(only, tolerated.cluster_wide & only)
+    return FaultKinds(tolerated.kinds - without, tolerated.cluster_wide - without)
 
 
 def _time_scales(

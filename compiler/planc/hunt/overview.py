@@ -8,7 +8,7 @@ from dataclasses import replace
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.check_selection import GUESS
 from planc.hunt.fault_model import DOWN_KINDS, FaultModel
-from planc_vocabulary.hunt_faults import DELAY_KINDS, GENERATED_KINDS, INCIDENT_KINDS
+from planc_vocabulary.hunt_faults import DELAY_KINDS, GENERATED_KINDS, INCIDENT_KINDS, name_of
 
 
 def overview_lines(
@@ -55,4 +55,4 @@ def _describe_faults(model: FaultModel) -> str:
 
 
 def _names(kinds: Iterable[str]) -> list[str]:
-    return sorted(kind.replace("_", " ") for kind in kinds)
+    return sorted(map(name_of, kinds))

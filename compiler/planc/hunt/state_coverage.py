@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.results.events import Event, FaultEvent, StatusEvent
+from planc_vocabulary.hunt_faults import name_of
 
 NO_ROLE = "in no role"
 """The role of a node that has none. Corpora store this value, and the text of each state."""
@@ -52,7 +53,7 @@ class StateCoverage:
 
 
 def _listed(kinds: Iterable[str]) -> str:
-    return ", ".join(kinds).replace("_", " ")
+    return ", ".join(map(name_of, kinds))
 
 
 def measure_coverage(events: Iterable[Event]) -> StateCoverage:

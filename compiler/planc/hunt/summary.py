@@ -24,6 +24,7 @@ from planc.hunt.standing import Standing
 from planc.hunt.state_coverage import StateCoverage
 from planc.hunt.stats import HuntStats, RunPurpose
 from planc_runtime.results.failure_points import TrialOutcome
+from planc_vocabulary.hunt_faults import name_of
 
 _WITHOUT_VERDICT = {
     "inconclusive": "inconclusive",
@@ -88,7 +89,7 @@ def terminal_summary(stats: HuntStats, bases: Sequence[BaseScenario]) -> Iterato
     if lines and not stats.only_points:
         lines = [overall_statement(stats.points)]
     if stats.unsupported and not stats.only_points:
-        kinds = ", ".join(stats.unsupported).replace("_", " ")
+        kinds = ", ".join(map(name_of, stats.unsupported))
         lines.append(f"not injected, because the backend lacks them: {kinds}")
     for line in lines:
         yield from _wrapped(line)

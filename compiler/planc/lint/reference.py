@@ -83,7 +83,8 @@ def page() -> str:
 
 
 def _row(rule: Rule) -> str:
-    return f'| <a id="{rule.name}"></a>`{rule.name}` | {_cell(rule.summary)} | {_fix(rule)} |'
+    note = "" if rule.is_default else ". It runs only if you select it"
+    return f'| <a id="{rule.name}"></a>`{rule.name}` | {_cell(rule.summary)}{note} | {_fix(rule)} |'
 
 
 def _block(text: str) -> str:

@@ -32,7 +32,7 @@ def all_rules() -> dict[str, Rule]:
 
 @dataclass(frozen=True)
 class Selection:
-    """The rules to run: those in `select` (all rules if it is empty), except those in `ignore`."""
+    """The rules to run: those in `select` (by default, most), except those in `ignore`."""
 
     select: tuple[str, ...] = ()
     ignore: tuple[str, ...] = ()
@@ -46,7 +46,7 @@ class Selection:
         """Return the selected rules. Raises UnknownRule."""
         known = self.known()
         _require([*self.select, *self.ignore], known)
-        wanted = self.select or tuple(known)
+        wanted = self.select or [name for name, each in known.items() if each.is_default]
         return [each for name, each in known.items() if name in wanted and name not in self.ignore]
 
 

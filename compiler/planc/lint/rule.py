@@ -59,6 +59,8 @@ class Rule:
     check: Check
     origin: str = "planc"
     """The package that provides the rule."""
+    is_default: bool = True
+    """False for a rule that runs only if it is selected by its name."""
 
     def code(self) -> Code:
         """Return the rule's metadata for diagnostic renderers."""
@@ -70,7 +72,8 @@ class Rule:
         text = f"{self.why}\n\nReported:\n\n{bad}\n\nNot reported:\n\n{good}\n"
         if self.scope != "allow":
             text += f'\nTo accept a finding, write `allow {self.name} "reason"`.\n'
-        return text + ("\n`planc lint --fix` fixes it.\n" if self.fixable else "")
+        selected = "" if self.is_default else f" --select {self.name}"
+        return text + (f"\n`planc lint{selected} --fix` fixes it.\n" if self.fixable else "")
 
     def diagnostic(self, finding: Finding) -> Diagnostic:
         return Diagnostic(
@@ -98,6 +101,7 @@ def rule(
     fixable: bool = False,
     scope: Scope = "plan",
     why: str = "",
+    is_default: bool = True,
 ) -> Callable[[Check], Rule]:
     """Turn a check into a rule. `why` defaults to the docstring of the check's module.
 
@@ -121,6 +125,7 @@ def rule(
             scope=scope,
             check=check,
             origin=origin,
+            is_default=is_default,
         )
 
     return make

@@ -4,8 +4,8 @@ parsed file.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
-from dataclasses import dataclass
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
 
@@ -24,6 +24,8 @@ class File:
     source: SourceFile
     root: Path
     """The project root."""
+    model: Callable[[], m.Plan | m.Library | None] = field(default=lambda: None, compare=False)
+    """Returns the file's model. Few rules need it, so that of a library is built on demand."""
 
     def text(self, span: Span) -> str:
         return self.source.text[span.start : span.end]

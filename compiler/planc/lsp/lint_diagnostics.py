@@ -9,10 +9,12 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Iterator, Mapping
+from functools import partial
 from pathlib import Path
 
 from planc import model as m
 from planc.analysis import Analyzer
+from planc.analysis.library_model_builder import model_of
 from planc.config import ConfigError, load_config
 from planc.diagnostics import Diagnostic, Severity
 from planc.lint import File, Selection, Subject, all_rules
@@ -30,7 +32,8 @@ def lint(
     invalid = {each.span.path for each in project.problems.all() if each.severity is Severity.ERROR}
 
     def file(path: str) -> File:
-        return File(path, project.load(path).tree, sources[path], project.root)
+        model = partial(model_of, analyzer, path)
+        return File(path, project.load(path).tree, sources[path], project.root, model)
 
     subjects, files = [], []
     for path, plan in plans.items():

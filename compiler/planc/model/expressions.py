@@ -54,6 +54,8 @@ class Reference(TypedExpression):
     value: Scalar = None
     """The value of a `let` that is known at compile time."""
     known: bool = False
+    is_http_status: bool = False
+    """Whether it is the status of an HTTP response, which has the names `code` and `status`."""
 
 
 class NodeReference(TypedExpression):
@@ -68,6 +70,8 @@ class Member(TypedExpression):
     kind: Literal["member"] = "member"
     value: Expression
     field: str
+    is_http_status: bool = False
+    """See `Reference`."""
 
 
 class Element(TypedExpression):

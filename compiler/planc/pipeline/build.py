@@ -7,7 +7,7 @@ from functools import partial
 from pathlib import Path
 
 from planc.analysis import Analyzer, Project
-from planc.analysis.library_model_builder import library
+from planc.analysis.library_model_builder import model_of
 from planc.cache import Cache, Entry, Inputs
 from planc.config import CONFIGS, Config
 from planc.diagnostics import Diagnostic, Severity
@@ -63,7 +63,7 @@ class Build:
 
     def plan(self, path: str, *, modules: bool) -> Entry:
         """Build one plan or library and cache the result."""
-        plan = self.analyzer.plan(path) or library(self.analyzer, path)
+        plan = model_of(self.analyzer, path)
         file = self.project.load(path)
         reachable_paths = [path, *(each.path for each in file.reach())]
         found = self.diagnostics(path)

@@ -8,10 +8,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import dataclass, field
+from functools import partial
 from pathlib import Path
 
+from planc.analysis.library_model_builder import model_of
 from planc.cache import Inputs, content_hash
 from planc.diagnostics import Diagnostic, Diagnostics, Edit, Severity
+from planc.format import NotFormatted, format_file, format_source
 from planc.lint import File, Selection, Subject, lint
 from planc.lint.fixes import apply, select_edits
 from planc.pipeline.build import Build
@@ -79,7 +82,8 @@ def lint_files(
 
 
 def _file(build: Build, path: str) -> File:
-    return File(path, build.project.load(path).tree, build.source(path), Path(build.inputs.root))
+    tree, root = build.project.load(path).tree, Path(build.inputs.root)
+    return File(path, tree, build.source(path), root, partial(model_of, build.analyzer, path))
 
 
 def apply_fixes(
@@ -126,9 +130,18 @@ def _apply_fix_round(linted: LintResult, kept: set[str]) -> tuple[dict[str, str]
     edits = select_edits(each for each in linted.found if each.span.path not in kept)
     texts = dict(linted.texts)
     for path, each in edits.items():
-        texts[path] = apply(linted.sources[path].text, each)
+        texts[path] = _edited(linted.sources[path], each)
     done = [each for each in linted.found if _is_applied(each, edits)]
     return texts, len(done)
+
+
+def _edited(source: SourceFile, edits: Iterable[Edit]) -> str:
+    """Apply edits. A file that was formatted stays so, although an edit may shift its columns."""
+    text = apply(source.text, edits)
+    try:
+        return format_source(text) if format_file(source) == source.text else text
+    except NotFormatted:
+        return text
 
 
 def _is_applied(diagnostic: Diagnostic, edits: Mapping[str, list[Edit]]) -> bool:

@@ -37,7 +37,7 @@ class Jobs:
 
     async def _ask(self, *lines: bytes) -> list[str]:
         if self._streams is None:
-            host, port = self._endpoint.address, self._endpoint.port
+            host, port = self._endpoint.ip, self._endpoint.port
             self._streams = await asyncio.open_connection(host, port)
         reader, writer = self._streams
         writer.write(b"".join(line + b"\r\n" for line in lines))

@@ -28,7 +28,7 @@ class Pinger:
         self.endpoint = endpoint
 
     async def ping(self) -> str:
-        reader, writer = await asyncio.open_connection(self.endpoint.address, self.endpoint.port)
+        reader, writer = await asyncio.open_connection(self.endpoint.ip, self.endpoint.port)
         try:
             writer.write(b"*1\r\n$4\r\nPING\r\n")
             return (await reader.readline()).decode().strip()

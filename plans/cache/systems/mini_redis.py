@@ -60,7 +60,7 @@ def _bulk(value: bytes | None) -> bytes:
 async def main(node: Any) -> None:
     """Serve one cache until it is stopped."""
     cache = Cache(node.planted)
-    server = await asyncio.start_server(cache.serve, node.address, node.ports["redis"])
+    server = await asyncio.start_server(cache.serve, node.ip, node.ports["redis"])
     print(f"cache {node.name} serves", flush=True)
     async with server:
         await server.serve_forever()

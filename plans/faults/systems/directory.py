@@ -29,7 +29,7 @@ async def main(node: Any) -> None:
     """Serve until it is stopped."""
     config = uvicorn.Config(
         Starlette(routes=[Route("/where/{name}", where), Route("/health", health)]),
-        host=node.address,
+        host=node.ip,
         port=node.ports["http"],
         log_level="warning",
         access_log=False,

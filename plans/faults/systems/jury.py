@@ -64,7 +64,7 @@ class Juror:
 
     async def ask(self, peer: Any) -> Any:
         try:
-            url = f"http://{peer.address}:{peer.ports['http']}/answer"
+            url = f"http://{peer.ip}:{peer.ports['http']}/answer"
             return (await self.http.get(url)).raise_for_status().json()["says"]
         except (httpx.HTTPError, ValueError):
             return None
@@ -84,7 +84,7 @@ async def main(node: Any) -> None:
     ]
     config = uvicorn.Config(
         Starlette(routes=routes),
-        host=node.address,
+        host=node.ip,
         port=node.ports["http"],
         log_level="warning",
         access_log=False,

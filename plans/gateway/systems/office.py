@@ -24,7 +24,7 @@ async def main(node: Any) -> None:
 
     config = uvicorn.Config(
         Starlette(routes=[Route("/to/{where:path}", passed_on)]),
-        host=node.address,
+        host=node.ip,
         port=node.ports["exit"],
         log_level="warning",
         access_log=False,

@@ -87,5 +87,5 @@ class Store:
 
 async def main(node: Any) -> None:
     server = Server([Store(Path(node.data, "journal"), frozenset(node.planted)), Health()])
-    await server.start(node.address, node.ports["rpc"])
+    await server.start(node.ip, node.ports["rpc"])
     await server.wait_closed()

@@ -44,7 +44,7 @@ class Watcher:
     """A client that remembers its last revision, and resumes from there."""
 
     def __init__(self, endpoint: Any) -> None:
-        self.http = httpx.AsyncClient(base_url=f"http://{endpoint.address}:{endpoint.port}")
+        self.http = httpx.AsyncClient(base_url=f"http://{endpoint.ip}:{endpoint.port}")
         self.revision = 0
 
     async def watch(self) -> list[dict[str, Any]]:

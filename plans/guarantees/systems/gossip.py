@@ -24,7 +24,7 @@ class Gossip:
         self.name: str = node.name
         self.sets: defaultdict[str, set[str]] = defaultdict(set)
         self.counts: defaultdict[str, dict[str, int]] = defaultdict(dict)
-        self.others = [f"http://{p.address}:{p.ports['http']}" for p in node.peers
+        self.others = [f"http://{p.ip}:{p.ports['http']}" for p in node.peers
                        if p.name != node.name]  # fmt: skip
         self.http = httpx.AsyncClient(timeout=1)
 

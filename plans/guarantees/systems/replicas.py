@@ -23,7 +23,7 @@ class Replica:
         self.planted: frozenset[str] = node.planted
         first = min(node.peers, key=lambda peer: peer.name)
         self.log: list[tuple[str, str]] | None = [] if first.name == node.name else None
-        self.http = httpx.AsyncClient(base_url=f"http://{first.address}:{first.ports['http']}")
+        self.http = httpx.AsyncClient(base_url=f"http://{first.ip}:{first.ports['http']}")
         self.values: dict[str, str] = {}
         self.applied = 0
         self.news = asyncio.Condition()

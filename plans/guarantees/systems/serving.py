@@ -36,6 +36,6 @@ async def serve(node: Any, system: Any) -> None:
 
     app = Starlette(routes=[Route("/health", health), Route("/{name}", call, methods=["POST"])])
     config = uvicorn.Config(
-        app, host=node.address, port=node.ports["http"], log_level="warning", access_log=False
+        app, host=node.ip, port=node.ports["http"], log_level="warning", access_log=False
     )
     await uvicorn.Server(config).serve()

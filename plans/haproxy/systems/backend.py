@@ -85,7 +85,7 @@ class Backend:
 async def main(node: Any) -> None:
     """Serve until cancelled."""
     backend = Backend(node)
-    server = await asyncio.start_server(backend.serve, node.address, node.ports["http"])
-    agent = await asyncio.start_server(backend.report, node.address, node.ports["agent"])
+    server = await asyncio.start_server(backend.serve, node.ip, node.ports["http"])
+    agent = await asyncio.start_server(backend.report, node.ip, node.ports["agent"])
     async with server, agent:
         await server.serve_forever()

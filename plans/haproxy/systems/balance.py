@@ -20,7 +20,7 @@ async def servers(node: Any) -> dict[str, dict[str, Any]]:
     its first check completes, so this function reports such a backend as NEW.
     """
     port = node.placement.ports["stats"]
-    url = httpcore.URL(scheme="http", host=node.placement.address, port=port, target="/stats;csv")
+    url = httpcore.URL(scheme="http", host=node.ip, port=port, target="/stats;csv")
     async with asyncio.timeout(1.0), httpcore.AsyncConnectionPool() as pool:
         answer = await pool.request("GET", url)
     table = answer.content.decode().removeprefix("# ").splitlines()

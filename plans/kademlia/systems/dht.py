@@ -40,7 +40,7 @@ class Lines:
         # Correct: run other lookups while one waits for responses.
         self.turn = asyncio.Semaphore(1 if "serial_lookups" in node.planted else AT_ONCE)
         own = {p.zone for p in node.peers if p.name == node.name}
-        self.near = {p.address for p in node.peers if p.zone in own}
+        self.near = {p.ip for p in node.peers if p.zone in own}
 
     async def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         try:
@@ -78,9 +78,9 @@ async def main(node: Any) -> None:
     """Join the network and serve until cancelled."""
     # The node id derives from the name, so that a seed always kills the same part of the key space.
     server = Server(ksize=REPLICAS, node_id=digest(node.name))
-    await server.listen(node.ports["udp"], interface=node.address)
+    await server.listen(node.ports["udp"], interface=node.ip)
     server.protocol._wait_timeout = HASTE if "short_timeout" in node.planted else RPC_TIMEOUT
-    lines = await asyncio.start_server(Lines(server, node).serve, node.address, node.ports["lines"])
+    lines = await asyncio.start_server(Lines(server, node).serve, node.ip, node.ports["lines"])
     try:
         await _keep_joining(server, node)
     finally:
@@ -90,7 +90,7 @@ async def main(node: Any) -> None:
 
 async def _keep_joining(server: Server, node: Any) -> None:
     draw = random.Random(node.seed)
-    others = [(p.address, p.ports["udp"]) for p in node.peers if p.name != node.name]
+    others = [(p.ip, p.ports["udp"]) for p in node.peers if p.name != node.name]
     through = others[:1]
     while True:
         await server.bootstrap(through)

@@ -9,7 +9,7 @@ from typing import Any
 async def known(node: Any) -> dict[str, int]:
     """Return the routing table's node counts: in its own zone, in other zones, and in total."""
     async with asyncio.timeout(1.0):
-        address, port = node.placement.address, node.placement.ports["lines"]
+        address, port = node.ip, node.placement.ports["lines"]
         reader, writer = await asyncio.open_connection(address, port)
         try:
             writer.write(b"KNOWN\n")

@@ -69,7 +69,7 @@ async def main(node: Any) -> None:
     host = Host(node)
     config = uvicorn.Config(
         application(host),
-        host=node.address,
+        host=node.ip,
         port=node.ports["http"],
         log_level="warning",
         access_log=False,

@@ -33,7 +33,7 @@ class Refused(Exception):
 
 class Host:
     def __init__(self, node: Any) -> None:
-        self.name, self.address = node.name, node.address
+        self.name, self.address = node.name, node.ip
         self.planted: frozenset[str] = node.planted
         self.hosts = {peer.name: peer for peer in node.peers}
         self.memory = int(node.params["memory"]) // MIB
@@ -159,7 +159,7 @@ class Host:
         machine = self.find(name)
         async with machine.turn:
             state, peer = machine.state, self.hosts[to]
-            arrival = f"http://{peer.address}:{peer.ports['http']}/arrivals/{name}"
+            arrival = f"http://{peer.ip}:{peer.ports['http']}/arrivals/{name}"
             if (how == "cold") == (machine.monitor is not None):
                 raise Refused(f"cannot move {name} like this: it is {state}")
             if machine.monitor and (how == "warm" or "pauses_to_migrate" in self.planted):
@@ -180,7 +180,7 @@ class Host:
                 # Correct: stop the source only when the destination is running.
                 if "stops_source_early" in self.planted:
                     await self.end(machine)
-                arrived = port is None or await machine.send(peer.address, port)
+                arrived = port is None or await machine.send(peer.ip, port)
             if not (arrived and await self.hand_over(arrival, state)):
                 if machine.monitor and state == "running":
                     await machine.monitor.ask("cont")

@@ -11,7 +11,7 @@ from planc_runtime.clients.python import Refused
 
 class Visitor:
     def __init__(self, endpoint: Any) -> None:
-        url = f"http://{endpoint.address}:{endpoint.port}"
+        url = f"http://{endpoint.ip}:{endpoint.port}"
         self.http = httpx.AsyncClient(base_url=url, timeout=5, verify=False)
 
     async def add(self, element: str) -> str:

@@ -40,10 +40,10 @@ def application(peer: Peer) -> Starlette:
 async def main(node: Any) -> None:
     """Send and receive until stopped."""
     peer = Peer(node)
-    server = await asyncio.start_server(peer.accept, node.address, node.ports["peer"])
+    server = await asyncio.start_server(peer.accept, node.ip, node.ports["peer"])
     config = uvicorn.Config(
         application(peer),
-        host=node.address,
+        host=node.ip,
         port=node.ports["http"],
         log_level="warning",
         access_log=False,

@@ -28,7 +28,7 @@ class Peer:
     def __init__(self, node: Any) -> None:
         self.name: str = node.name
         self.planted: frozenset[str] = node.planted
-        self.peers = {peer.name: (peer.address, peer.ports["peer"]) for peer in node.peers}
+        self.peers = {peer.name: (peer.ip, peer.ports["peer"]) for peer in node.peers}
         self.patience = HASTE if "short_timeout" in node.planted else PATIENCE
         # A restarted peer continues with higher numbers.
         self.numbers = itertools.count(time.time_ns())

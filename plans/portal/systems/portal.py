@@ -175,7 +175,7 @@ async def main(node: Any) -> None:
     ]
     config = uvicorn.Config(
         Starlette(routes=routes),
-        host=node.address,
+        host=node.ip,
         port=node.ports["https"],
         ssl_certfile=node.tls["cert"],
         ssl_keyfile=node.tls["key"],

@@ -65,6 +65,6 @@ class Mailroom:
 async def main(node: Any) -> None:
     """Serve until stopped."""
     mailroom = Mailroom(node.planted)
-    server = await asyncio.start_server(mailroom.serve, node.address, node.ports["lines"])
+    server = await asyncio.start_server(mailroom.serve, node.ip, node.ports["lines"])
     async with server:
         await server.serve_forever()

@@ -16,7 +16,7 @@ import umsgpack
 
 async def counts(node: Any) -> dict[str, int]:
     """Return the numbers of members that the agent reports as alive, failed and left."""
-    address, port = node.placement.address, node.placement.ports["rpc"]
+    address, port = node.ip, node.placement.ports["rpc"]
     async with asyncio.timeout(1.0):
         reader, writer = await asyncio.open_connection(address, port)
         try:

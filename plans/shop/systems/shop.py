@@ -74,6 +74,6 @@ async def main(node: Any) -> None:
         ]
     )
     config = uvicorn.Config(
-        app, host=node.address, port=node.ports["http"], log_level="warning", access_log=False
+        app, host=node.ip, port=node.ports["http"], log_level="warning", access_log=False
     )
     await uvicorn.Server(config).serve()

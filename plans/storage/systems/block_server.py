@@ -47,11 +47,11 @@ def application(volume: Volume) -> Starlette:
 async def main(node: Any) -> None:
     """Serve one node until it is stopped."""
     volume = Volume(node)
-    server = await listen(node.address, node.ports["peer"], volume.answer)
+    server = await listen(node.ip, node.ports["peer"], volume.answer)
     working = asyncio.create_task(volume.work())
     config = uvicorn.Config(
         application(volume),
-        host=node.address,
+        host=node.ip,
         port=node.ports["http"],
         log_level="warning",
         access_log=False,

@@ -76,7 +76,7 @@ async def main(node: Any) -> None:
     working = asyncio.create_task(store.work())
     config = uvicorn.Config(
         application(store),
-        host=node.address,
+        host=node.ip,
         port=node.ports["http"],
         log_level="warning",
         access_log=False,

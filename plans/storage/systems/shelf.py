@@ -45,6 +45,6 @@ async def main(node: Any) -> None:
     """Serve blobs until stopped."""
     app = application(Blobs(Path(node.data, "blobs")))
     config = uvicorn.Config(
-        app, host=node.address, port=node.ports["http"], log_level="warning", access_log=False
+        app, host=node.ip, port=node.ports["http"], log_level="warning", access_log=False
     )
     await uvicorn.Server(config).serve()

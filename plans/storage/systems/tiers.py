@@ -46,7 +46,7 @@ class Tiers:
     def __init__(self, node: Any) -> None:
         self.planted: frozenset[str] = node.planted
         self.shelves = {
-            peer.name: f"http://{peer.address}:{peer.ports['http']}"
+            peer.name: f"http://{peer.ip}:{peer.ports['http']}"
             for peer in node.peers
             if peer.name != node.name
         }

@@ -45,7 +45,7 @@ class Volume:
         self.name: str = node.name
         self.planted: frozenset[str] = node.planted
         self.machines = [peer.name for peer in node.peers]
-        self.wire = Wire({p.name: (p.address, p.ports["peer"]) for p in node.peers}, PATIENCE)
+        self.wire = Wire({p.name: (p.ip, p.ports["peer"]) for p in node.peers}, PATIENCE)
         # Correct: every set of this many nodes includes one with the newest version.
         self.enough = (
             1 if "trusts_first_version" in node.planted else len(self.machines) - COPIES + 1

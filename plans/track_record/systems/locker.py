@@ -84,7 +84,7 @@ class Worker:
 
 def _etcd_of(node: Any) -> str:
     [etcd] = [peer for peer in node.peers if "client" in peer.ports]
-    return f"{etcd.address}:{etcd.ports['client']}"
+    return f"{etcd.ip}:{etcd.ports['client']}"
 
 
 def application(worker: Worker) -> Starlette:
@@ -112,7 +112,7 @@ async def main(node: Any) -> None:
     """Serve one worker."""
     config = uvicorn.Config(
         application(Worker(node)),
-        host=node.address,
+        host=node.ip,
         port=node.ports["http"],
         log_level="warning",
         timeout_graceful_shutdown=1,

@@ -14,7 +14,7 @@ import httpx
 
 class Watcher:
     def __init__(self, endpoint: Any) -> None:
-        url = f"http://{endpoint.address}:{endpoint.port}"
+        url = f"http://{endpoint.ip}:{endpoint.port}"
         self._http = httpx.AsyncClient(base_url=url, timeout=5)
 
     async def watch(self, k: str, revision: int, until: str) -> list[dict[str, Any]]:

@@ -27,7 +27,7 @@ async def serve(node: Any, answer: Callable[[list[str]], Awaitable[str]]) -> Non
                 reply = await answer(line.decode().strip().split(" ", 2))
                 writer.write(f"{reply}\n".encode())
 
-    server = await asyncio.start_server(connection, node.address, node.ports["line"])
+    server = await asyncio.start_server(connection, node.ip, node.ports["line"])
     await server.serve_forever()
 
 

@@ -46,7 +46,7 @@ class Notes:
         self.planted: frozenset[str] = node.planted
         self.notes: dict[str, Note] = {}
         self.others = [
-            f"http://{peer.address}:{peer.ports['http']}"
+            f"http://{peer.ip}:{peer.ports['http']}"
             for peer in node.peers
             if peer.name != node.name
         ]
@@ -138,7 +138,7 @@ async def main(node: Any) -> None:
     """Serve one replica with uvicorn."""
     config = uvicorn.Config(
         application(Notes(node)),
-        host=node.address,
+        host=node.ip,
         port=node.ports["http"],
         log_level="warning",
         timeout_graceful_shutdown=1,

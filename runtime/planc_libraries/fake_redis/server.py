@@ -22,9 +22,7 @@ async def serve(node: NodeInfo) -> None:
     file = AppendOnlyFile(node.data / "appendonly.aof", policy) if is_logged else None
     server = _Server(file)
     loop = asyncio.get_running_loop()
-    async with await loop.create_server(
-        lambda: _Connection(server), node.address, node.ports["redis"]
-    ):
+    async with await loop.create_server(lambda: _Connection(server), node.ip, node.ports["redis"]):
         print("Ready to accept connections", flush=True)
         try:
             while True:

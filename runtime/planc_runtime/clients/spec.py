@@ -15,6 +15,7 @@ from planc_runtime.clients.credentials import ServiceLogin
 from planc_runtime.clients.tls.config import TlsConfig
 from planc_vocabulary.additions import Added
 from planc_vocabulary.cluster_tag import NO_CLUSTER, ClusterTag
+from planc_vocabulary.node_addresses import HasAddresses
 from planc_vocabulary.operation_semantics import Meaning
 from planc_vocabulary.operation_verbs import canonical_verb
 
@@ -35,7 +36,7 @@ Arguments = tuple[Any, ...]
 
 
 @dataclass(frozen=True, slots=True)
-class Endpoint:
+class Endpoint(HasAddresses):
     node: str
     address: str
     port: int | None

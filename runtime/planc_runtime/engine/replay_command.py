@@ -20,7 +20,12 @@ def simulator_version(declaration: ScenarioDeclaration, options: Options) -> int
     seed = plan.seed if declaration.seed is None else declaration.seed
     # Another seed on the command line is a new run, not the one that the plan has saved.
     pinned = seed is not None and options.seed in (None, seed)
-    return version_for(options.simulator or declaration.simulator or plan.simulator, pinned=pinned)
+    return version_for(named_simulator(declaration, options), pinned=pinned)
+
+
+def named_simulator(declaration: ScenarioDeclaration, options: Options) -> int | None:
+    """Return the version that the command line, the scenario or the plan names, if any does."""
+    return options.simulator or declaration.simulator or declaration.plan.simulator
 
 
 def command(summary: ScenarioSummary, stretch: float = 1.0, hosts: Sequence[str] = ()) -> str:

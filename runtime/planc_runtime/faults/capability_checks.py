@@ -13,6 +13,7 @@ from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.scenario_requirements import requirements_of
 from planc_vocabulary.faults import FAULTS, HOOKED_FAULTS, HOOKS, ON_PORT, hook_for
+from planc_vocabulary.hunt_faults import name_of
 from planc_vocabulary.io_steps import AT_STEP
 from planc_vocabulary.scenario_facts import Feature
 
@@ -40,12 +41,12 @@ def require(kind: str, world: World) -> None:
     if capability is None or capability in world.capabilities:
         return
     options = {ON_PORT: "limit a fault to one port", AT_STEP: "trigger a fault by a step"}
-    fault_name = options.get(kind, kind.replace("_", " "))
+    fault_name = options.get(kind, name_of(kind))
     reason = world.missing.get(capability) if isinstance(world, ReportsMissing) else None
     raise NotSupported(
         world.name,
         f"{fault_name} here: {reason}" if reason else fault_name,
-        help=f"`{kind.replace('_', ' ')}` needs a backend with the capability {capability!r}",
+        help=f"`{name_of(kind)}` needs a backend with the capability {capability!r}",
     )
 
 

@@ -13,6 +13,7 @@ from typing import Any, Protocol, runtime_checkable
 
 from planc_runtime.interfaces.container import Container
 from planc_runtime.interfaces.fault_evidence import Evidence
+from planc_vocabulary.node_addresses import HasAddresses
 
 
 class NodeState(StrEnum):
@@ -34,7 +35,7 @@ class Balancer:
 
 
 @dataclass(frozen=True, slots=True)
-class Placement:
+class Placement(HasAddresses):
     """The addresses and directory of a node, which are known before any node of its cluster
     starts.
     """
@@ -60,7 +61,7 @@ class Placement:
 
 
 @dataclass(frozen=True, slots=True)
-class Peer:
+class Peer(HasAddresses):
     name: str
     address: str
     ports: Mapping[str, int]
@@ -69,7 +70,7 @@ class Peer:
 
 
 @dataclass(frozen=True, slots=True)
-class NodeInfo:
+class NodeInfo(HasAddresses):
     """The argument of a Python service's `async def main(node)`, which is the same on every
     backend.
     """

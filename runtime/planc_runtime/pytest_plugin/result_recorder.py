@@ -56,8 +56,8 @@ class ResultRecorder:
             self._repetitions[each.test.case].append(each)
         self._backend = backend
         self._announce = announce
-        self.old_programs: set[str] = set()
-        """The remarks of all scenarios on programs that are older than their source."""
+        self.notices: set[str] = set()
+        """The remarks that pytest shows even if all pass: on old programs and an old simulator."""
 
     @property
     def is_complete(self) -> bool:
@@ -157,7 +157,7 @@ class ResultRecorder:
             _add_error(summary, f"cannot write {entry.folder}: {error.strerror}")
         name = "/".join((entry.test.plan.key, *entry.folder.parts[-2:]))
         entry.result = ScenarioResult.of(entry.test.node_id, summary, name)
-        self.old_programs.update(summary.old_programs)
+        self.notices.update(filter(None, (*summary.old_programs, summary.seed_notice)))
         entry.reports.clear()
         self._announce(entry.result)
 

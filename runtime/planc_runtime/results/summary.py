@@ -292,6 +292,8 @@ class ScenarioSummary(Record):
     """Observations that no expectation of the plan checks."""
     old_programs: list[str] = Field(default_factory=list)
     """The remarks on programs that are older than their source."""
+    seed_notice: str = ""
+    """The remark on a `seed` that has selected the first simulator, because none was named."""
     statements: list[StatementSummary] = Field(default_factory=list)
     """All statements of the scenario's body, in the plan's order."""
     not_reached: list[StatementSummary] = Field(default_factory=list)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import sys
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 from pathlib import Path
 
 from planc.cli.arguments import DOCUMENT_FORMATS, Parser
@@ -31,7 +32,7 @@ def main(arguments: Sequence[str]) -> int:
     parser.paths()
     parser.section("rules")
     parser.option("--select", action="append", default=[], metavar="RULE,...",
-                  help="run only these rules (default: from planc.yaml, else all)")  # fmt: skip
+                  help="run only these rules (default: from planc.yaml, else most)")  # fmt: skip
     parser.option("--ignore", action="append", default=[], metavar="RULE,...",
                   help="skip these rules")  # fmt: skip
     parser.option("--list", action="store_true", help="list the rules and exit")
@@ -54,10 +55,11 @@ def _names(given: Sequence[str]) -> tuple[str, ...]:
 
 
 def _list(selection: Selection) -> int:
-    rules = selection.rules()
+    rules = replace(selection, select=selection.select or tuple(selection.known())).rules()
     width = max((len(each.name) for each in rules), default=0)
     for each in rules:
-        print(f"{each.name:<{width}}  {each.summary}{' (fix)' if each.fixable else ''}")
+        marks = " (only if selected)" * (not each.is_default) + " (fix)" * each.fixable
+        print(f"{each.name:<{width}}  {each.summary}{marks}")
     return CLEAN
 
 

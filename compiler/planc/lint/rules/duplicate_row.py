@@ -26,7 +26,7 @@ from planc.lint.static_values import shape
         | GET    |
 
       let reply = http method "{url(any 1 of store, http)}/health"
-      expect reply.status == 200
+      expect reply.code == 200
     }
     """,
     good="""
@@ -37,7 +37,7 @@ from planc.lint.static_values import shape
         | HEAD   |
 
       let reply = http method "{url(any 1 of store, http)}/health"
-      expect reply.status == 200
+      expect reply.code == 200
     }
     """,
 )

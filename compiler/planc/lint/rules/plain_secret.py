@@ -48,7 +48,7 @@ MIN_LENGTH, MIN_ENTROPY_BITS = 12, 3.0
     scenario "it is closed to strangers" {
       let address = url(any 1 of store, http)
       let reply = http GET "{address}/a" header Authorization "Bearer 8f3kQz71LmXw90TbVc2R"
-      expect reply.status == 200
+      expect reply.code == 200
     }
     """,
     good="""
@@ -56,7 +56,7 @@ MIN_LENGTH, MIN_ENTROPY_BITS = 12, 3.0
       let token = env.API_TOKEN
       let address = url(any 1 of store, http)
       let reply = http GET "{address}/a" header Authorization "Bearer {token}"
-      expect reply.status == 200
+      expect reply.code == 200
     }
     """,
 )

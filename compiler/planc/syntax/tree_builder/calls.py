@@ -151,6 +151,7 @@ for _rule, _name in {
     "unknown": "unknown_when",
     "only": "only_when",
     "form": "form_fields",
+    "text": "body",
 }.items():
     setattr(Calls, f"option_{_rule}", _option(_name))
 for _name in (
@@ -159,7 +160,6 @@ for _name in (
     "when",
     "json",
     "body",
-    "text",
     "timeout",
     "after",
     "every",

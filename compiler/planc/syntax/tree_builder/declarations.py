@@ -346,7 +346,8 @@ class Declarations(Statements):
 
     def reply(self, span: Span, children: Children) -> n.MockReply:
         probability, status, *options = children
-        return n.MockReply(span, probability, status, **self.options(options))
+        values = self.options(options)
+        return n.MockReply(span, probability, status, text=values.pop("body", None), **values)
 
     def machine(self, span: Span, children: Children) -> n.Machine:
         name, on_cluster, of, *body = children

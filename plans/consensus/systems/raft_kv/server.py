@@ -54,7 +54,7 @@ class KvNode:
     def __init__(self, info: NodeInfo) -> None:
         params = info.params
         self.info = info
-        self.peers = {p.name: Peer(p.address, p.ports["http"]) for p in info.peers}
+        self.peers = {p.name: Peer(p.ip, p.ports["http"]) for p in info.peers}
         self.storage = Storage(info.data, info.planted)
         self.machine = Machine(info.planted)
         self.snapshot_every = int(params.get("snapshot_every", 1000))
@@ -85,7 +85,7 @@ class KvNode:
         """Serve until cancelled, or until the disk fails."""
         self._loop = asyncio.get_running_loop()
         self._failed: asyncio.Future[None] = self._loop.create_future()
-        await self._server.listen(self.info.address, self.info.ports["http"])
+        await self._server.listen(self.info.ip, self.info.ports["http"])
         try:
             self.raft.start(self.now())
             self._settle()

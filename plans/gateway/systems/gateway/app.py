@@ -283,7 +283,7 @@ async def main(node: Any) -> None:
     watch = asyncio.create_task(gateway.breaker.watch_health(gateway.exchange_is_healthy))
     port = node.ports.get("https") or node.ports["http"]
     config = uvicorn.Config(
-        gateway.application(), host=node.address, port=port, log_level="warning", access_log=False
+        gateway.application(), host=node.ip, port=port, log_level="warning", access_log=False
     )
     config.load()
     if "https" in node.ports:

@@ -148,7 +148,7 @@ async def main(node: Any) -> None:
     """Serve the API until it is stopped."""
     config = uvicorn.Config(
         application(Api(node)),
-        host=node.address,
+        host=node.ip,
         port=node.ports["http"],
         log_level="warning",
         access_log=False,

@@ -302,6 +302,6 @@ def encode(answer: Any) -> bytes:
 async def main(node: Any) -> None:
     """Serve until stopped."""
     redis = Server(Path(node.data, "journal"), node.params["journal"] == "yes")
-    server = await asyncio.start_server(redis.serve, node.address, node.ports["redis"])
+    server = await asyncio.start_server(redis.serve, node.ip, node.ports["redis"])
     async with server:
         await server.serve_forever()

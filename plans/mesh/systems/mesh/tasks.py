@@ -27,7 +27,7 @@ def connect(node: Any) -> redis.Redis:
     """Return a client of the one node that has a port called `redis`."""
     store = next(peer for peer in node.peers if "redis" in peer.ports)
     return redis.Redis(
-        host=store.address,
+        host=store.ip,
         port=store.ports["redis"],
         decode_responses=True,
         protocol=2,

@@ -39,7 +39,7 @@ class Coordinator:
             self.state.secret = secrets.token_hex(32)
         self.http = httpx.AsyncClient(timeout=1)
         workers = [peer for peer in node.peers if "work" in peer.ports]
-        urls = [f"http://{peer.address}:{peer.ports['work']}" for peer in workers]
+        urls = [f"http://{peer.ip}:{peer.ports['work']}" for peer in workers]
         self.copies = Copies(self.state, self.folder, urls, self.http, self.planted)
         self.jobs = Jobs(self.state, self.copies, self.http, self.planted)
         self.ranges = Ranges({})
@@ -220,7 +220,7 @@ async def main(node: Any) -> None:
     coordinator.jobs.go_on()
     config = uvicorn.Config(
         Starlette(routes=coordinator.routes()),
-        host=node.address,
+        host=node.ip,
         port=node.ports["api"],
         log_level="warning",
         access_log=False,

@@ -97,7 +97,7 @@ async def main(node: Any) -> None:
     ]
     config = uvicorn.Config(
         Starlette(routes=routes),
-        host=node.address,
+        host=node.ip,
         port=node.ports["work"],
         log_level="warning",
         access_log=False,

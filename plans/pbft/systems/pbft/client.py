@@ -59,7 +59,7 @@ class Client(asyncio.DatagramProtocol):
         replies.
         """
         async with httpx.AsyncClient(timeout=1, verify=False) as http:
-            url = f"http://{self.endpoint.address}:{self.endpoint.port}/members"
+            url = f"http://{self.endpoint.ip}:{self.endpoint.port}/members"
             self.members = [(host, port) for host, port in (await http.get(url)).json().values()]
         loop = asyncio.get_running_loop()
         self.transport, _ = await loop.create_datagram_endpoint(

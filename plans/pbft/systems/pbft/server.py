@@ -34,7 +34,7 @@ class Post(asyncio.DatagramProtocol):
 
     def __init__(self, node: Any) -> None:
         self.addresses: dict[str, Address] = {
-            peer.name: (peer.address, peer.ports["votes"]) for peer in node.peers
+            peer.name: (peer.ip, peer.ports["votes"]) for peer in node.peers
         }
         names = sorted(self.addresses)
         self.others = [name for name in names if name != node.name]
@@ -109,12 +109,12 @@ def application(post: Post) -> Starlette:
 async def main(node: Any) -> None:
     """Serve one replica until it is stopped."""
     loop = asyncio.get_running_loop()
-    address = node.address, node.ports["votes"]
+    address = node.ip, node.ports["votes"]
     _, post = await loop.create_datagram_endpoint(lambda: Post(node), local_addr=address)
     ticking = asyncio.create_task(post.tick())
     config = uvicorn.Config(
         application(post),
-        host=node.address,
+        host=node.ip,
         port=node.ports["http"],
         log_level="warning",
         access_log=False,

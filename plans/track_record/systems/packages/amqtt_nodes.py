@@ -12,9 +12,7 @@ async def broker(node):
     require_version("amqtt", "0.12.1")
     await Broker(
         {
-            "listeners": {
-                "default": {"type": "tcp", "bind": f"{node.address}:{node.ports['mqtt']}"}
-            },
+            "listeners": {"default": {"type": "tcp", "bind": f"{node.ip}:{node.ports['mqtt']}"}},
             "plugins": {
                 "amqtt.plugins.authentication.AnonymousAuthPlugin": {"allow_anonymous": False}
             },
@@ -30,7 +28,7 @@ async def app(node):
         node.name, {"cleansession": False, "reconnect_retries": -1, "reconnect_max_interval": 1}
     )
     await client.connect(
-        f"mqtt://user:secret@{server.address}:{server.ports['mqtt']}/", cleansession=False
+        f"mqtt://user:secret@{server.ip}:{server.ports['mqtt']}/", cleansession=False
     )
     await client.subscribe([(f"to/{node.name}", qos)])
 

@@ -24,5 +24,5 @@ async def serve(node, **functions):
     app.router.add_route("*", "/{name}", handle)
     runner = web.AppRunner(app, access_log=None)
     await runner.setup()
-    await web.TCPSite(runner, node.address, node.ports["http"]).start()
+    await web.TCPSite(runner, node.ip, node.ports["http"]).start()
     await asyncio.Event().wait()

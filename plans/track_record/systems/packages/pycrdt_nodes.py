@@ -14,7 +14,7 @@ async def server(node):
     handler = exception_logger if node.params["handles_errors"] else None
     async with WebsocketServer(exception_handler=handler) as rooms:
         config = uvicorn.Config(
-            ASGIServer(rooms), host=node.address, port=node.ports["ws"], log_level="warning"
+            ASGIServer(rooms), host=node.ip, port=node.ports["ws"], log_level="warning"
         )
         await uvicorn.Server(config).serve()
 
@@ -34,7 +34,7 @@ class Channel:
 
 async def editor(node):
     peer = next(p for p in node.peers if "ws" in p.ports)
-    url, doc = f"ws://{peer.address}:{peer.ports['ws']}/room", Doc()
+    url, doc = f"ws://{peer.ip}:{peer.ports['ws']}/room", Doc()
     elements = doc.get("elements", type=Map)
 
     async def stay_connected():

@@ -21,7 +21,7 @@ async def main(node):
     require_version("raftos", "0.2.6")
 
     def address(n):
-        return f"{n.address}:{n.ports['raft']}"
+        return f"{n.ip}:{n.ports['raft']}"
 
     raftos.configure(
         {"log_path": str(node.data), "serializer": JSONSerializer, "cryptor": DummyCryptor}

@@ -67,7 +67,7 @@ class SimWorld(FaultMixin, WatchedWorld):
     def remarks(self) -> Sequence[str]:
         for incarnation in self.incarnations:
             self.loop.background.report(incarnation, self.now())
-        return [*self.loop.background.remarks, *self.loop.behaviour.remarks]
+        return list(self.loop.background.remarks)
 
     @property
     def refused(self) -> Sequence[NotSupported]:

@@ -39,12 +39,3 @@ class Behaviour:
             )
         second = version >= 2
         return cls(version, second, second, second, second)
-
-    @property
-    def remarks(self) -> list[str]:
-        if self.version == CURRENT:
-            return []
-        return [
-            f"this ran on simulator {self.version}, which keeps saved seeds reproducible but finds"
-            f" fewer bugs; write `simulator {CURRENT}` for the current one"
-        ]

@@ -269,6 +269,10 @@ class ClusterNode:
                 responded_before=self.has_reported and not self.known,
             )
 
+    @property
+    def ip(self) -> str:
+        return self.placement.address
+
     def address6(self) -> Any:
         return value_of(self.ip6, Scope())
 

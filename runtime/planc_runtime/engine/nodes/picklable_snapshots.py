@@ -82,6 +82,14 @@ class NodeSnapshot:
         return self.state is NodeState.RUNNING
 
     @property
+    def ip(self) -> str:
+        return self.placement.address
+
+    @property
+    def ip6(self) -> str | None:
+        return self.placement.address6
+
+    @property
     def machine(self) -> str:
         return self.placement.name
 

@@ -340,7 +340,7 @@ def _rejection_fix(status: int) -> str:
             fix = "let the service accept the node's address as its host, or correct `ready`"
         case _:
             fix = "give `ready` a method and a path that the service answers with 200"
-    return f"{fix}; if {status} shows that it is ready, write `has status == {status}` there"
+    return f"{fix}; if {status} shows that it is ready, write `has code == {status}` there"
 
 
 def _describe_exit(status: int) -> str:

@@ -1,0 +1,31 @@
+"""The words that mean exactly the same as a preferred word.
+
+planc accepts both, and writes and suggests only the preferred one. The lint rule `other-spelling`
+rewrites plans by this table, and docs/reference/other-spellings.md shows it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from enum import Enum
+
+
+class Place(Enum):
+    """Where a word has another spelling. The same word may mean something else elsewhere."""
+
+    FAULT_NAME = "the name of a fault"
+    RESPONSE_FIELD = "the HTTP status of a response"
+    MOCK_OPTION = "the body that a mock sends"
+
+
+PREFERRED: Mapping[Place, Mapping[str, str]] = {
+    Place.FAULT_NAME: {"hang up": "cut mid request", "move name": "move alias"},
+    Place.RESPONSE_FIELD: {"status": "code"},
+    Place.MOCK_OPTION: {"text": "body"},
+}
+"""The preferred word for each accepted one."""
+
+
+def preferred(place: Place, word: str) -> str:
+    """Return the preferred spelling of a word, which for most words is the word itself."""
+    return PREFERRED[place].get(word, word)
