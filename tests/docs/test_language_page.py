@@ -21,7 +21,7 @@ PLAN = PAGE.split("```")[1].removeprefix("plan\n")
 CORE_PART, _, EXTENSIONS_PART = PAGE.partition("## Extensions")
 LINES = [
     (place, code)
-    for place, rows in re.findall(r"\nIn an? (.+):\n\n((?:- .*\n)+)", PAGE)
+    for place, rows in re.findall(r"\nIn an? ([\w ]+).*:\n\n((?:- .*\n)+)", PAGE)
     for row in rows.splitlines()
     for code in re.findall(r"`([^`]+)`", row.partition(": ")[2])
 ]
@@ -30,7 +30,6 @@ AROUND = """
 use "others.plan"
 client tables over sql "psycopg" on port 5432 {
   connect dbname "postgres"
-  values() query "select v from kv"
   value(k) query "select v from kv where k = {k}"
 }
 scenario "load" { run traffic for 1s }
@@ -98,6 +97,8 @@ def test_the_command_prints_the_page_of_the_manual(capsys: pytest.CaptureFixture
 def plan_with(place: str, line: str) -> str:
     """Return the page's declarations, with a line of a list in its place."""
     plan = PLAN.partition("scenario ")[0] + AROUND
+    if not line.startswith("values()"):
+        plan = plan.replace("  value(k)", '  values() query "select v from kv"\n  value(k)')
     match place:
         case "file":
             return f"{plan}{line}\n"

@@ -33,4 +33,4 @@ async def test_the_core_comes_first_and_other_spellings_are_left_out(editor: Edi
     awaited = await offered(editor, 'scenario "s" {\nwait until HERE\n}')
     assert {"call", "within"} & set(awaited) == {"call"}
     replied = await offered(editor, 'mock m {\nGET "/" -> 200 HERE\n}')
-    assert {"json", "text"} & set(replied) == {"json"}
+    assert {"body", "text"} & set(replied) == {"body"}

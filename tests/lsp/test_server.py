@@ -75,7 +75,7 @@ async def test_completion_by_what_the_parser_accepts(editor: Editor) -> None:
     assert "crash T" in await file.labels("crash leader")
     assert "store" in await file.labels("store) for")
     assert "5ms" in await file.labels("5s       crash", 1)
-    assert "status" in await file.labels("status == 200")
+    assert {"code", "status"} & set(await file.labels("status == 200")) == {"code"}
     assert not await file.labels("counts as two")
 
 

@@ -10,6 +10,7 @@ import re
 from collections.abc import Callable
 
 from planc_vocabulary.measures import GENERATED_RULES, PERCENTILE, MeasureDefinition
+from planc_vocabulary.spellings import PREFERRED, Place
 
 
 def _measures(predicate: Callable[[MeasureDefinition], bool]) -> str:
@@ -93,7 +94,8 @@ def is_other_spelling(block: str, statement: str, word: str) -> bool:
         return word != "within"
     if statement.endswith("WAIT UNTIL"):
         return word == "within"
-    return block == "MOCK" and word == "text" and not statement.endswith(("DOT", "COLON", "LPAR"))
+    is_mock_option = block == "MOCK" and not statement.endswith(("DOT", "COLON", "LPAR"))
+    return is_mock_option and word in PREFERRED[Place.MOCK_OPTION]
 
 
 def likely_unit(statement: str) -> str:

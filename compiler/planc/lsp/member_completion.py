@@ -15,6 +15,7 @@ from planc.lsp.project_index import Project
 from planc.syntax import nodes as n
 from planc.syntax.token_recorder import Token
 from planc.vocabulary import FUNCTIONS
+from planc_vocabulary.spellings import Place, preferred
 from planc_vocabulary.tls_file_names import FILES
 
 _NODE_SETS = n.AnyOf | n.EachOf | n.AllOf | n.ZoneOf
@@ -79,7 +80,8 @@ def _local_members(local: LocalName) -> Iterator[NameInfo]:
     if local.kind == "cluster":
         yield from _cluster_members(local.node)
     elif isinstance(value, n.HttpCall):
-        yield from _fields(HTTP_RESULT, "a response")
+        names = dict.fromkeys(preferred(Place.RESPONSE_FIELD, each) for each in HTTP_RESULT)
+        yield from _fields(tuple(names), "a response")
     elif isinstance(value, n.ExecCall):
         yield from _fields(EXEC_RESULT, "a command")
     elif local.kind in ("variable", "loop", "parameter"):
