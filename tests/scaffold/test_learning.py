@@ -242,6 +242,31 @@ def test_a_write_that_a_quota_ends_is_left_out() -> None:
     assert "402 instead of 201 after many writes" in "\n".join(summary_lines(plan))
 
 
+@pytest.mark.parametrize("status", [403, 404])
+@pytest.mark.parametrize("is_private", [False, True])
+def test_no_check_uses_a_read_that_needs_the_writers_cookie(status: int, is_private: bool) -> None:
+    """The checks run in another session, where such a read would hide a record that came back."""
+
+    class ByCookie(Shop):
+        def answer(self, method, path, headers, body):
+            wanted = f"card={path.rpartition('/')[2] if is_private else ''}"
+            is_permitted = wanted in headers.get("cookie", "")
+            code, fields, text = super().answer(method, path, headers, body)
+            if method == "POST" and path.endswith("/cards") and code == 201:
+                fields = [*fields, ("set-cookie", f"card={json.loads(text)['id']}")]
+            if method == "GET" and "/cards/" in path and code == 200 and not is_permitted:
+                return status, [], ""
+            return code, fields, text
+
+    person = Person()
+    person.send = sender(ByCookie())
+    basic(person)
+    plan = learned(person.exchanges, ByCookie())
+
+    assert [each.step.label for each in plan.facts.writes] == (CARDS[:1] if is_private else CARDS)
+    assert ("shows its effect to another client" in "\n".join(summary_lines(plan))) == is_private
+
+
 def test_a_key_in_the_query_is_a_secret() -> None:
     class ByQuery(Shop):
         def answer(self, method, path, headers, body):

@@ -69,11 +69,12 @@ def _unchecked(plan: StackPlan) -> Iterator[str]:
     for label, reason in (each for lesson in facts.lessons for each in lesson.left_out):
         reasons[reason].append(label)
     yield from (f"{_some(labels)}: {reason}" for reason, labels in reasons.items())
-    for write in facts.writes:
+    for lesson, write in ((e, write) for e in facts.lessons for write in e.writes):
         label, marks, listing = write.step.label, write.footprint.marks, write.listing
         yield from (f"{label}: {each}" for each in write.footprint.left_out)
         if marks and not write.reads:
-            yield f"whether the API shows {label} as stored: no recorded read names its record"
+            reason = f"no recorded read shows its record{lesson.audience}"
+            yield f"whether the API shows {label} as stored: {reason}"
         if (
             not marks
             and write.step.method == "POST"

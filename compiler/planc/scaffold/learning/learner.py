@@ -139,7 +139,8 @@ class Learner:
             elif write.is_checked:
                 lesson.writes.append(write)
             else:
-                left_out.append((step, "no table and no recorded read shows its effect"))
+                reason = f"no table and no recorded read shows its effect{lesson.audience}"
+                left_out.append((step, reason))
         has_update = any(self._script.subject(each.step) is not None for each in lesson.writes)
         lesson.doubts += (
             f"the end of the work of {each.label}"

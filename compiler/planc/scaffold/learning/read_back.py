@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from planc.scaffold.learning.lessons import ReadBack, State
@@ -49,15 +49,25 @@ class ReadTrial:
     replayer: Replayer
     write: Step
     read: Step
+    done: Sequence[Visit]
+    """The replays so far."""
     before: list[Page] = field(default_factory=list)
     early: list[Page] = field(default_factory=list)
 
+    def _as_check(self, visit: Visit) -> Page:
+        """Read a replay's record with the cookies of another replay.
+
+        The client of the final checks has sent the same flow, but has not written this record.
+        """
+        other = next(each for each in self.done if each is not visit)
+        return self.replayer.read(replace(visit, cookies=other.cookies), self.read)
+
     def look_before(self, visit: Visit) -> None:
         if self.write.index not in self.read.needs:
-            self.before.append(self.replayer.read(visit, self.read))
+            self.before.append(self._as_check(visit))
 
     def look_early(self, visit: Visit) -> None:
-        self.early.append(self.replayer.read(visit, self.read))
+        self.early.append(self._as_check(visit))
 
     def progress(self, visit: Visit) -> object:
         """Return what changes while a write's work goes on."""
@@ -70,10 +80,10 @@ class ReadTrial:
         states = _states(self.replayer.read(visit, self.read)).items()
         return any(at[-1] not in own and _WAITING.fullmatch(str(value)) for at, value in states)
 
-    def results(self, visits: Sequence[Visit]) -> Iterator[ReadBack]:
+    def results(self) -> Iterator[ReadBack]:
         """Yield what the read shows of the settled replays."""
-        write, read = self.write, self.read
-        after = [self.replayer.read(each, read) for each in visits]
+        write, read, visits = self.write, self.read, self.done
+        after = [self._as_check(each) for each in visits]
         subject = self.replayer.script.subject(write)
 
         def shown(pages: Sequence[Page], step: int | None, skipped: int = 0) -> list[bool]:
@@ -131,7 +141,7 @@ class ReadTrial:
             return 0, Page(Answer(404))
         unwritten, number = visit.copy(), self.replayer.number()
         unwritten.numbers = dict.fromkeys(visit.numbers, number)
-        return number, self.replayer.read(unwritten, self.read)
+        return number, self._as_check(unwritten)
 
     def _late_states(self, visits: Sequence[Visit], after: Sequence[Page]) -> tuple[State, ...]:
         """Return the state that a job leaves. A replay that lacks it has lost its job."""

@@ -29,7 +29,7 @@ _MAX_SETTLING = 40.0
 @dataclass
 class _Trial:
     step: Step
-    reads: list[ReadTrial]
+    reads: list[ReadTrial] = field(default_factory=list)
     prepared: list[Visit] = field(default_factory=list)
     done: list[Visit] = field(default_factory=list)
     early: list[Snapshot] = field(default_factory=list)
@@ -42,10 +42,10 @@ class WriteTrials:
     ) -> None:
         self._replayer, self._script, self._stores = replayer, replayer.script, stores
         self._quiet = _WORKER_SECONDS if has_worker else _QUIET_SECONDS
-        self._trials = [
-            _Trial(e, [ReadTrial(replayer, e, read) for read in keyed_reads(self._script, e)])
-            for e in steps
-        ]
+        self._trials = [_Trial(each) for each in steps]
+        for trial in self._trials:
+            reads = keyed_reads(self._script, trial.step)
+            trial.reads = [ReadTrial(replayer, trial.step, each, trial.done) for each in reads]
         self._before: Snapshot | None = None
         self.left_out: list[tuple[Step, str]] = []
         self.pending: list[Step] = []
@@ -117,7 +117,7 @@ class WriteTrials:
             )
             write = Write(step, _acknowledgement([each.pages[step.index] for each in trial.done]))
             write.footprint = self._stores.footprint(replays, self._before, trial.early, settled)
-            found = [each for read in trial.reads for each in read.results(trial.done)]
+            found = [each for read in trial.reads for each in read.results()]
             # An update may move its record to another key.
             found.sort(key=lambda each: each.is_removed and step.has_number)
             write.reads = found[:1]
