@@ -1,4 +1,4 @@
-"""A `seed` without `simulator` selects the first simulator, and the user is told."""
+"""A `seed` without `simulator` selects the first simulator, and planc reports that."""
 
 from __future__ import annotations
 

@@ -43,15 +43,22 @@ def faults_around(start: float, end: float, faults: Sequence[FaultWindow]) -> st
     """Name the faults that overlap an interval or, if there is none, the nearest ones."""
     active = [f for f in faults if f.start <= end and (f.end is None or start <= f.end)]
     if active:
-        names = ", ".join(f"`{each.name}`" for each in active[:_NAMED_FAULTS])
+        names = ", ".join(_with_targets(each) for each in active[:_NAMED_FAULTS])
         more = f" and {len(active) - _NAMED_FAULTS} more" if len(active) > _NAMED_FAULTS else ""
         return f"during {names}{more}"
     # Work that a service does in the background is lost to a fault that follows the response.
     if later := [each for each in faults if each.start > end]:
         first = min(later, key=lambda each: each.start)
-        return f"no fault was active, and `{first.name}` began {first.start - end:.3f} s later"
+        delay = first.start - end
+        return f"no fault was active, and {_with_targets(first)} began {delay:.3f} s later"
     if faults:
         last = max(faults, key=lambda each: each.end or 0.0)
         since = start - (last.end or 0.0)
-        return f"no fault was active, and `{last.name}` had ended {since:.3f} s before"
+        return f"no fault was active, and {_with_targets(last)} had ended {since:.3f} s before"
     return "no fault was active"
+
+
+def _with_targets(fault: FaultWindow) -> str:
+    """Quote a fault's statement, and add its nodes if it does not name them, as in a loop."""
+    is_named = set(fault.targets) <= set(fault.name.split())
+    return f"`{fault.name}`" + ("" if is_named else f" (on {', '.join(fault.targets)})")
