@@ -73,7 +73,8 @@ def _unchecked(plan: StackPlan) -> Iterator[str]:
         label, marks, listing = write.step.label, write.footprint.marks, write.listing
         yield from (f"{label}: {each}" for each in write.footprint.left_out)
         if marks and not write.reads:
-            reason = f"no recorded read shows its record{lesson.audience}"
+            reason = "no recorded read names its record"
+            reason += " and works for any client" * lesson.has_cookies
             yield f"whether the API shows {label} as stored: {reason}"
         if (
             not marks

@@ -139,8 +139,8 @@ class Learner:
             elif write.is_checked:
                 lesson.writes.append(write)
             else:
-                reason = f"no table and no recorded read shows its effect{lesson.audience}"
-                left_out.append((step, reason))
+                whom = " to another client" * lesson.has_cookies
+                left_out.append((step, f"no table and no recorded read shows its effect{whom}"))
         has_update = any(self._script.subject(each.step) is not None for each in lesson.writes)
         lesson.doubts += (
             f"the end of the work of {each.label}"

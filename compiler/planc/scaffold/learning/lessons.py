@@ -119,8 +119,3 @@ class Lesson:
     slowest: float = 0.0
     """The longest time that a write took, in seconds."""
     job_seconds: float = 0.0
-
-    @property
-    def audience(self) -> str:
-        """The end of a sentence which says that no read shows a write."""
-        return " to another client" * self.has_cookies
