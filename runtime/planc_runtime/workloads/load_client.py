@@ -1,6 +1,9 @@
 """Logical workload client, which sends operations and records them in the history.
 
-The common path runs in callbacks, without an asyncio task.
+The common path runs in callbacks, without an asyncio task, and an HTTP or Redis operation is
+prepared once. A redirect, a timeout or a lost connection continues in a task, as does every
+operation of a Python, `exec` or `tcp` client. `test_fast_path.py` checks that both paths produce
+the same history, and `test_calls_per_request.py` bounds the function calls of one request.
 """
 
 from __future__ import annotations
