@@ -39,14 +39,68 @@ def _extension(topic: str, page: str, keywords: str) -> Extension:
 
 EXTENSIONS = (
     _extension(
-        "faults",
-        "faults",
-        """all answers any bits bridge child connections corrupt cpu creates cut delete disk drain
-        drift drop duplicate equivocate evict exhaust fail files fill flap flip fsync inject into
-        isolate it jump lie limit links make messages mid move names node occurrence others
-        partition pod refuse removes renames reorder replay reply request resume send sends silence
-        silently skew slow syncs through throttle to truncate truncates""",
+        "scenario settings",
+        "README",
+        "about covers mortal only owner seed severity simulator skip tags",
     ),
+    _extension("known bugs", "README", "xfail"),
+    _extension(
+        "service settings",
+        "services",
+        """args binary cwd file metrics mode module needs package param path replicas role status
+        user wheel""",
+    ),
+    _extension("TLS", "services", "tls"),
+    _extension("fault models", "services", "down tolerates"),
+    _extension("cluster settings", "clusters", "addresses after loss retransmit spare zone"),
+    _extension("mocks", "clusters", "mock"),
+    _extension("Kubernetes clusters", "clusters", "chart deployment manifests statefulset"),
+    _extension(
+        "client and workload settings",
+        "clients",
+        "absent operations route size steps unique",
+    ),
+    _extension(
+        "control flow",
+        "statements",
+        """abort always exec fails find http invariant largest mark never one out pick repeat stays
+        times weight""",
+    ),
+    _extension("generated values", "statements", "like unlike values"),
+    _extension("upgrades", "statements", "back roll upgrade"),
+    _extension("state machines", "statements", "explore initial machine state"),
+    _extension("SQL schedules", "statements", "given play schedule showing"),
+    _extension("node faults", "faults", "all any child heal others resume send"),
+    _extension(
+        "network faults",
+        "faults",
+        """bridge connections corrupt cut drop duplicate flap isolate limit links mid move
+        partition refuse reorder reply request silently slow through to""",
+    ),
+    _extension(
+        "disk and resource faults",
+        "faults",
+        "bits cpu disk exhaust fail files fill flip fsync names throttle truncate",
+    ),
+    _extension("clock faults", "faults", "drift jump skew"),
+    _extension(
+        "triggers",
+        "faults",
+        "answers creates it occurrence removes renames sends syncs truncates",
+    ),
+    _extension("Kubernetes faults", "faults", "delete drain evict node pod"),
+    _extension(
+        "hooks and Byzantine faults",
+        "faults",
+        "equivocate hook inject into lie make messages replay silence undo",
+    ),
+    _extension("expressions", "expressions", "contains join matches not peers"),
+    _extension(
+        "expectations",
+        "expectations",
+        "case except ignoring illegal levels line log off refused schema some transition",
+    ),
+    _extension("windows", "expectations", "before between during faults outside"),
     _extension(
         "measures",
         "measures",
@@ -54,47 +108,18 @@ EXTENSIONS = (
         max mean memory metric min open recovery requests share slower staleness than throughput
         time""",
     ),
-    _extension(
-        "expectations",
-        "expectations",
-        """after before between case during except faults ignoring illegal levels line log off
-        outside refused schema some transition""",
-    ),
     _extension("invariants across services", "cross-service", "nothing per"),
-    _extension(
-        "statements",
-        "statements",
-        """abort always back exec explore fails find given heal http initial invariant largest
-        machine mark never one out pick play repeat roll schedule showing state stays times upgrade
-        weight""",
-    ),
-    _extension("expressions", "expressions", "contains join matches not peers"),
-    _extension(
-        "scenarios",
-        "README",
-        "about covers mortal only owner profiles seed severity simulator skip tags xfail",
-    ),
-    _extension(
-        "services",
-        "services",
-        """arg args binary cwd dockerfile down entrypoint file hook image metrics mode module needs
-        package param path replicas role status target tls tolerates undo user wheel""",
-    ),
-    _extension(
-        "clusters",
-        "clusters",
-        """addresses chart container deployment loss manifests mock retransmit selector spare
-        statefulset text zone""",
-    ),
-    _extension(
-        "clients",
-        "clients",
-        "absent lease like operations processes route size steps unique unlike values",
-    ),
     _extension("HTTP", "http", "body multipart"),
     _extension("gRPC", "grpc", "grpc"),
     _extension("streams", "streams", "reconnect subscribers"),
-    _extension("databases", "databases", "isolation transaction"),
+    _extension("databases", "databases", "transaction"),
+    _extension(
+        "rarely needed forms",
+        "rare-forms",
+        """arg container dockerfile entrypoint image isolation lease processes profiles selector
+        target""",
+    ),
+    _extension("other spellings", "other-spellings", "text"),
 )
 
 

@@ -6,6 +6,7 @@ indented example. PLACE names the context of the example, so that a test can par
 
 In a page of the manual that contains MARK, each section whose heading is the title of an entry is
 rewritten from that entry. The page decides the order, and its other sections are written by hand.
+A rewritten section says which extension it belongs to, or which of its words are outside the core.
 
     python -m planc_grammar.reference FOLDER
 """
@@ -18,10 +19,16 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from planc_grammar import grammar_source
+from planc_grammar.core import CORE, Extension, extension_of
 
 _SECTION = re.compile(r"// --- (.+?) -+$")
 _DOC = re.compile(r"// doc: (.+?) \[(\w+)\]$")
 _HEADING = re.compile(r"^(##+ .+)\n", re.MULTILINE)
+_QUOTED_WORD = re.compile(r'"([a-z]+)"')
+_OPTIONAL = re.compile(r"\[[^]]*\]")
+_CODE = re.compile(r"`([^`]+)`")
+_STRING = re.compile(r'"[^"]*"')
+_WORD = re.compile(r"(?<![\w.-])[a-z]+(?![\w-])")
 
 MARK = "<!-- `make renew` rewrites the sections that plan.lark documents. -->"
 
@@ -58,6 +65,23 @@ class Entry:
                 joined = joined.replace(start, f"let example{number} = {start}", 1)
             lines = joined.split("\n")
         return CONTEXTS[self.place].format("\n".join(lines))
+
+    @property
+    def extension(self) -> Extension | None:
+        """The extension that the whole entry belongs to, or None if it has a core form."""
+        named = self.title.split(", ")
+        if CORE.intersection(named):
+            return None
+        required = _QUOTED_WORD.findall(_OPTIONAL.sub("", self.rules[0])) if self.rules else []
+        return next(filter(None, map(extension_of, [*required, *named])), None)
+
+    @property
+    def words_outside_core(self) -> list[str]:
+        """The keywords of extensions that the entry's rules have and its text shows."""
+        code = [*self.example, *_CODE.findall(" ".join([*self.prose, *self.settings]))]
+        shown = _WORD.findall(_STRING.sub("", "\n".join(code)))
+        own = {*_QUOTED_WORD.findall(" ".join(self.rules)), *self.title.split(", ")}
+        return sorted(filter(extension_of, own.intersection(shown)))
 
 
 @dataclass(slots=True)
@@ -100,7 +124,12 @@ def render(entry: Entry) -> str:
     """Return an entry as Markdown: the rule and its example first, and then the details."""
     rule, _, details = "\n".join(entry.prose).strip().partition("\n\n")
     example = "\n".join(["```plan", *entry.example, "```"])
-    return "\n\n".join(filter(None, [rule, example, "\n".join(entry.settings), details.strip()]))
+    parts = [rule, example, "\n".join(entry.settings), details.strip()]
+    if extension := entry.extension:
+        parts.insert(0, f"*Extension: {extension.topic}*")
+    elif words := entry.words_outside_core:
+        parts.append(f"*Outside the core:* {', '.join(f'`{word}`' for word in words)}")
+    return "\n\n".join(filter(None, parts))
 
 
 def renewed(text: str) -> str:

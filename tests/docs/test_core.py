@@ -93,7 +93,7 @@ def test_a_word_counts_only_as_a_keyword(fragment: str, found: set[str]) -> None
 
 
 def test_explain_names_the_extension_of_a_word() -> None:
-    note = "`partition` belongs to the extension for faults. See docs/reference/faults.md."
+    note = "`partition` belongs to the extension for network faults. See docs/reference/faults.md."
 
     assert note in explain_word("partition")
     assert "`recovery` belongs to the extension for measures." in explain_word("recovery")

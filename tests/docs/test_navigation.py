@@ -8,12 +8,11 @@ from pathlib import Path
 
 import pytest
 
-from support.documents.blocks import ROOT
+from planc_grammar.core import EXTENSIONS
+from support.documents.blocks import ROOT, reading_order
 
 DOCS = ROOT / "docs"
 MAX_WORDS = 55_000
-FOR_LOOK_UP = ("Look up a message", "For contributors")
-"""The parts of the index that are outside the reading order."""
 
 
 def test_the_navigation_has_every_page_once() -> None:
@@ -28,14 +27,16 @@ def test_the_navigation_has_every_page_once() -> None:
 
 def test_the_reading_order_stays_short() -> None:
     """Words are counted as by `wc -w`, so code blocks and tables count too."""
-    parts = runpy.run_path(str(DOCS / "conf.py"))["contents"](
-        (DOCS / "index.md").read_text("utf-8")
-    )
-    pages = [page for title in parts if title not in FOR_LOOK_UP for page in parts[title]]
-
-    words = sum(len((DOCS / f"{page}.md").read_text("utf-8").split()) for page in pages)
+    words = sum(len((ROOT / page).read_text("utf-8").split()) for page in reading_order())
 
     assert words <= MAX_WORDS
+
+
+def test_the_index_leads_to_every_extension() -> None:
+    index = (DOCS / "index.md").read_text("utf-8")
+    links = {(text.lower(), page) for text, page in re.findall(r"\[(.+?)\]\(([^)#]+)", index)}
+
+    assert {(each.topic.lower(), each.page) for each in EXTENSIONS} - links == set()
 
 
 @pytest.mark.parametrize("name", ["README.md", "CHANGELOG.md", "CONTRIBUTING.md"])
@@ -43,7 +44,7 @@ def test_links_of_the_pages_that_sphinx_does_not_build(name: str) -> None:
     links = re.findall(r"\]\((?!https?:)([^)]+)\)", (ROOT / name).read_text("utf-8"))
 
     assert links
-    assert [link for link in links if not resolves(link)] == []
+    assert [link for link in links if not resolves(name + link if link[0] == "#" else link)] == []
 
 
 def test_pages_that_the_source_names_exist() -> None:

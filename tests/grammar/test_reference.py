@@ -39,6 +39,24 @@ def test_every_entry_is_in_the_manual_once() -> None:
     assert counts == {title: int(title not in WRITTEN_BY_HAND) for title in counts}
 
 
+def test_the_core_comes_first_on_each_page() -> None:
+    pages = {path.name: text for path, text in marked_pages(FOLDER).items()}
+    del pages["rare-forms.md"]
+    for name, text in pages.items():
+        places = {text.find(render(entry)): entry for entry in ENTRIES if render(entry) in text}
+        in_extension = [places[each].extension is not None for each in sorted(places)]
+
+        assert in_extension == sorted(in_extension), name
+
+
+def test_a_section_names_its_extension_or_its_words_outside_the_core() -> None:
+    rendered = {entry.title: render(entry) for entry in ENTRIES}
+
+    assert rendered["mock"].startswith("*Extension: mocks*\n")
+    assert rendered["wait, mark, together"].endswith("\n*Outside the core:* `mark`")
+    assert "*" not in rendered["let"]
+
+
 def test_every_keyword_appears_in_an_example() -> None:
     examples = " ".join(entry.plan for entry in ENTRIES)
     words = {word for word in LITERALS if word.isalpha()} - {"library"}

@@ -15,6 +15,7 @@ A page is plain Markdown. These annotations say how a block runs:
 from __future__ import annotations
 
 import re
+import runpy
 from dataclasses import dataclass, field
 from functools import cache
 from pathlib import Path
@@ -28,6 +29,8 @@ ROOT = Path(__file__).parents[3]
 GENERATED = re.compile("<!-- Made from |This page is made from")
 """The marker of a generated page, whose examples its generator's tests run."""
 
+_FOR_LOOK_UP = ("Look up a message", "For contributors")
+"""The parts of the index that are outside the reading order."""
 _WITH_FIGURES = ("docs/internals/", "docs/decisions/")
 _REMARK = re.compile(
     r"<!--\s*(status|needs|brings|before|appends|digits|not run):\s*(.+?)\s*-->", re.DOTALL
@@ -71,6 +74,13 @@ def pages() -> dict[str, list[Block]]:
         for page, text in texts.items()
         if not GENERATED.search(text)
     }
+
+
+def reading_order() -> list[str]:
+    """Return the paths of the pages that the index lists for reading, and not for look-up."""
+    contents = runpy.run_path(str(ROOT / "docs/conf.py"))["contents"]
+    parts = contents((ROOT / "docs/index.md").read_text("utf-8"))
+    return [f"docs/{page}.md" for part in parts if part not in _FOR_LOOK_UP for page in parts[part]]
 
 
 def read(page: str, text: str) -> list[Block]:
