@@ -136,10 +136,11 @@ def test_the_page_shows_and_lists_the_core_and_nothing_else() -> None:
 
 def test_the_page_ends_with_the_extensions() -> None:
     items = re.findall(r"(?m)^- \[(.+)\]\((.+)\): (.+)", EXTENSIONS_PART)
+    listed = {(topic, page) for topics, page, _ in items for topic in topics.split(", ")}
 
-    for (topic, page, words), each in zip(items, EXTENSIONS, strict=True):
-        assert (topic.lower(), page) == (each.topic.lower(), each.page)
-        assert set(re.findall(r"\w+", words)) <= each.keywords
+    assert listed == {(each.topic, each.page) for each in EXTENSIONS}
+    for _, page, word in items:
+        assert f"See docs/{page}." in explain_word(word.strip("`"))
 
 
 @pytest.mark.system
