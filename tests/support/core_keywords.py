@@ -16,6 +16,7 @@ _SCENARIO = 'scenario "s" {\n'
 _CONTEXTS = (
     "",
     'plan "p" {\n',
+    'use "compose.yaml" ',
     "extend s {\n",
     "cluster c {\n",
     "client c over http {\n",
