@@ -56,8 +56,9 @@ def _in_syntax(file: File) -> Iterator[tuple[Place, str, Span]]:
 def _in_model(file: File) -> Iterator[tuple[Place, str, Span]]:
     """Yield the names of an HTTP status. Only the analysis can tell them from a node's `status`."""
     for part in walk_model(file.model()):
-        is_status = isinstance(part, m.Reference | m.Member) and part.is_http_status
-        if is_status and part.span.path == file.path:
+        if not isinstance(part, m.Reference | m.Member):
+            continue
+        if part.is_http_status and part.span.path == file.path:
             yield from _ending_at(file, Place.RESPONSE_FIELD, part.span.end)
 
 
