@@ -23,7 +23,7 @@ PORT = 8790
 @dataclass
 class Info:
     name: str
-    address: str
+    ip: str
     data: Path
     params: dict[str, Any]
     peers: list[Info] = field(default_factory=list)
@@ -32,7 +32,7 @@ class Info:
 
     @property
     def url(self) -> str:
-        return f"http://{self.address}:{PORT}"
+        return f"http://{self.ip}:{PORT}"
 
 
 class Store:
