@@ -18,7 +18,7 @@ ACCEPTED = re.compile(
     "|".join(
         (
             r"`(?:hang up|move name)`|tolerates\b.*\b(?:hang up|move name)\b",
-            r"\b(?:has|when|until|if) status [<>=!]|\breply\.status\b",
+            r"\b(?:has|when|until|if) status [<>=!]|\breply\.status(?:`| [<>=!])",
             r'-> *\d{3} .*\btext "',
             r"(?:^ *|`)(?:invariant )?eventually (?!within)[^`]* within \d|wait until within\b",
             r"\bPLANC_\w+_HOST\b|`_HOST`",

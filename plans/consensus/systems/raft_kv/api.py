@@ -112,7 +112,7 @@ class Api:
         leader = next((p for p in self.node.info.peers if p.name == self.node.raft.leader), None)
         where = leader and {
             "name": leader.name,
-            "address": leader.address,
+            "address": leader.ip,
             "port": leader.ports["http"],
         }
         return json_response(421, {"error": "not leader", "leader": where})
