@@ -13,9 +13,9 @@ from typing import TYPE_CHECKING, Any
 
 from planc_runtime.clients.credentials import ServiceLogin
 from planc_runtime.clients.tls.config import TlsConfig
+from planc_runtime.interfaces.node import HasAddresses
 from planc_vocabulary.additions import Added
 from planc_vocabulary.cluster_tag import NO_CLUSTER, ClusterTag
-from planc_vocabulary.node_addresses import HasAddresses
 from planc_vocabulary.operation_semantics import Meaning
 from planc_vocabulary.operation_verbs import canonical_verb
 

@@ -9,11 +9,10 @@ from collections.abc import Mapping
 from dataclasses import asdict, dataclass, field
 from enum import StrEnum
 from pathlib import Path
-from typing import Any, Protocol, runtime_checkable
+from typing import TYPE_CHECKING, Any, Protocol, runtime_checkable
 
 from planc_runtime.interfaces.container import Container
 from planc_runtime.interfaces.fault_evidence import Evidence
-from planc_vocabulary.node_addresses import HasAddresses
 
 
 class NodeState(StrEnum):
@@ -32,6 +31,29 @@ class Balancer:
 
     address: str
     port: int
+
+
+class HasAddresses:
+    """Adds `ip` and `ip6` to a class with the fields `address` and `address6`.
+
+    The fields keep their names, because backends construct these classes by keyword.
+    """
+
+    __slots__ = ()
+    if TYPE_CHECKING:
+
+        @property
+        def address(self) -> str: ...
+        @property
+        def address6(self) -> Any: ...
+
+    @property
+    def ip(self) -> str:
+        return self.address
+
+    @property
+    def ip6(self) -> Any:
+        return self.address6
 
 
 @dataclass(frozen=True, slots=True)

@@ -17,7 +17,6 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.summary.early_endings import record_skip
-from planc_runtime.engine.summary.simulator_remarks import add_simulator_remark
 from planc_runtime.engine.summary.verdict_text import explain_results, refusal
 from planc_runtime.engine.verdicts.http_warnings import status_remarks
 from planc_runtime.engine.verdicts.inconclusive_reasons import InconclusiveReasons, lag_p99
@@ -51,6 +50,7 @@ from planc_runtime.results.summary import (
 from planc_runtime.results.verdict_rule import JUDGED, Ending, set_verdict, verdict_of
 from planc_runtime.workloads import LoadStats
 from planc_vocabulary.result_kinds import NODE, ResultKind
+from planc_vocabulary.simulator_versions import CURRENT
 
 NO_UNEXPECTED_EXIT = "no node ends by itself"
 """The implicit expectation of every scenario. Stored results identify it by this text."""
@@ -256,7 +256,11 @@ class ScenarioOutcome:
         summary.remarks += self.second_logins.remarks(had_faults=bool(summary.faults))
         if isinstance(self.topology.world, HasRemarks):
             summary.remarks = list(dict.fromkeys((*summary.remarks, *self.topology.world.remarks)))
-        add_simulator_remark(summary, self.config.declaration, self.config.options)
+        if summary.simulator not in (None, CURRENT):
+            # Other runs do not pay for this import.
+            from planc_runtime.engine.summary.simulator_remarks import add_simulator_remark
+
+            add_simulator_remark(summary, self.config.declaration, self.config.options)
         world, has_passed = self.topology.world, summary.verdict is ScenarioVerdict.PASSED
         if not has_passed and isinstance(world, HasWeakerModes) and (weakness := world.weakness()):
             summary.remarks.insert(0, weakness)

@@ -22,8 +22,6 @@ def add_simulator_remark(
     summary: ScenarioSummary, declaration: ScenarioDeclaration, options: Options
 ) -> None:
     """Say which earlier simulator ran. If the user did not name it, say which line selected it."""
-    if summary.simulator in (None, CURRENT):
-        return
     if named_simulator(declaration, options):
         summary.remarks.append(
             f"this ran on simulator {summary.simulator}, which keeps saved seeds reproducible but"
