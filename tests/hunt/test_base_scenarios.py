@@ -62,6 +62,7 @@ def read(project):
         ("expect same(nodes(store).status.digest)", "eventually within 30s same("),
         ("eventually within 2s count(leaders(store)) == 1", "eventually within 30s count("),
         ('let a = call kv.read("a")\nlet b = call kv.read("b")\nexpect a == b', "expect a == b"),
+        ('let a = call kv.read("a")\nexpect a.code == 0', "expect a.code == 0"),
         ("eventually within 2s n1.status.applied > 20", None),
         ('expect n1.role == "follower"', None),
         ("expect n1.status.term == before", None),

@@ -423,8 +423,10 @@ def test_a_hunt_spends_no_schedule_on_a_fault_that_the_backend_lacks() -> None:
     kinds = {getattr(each, "kind", None) for each in faults}
     assert "pause" in kinds
     assert not kinds & {"slow_disk", "skew", "lose_unsynced"}
+    stats.unsupported["move_name"] = "no aliases"
     summary = "\n".join(summary_lines(stats, stats.coverage, load()))
     assert "not injected: slow disk: the backend `kubernetes` lacks it" in summary
+    assert "not injected: move alias: no aliases" in summary
     assert "simulated" not in summary
 
 

@@ -155,10 +155,7 @@ def holds_under_any_faults(statement: n.Node, stale: Collection[str], has_faults
         case n.Expect(expectation=n.ExpectCondition(condition=condition, window=None)):
             # A status field that eventually becomes 0 means that work has finished. A field that is
             # still 0, such as a term, only means that the scenario's own faults were mild.
-            # `reply.code` is `reply.status`, so a hunt must treat them alike.
-            reads_status = any(
-                getattr(e, "name", "") in ("status", "code") for e in walk(condition)
-            )
+            reads_status = any(getattr(each, "name", "") == "status" for each in walk(condition))
             return _is_invariant(condition, has_faults and not reads_status)
         case n.Eventually(condition=condition) | n.WaitUntil(condition=condition):
             return _is_invariant(condition, has_faults)

@@ -211,13 +211,13 @@ def _gaps_of_schedules(
         for gap in coverage.describe_gaps(kinds_by_role, only_node):
             yield f"not covered: {gap}"
     for kind, reason in stats.unsupported.items():
-        yield f"not injected: {kind.replace('_', ' ')}: {reason}"
+        yield f"not injected: {name_of(kind)}: {reason}"
     injected = {kind for kind, _ in stats.coverage.injections}
     missed = {kind for each in models for kind in each.unclaimed} - injected - {*stats.unsupported}
     if missed and not stats.gate_failures:
         is_accepted = any(base.accepted_advisories for base in bases)
         why = "the hunt ended first" + (", or the plan accepts the failure" if is_accepted else "")
-        yield f"not injected: {', '.join(sorted(missed)).replace('_', ' ')}: {why}"
+        yield f"not injected: {', '.join(sorted(map(name_of, missed)))}: {why}"
 
 
 def _outcome_lines(stats: HuntStats) -> Iterator[str]:
@@ -319,5 +319,5 @@ def markdown_report(
     lines += [f"| fault | {' | '.join(map(as_text, roles))} |", "| --- |" + " ---: |" * len(roles)]
     for kind in kinds:
         counts = (str(coverage.injections[kind, role] or "never") for role in roles)
-        lines.append(f"| {kind.replace('_', ' ')} | {' | '.join(counts)} |")
+        lines.append(f"| {name_of(kind)} | {' | '.join(counts)} |")
     return "\n".join([*lines, ""])
