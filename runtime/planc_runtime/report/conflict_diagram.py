@@ -23,9 +23,10 @@ MAX_FAULTS = 3
 """The number of faults that are named. The others are counted."""
 _BY_OUTCOME = {
     "ok": "The service acknowledged this",
-    "fail": "The service refused this",
+    "fail": "The client saw this fail",
     "unknown": "The outcome of this is unknown",
 }
+_WRONG = "This result is wrong"
 _BY_MARK = {
     LOST: "Later, it was gone",
     "again": "Then it appeared again",
@@ -87,12 +88,14 @@ def _steps(expectation: ExpectationSummary, faults: Sequence[FaultSummary]) -> l
         found = Step(Role.VIOLATION, "Later, planc found this", [expectation.measured])
         return [_accepted(culprit), _faults(faults, culprit, None), found]
     if other is None:
-        heading = _BY_MARK[IMPOSSIBLE if mark != "differs" else mark]
+        heading = _BY_MARK[mark] if mark in (IMPOSSIBLE, "differs") else _WRONG
         return [_faults(faults, None, culprit), _violation(culprit, heading)]
     first, second = sorted((other, culprit), key=lambda o: o["start"])
     between = _faults(faults, first, second)
-    heading = _BY_MARK.get(mark, "This result contradicts it")
-    if first is culprit and mark == IMPOSSIBLE:
+    # An operation that the checker does not name is only context, so nothing contradicts it.
+    is_named = other.get("id") == evidence.get("against")
+    heading = _BY_MARK.get(mark, "This result contradicts it" if is_named else _WRONG)
+    if first is culprit and (mark == IMPOSSIBLE or not (is_named or mark in _BY_MARK)):
         return [_violation(first, heading), between, _accepted(second)]
     return [_accepted(first), between, _violation(second, heading)]
 
