@@ -4,6 +4,10 @@ or value.
 Explicit roles take precedence, followed by unambiguous parameter names. Then the client as a whole
 decides: the only parameter of its `read`, or a parameter in the paths of several operations, is the
 key. The remaining parameters fill the verb's remaining roles in order.
+
+If the name of an operation does not say what it does, the generated module records the result, as
+in `means="write(key, value)"`. Workloads use it to generate arguments, and checkers to normalize
+the history.
 """
 
 from __future__ import annotations

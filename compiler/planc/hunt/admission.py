@@ -2,6 +2,10 @@
 
 A run whose cluster does not start is repeated once alone, in every stage. That requires that a
 cluster of the scenario has started or, until one has failed alone, that other runs were executing.
+
+`planc_vocabulary.host_admission` decides whether another cluster starts. The opening, the
+confirmations, the points and the other stages each get one cluster whatever the CPU load is. Up to
+six random schedules share a cluster, unless it has a leader or the scenario changes it.
 """
 
 from __future__ import annotations

@@ -4,6 +4,9 @@
 
 Commands and the pytest collector call `check` and `compile` instead of combining the phases
 themselves. No expensive module is imported if no plan has changed.
+
+Even `json`, `re`, `dataclasses`, `pathlib` and `hashlib` would double the time of such a command. A
+test checks those imports.
 """
 
 from planc.pipeline.compiler import check, compile, models

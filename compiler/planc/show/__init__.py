@@ -4,6 +4,9 @@
 
 Everything is derived from the model, and nothing is run. `plan_prose` describes a plan in
 sentences.
+
+A test checks the diagrams of `show` with Mermaid's parser (`npm install --prefix
+tests/show/mermaid`).
 """
 
 from planc.show.diagram_model import Diagrams, build_diagrams

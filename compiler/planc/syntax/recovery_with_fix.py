@@ -3,6 +3,8 @@
 If a diagnostic includes a fix, the parser reads the fixed line, which avoids follow-on errors
 caused by a missing statement. All resulting nodes get the span of the original line. As after any
 syntax error, the tree is used only to find further errors.
+
+Without a fix, the parser continues with the next statement.
 """
 
 from __future__ import annotations

@@ -3,6 +3,9 @@
 Each checker can be called on its own, for example on a history that was read from a file. A verdict
 is passed, failed with a minimal counterexample, or inconclusive. A checker that cannot decide never
 passes.
+
+The modules `minimize` and `culprit_selection` explain how a counterexample is shrunk, and which
+operation it blames.
 """
 
 from __future__ import annotations

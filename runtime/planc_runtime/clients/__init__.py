@@ -2,6 +2,10 @@
 
 Each protocol has a transport module. All protocols share `spec` (operations with their expressions
 bound), `routing` (node selection and retries) and `outcome` (the classification of responses).
+
+The engine binds every expression of a plan to a plain function, so clients and workloads do not
+depend on the plan's values. A connection's `invoke` returns a `Reply`, and never raises for a
+network error.
 """
 
 from planc_runtime.clients.connect import connect

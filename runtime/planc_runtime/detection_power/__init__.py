@@ -3,6 +3,10 @@
 After a history check passes, realistic anomalies are injected into copies of the history and the
 same checker runs again. If no anomaly can be injected, or none is detected, the pass is meaningless
 and the verdict becomes inconclusive.
+
+Each copy holds only the affected object's operations near the anomaly. The first 4,000 operations
+are tried first. The whole history is used if no anomaly is detected there, or if the property
+depends on final reads.
 """
 
 from __future__ import annotations

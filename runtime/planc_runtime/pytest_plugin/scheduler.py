@@ -5,6 +5,10 @@ test that must run alone is a barrier at its own place. An eviction voids all la
 in sequence they would have found the evicted run's data.
 
 It has no thread and no event loop, because the session's process forks.
+
+Only `planc run` uses it. Hunts and `planc mutate` start several sessions instead.
+
+`planc_vocabulary.host_admission` and `load_demand` decide whether the host has room.
 """
 
 from __future__ import annotations

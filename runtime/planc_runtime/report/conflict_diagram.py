@@ -2,6 +2,10 @@
 
 A counterexample can hold a hundred operations, and its lanes are then many screens wide. This
 diagram has at most three steps, whatever their number and the time between them.
+
+Each text has a limit of lines, so the steps fit a window of 1280 by 720 pixels. Of a cycle, it
+shows the dependency that points furthest back in time. If no second operation exists, as for a
+message that never reached a subscriber, it shows the culprit and the faults.
 """
 
 from __future__ import annotations

@@ -3,6 +3,10 @@
 Text from a plan, a node or a log is either escaped by Jinja's autoescape or packed as base64 data.
 Reports are often opened from a build server, so the Content Security Policy allows only the page's
 own script and no external content.
+
+To stay fast, the script draws operations on a canvas, and renders only the visible time range and
+log lines. `tests/runtime/report/test_browser.py` opens a page with 100,000 operations in Chromium
+and zooms it.
 """
 
 from __future__ import annotations

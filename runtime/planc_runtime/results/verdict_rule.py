@@ -2,6 +2,9 @@
 
 The engine, the pytest plug-in and a hunt each learn something about a run. They report that as a
 result, a reason or an ending, and none of them chooses a verdict.
+
+A hunt and the choice between the two runs call `verdict_of` with the kinds of reasons that they
+tolerate.
 """
 
 from __future__ import annotations

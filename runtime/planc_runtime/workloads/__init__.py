@@ -1,4 +1,10 @@
-"""The load generator, which chooses operations, schedules them on clients and times them."""
+"""The load generator, which chooses operations, schedules them on clients and times them.
+
+With `processes N`, each of N forked workers drives a share of the clients. The workers draw values
+and process numbers from different residue classes, so they never collide. Their histories are
+merged by the monotonic clock when the block ends. Python and SQL clients use N user-code worker
+processes instead.
+"""
 
 from planc_runtime.workloads.drive import drive
 from planc_runtime.workloads.load_client import LoadStats

@@ -4,6 +4,8 @@ The common path runs in callbacks, without an asyncio task, and an HTTP or Redis
 prepared once. A redirect, a timeout or a lost connection continues in a task, as does every
 operation of a Python, `exec` or `tcp` client. `test_fast_path.py` checks that both paths produce
 the same history, and `test_calls_per_request.py` bounds the function calls of one request.
+
+This fast path exists because Python's function calls dominate the cost of a load.
 """
 
 from __future__ import annotations

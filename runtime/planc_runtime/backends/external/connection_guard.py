@@ -4,6 +4,10 @@ The scenario's event loop runs in a thread with a filter. On Linux, every thread
 starts inherits the filter. So the guard also covers SQL drivers, commands and the plan's Python
 code, whatever address a redirect or a leader hint gives them. Other systems have `audit_filter`.
 The guard prevents mistakes, and is no sandbox for hostile code.
+
+A seccomp filter cannot be removed, so it is on the event loop's thread and not on the pytest
+process. The guard's own thread needs the interpreter lock, which a C library may hold while it
+connects. Drivers and user code therefore run in worker processes.
 """
 
 from __future__ import annotations

@@ -3,6 +3,9 @@
 A simulated node writes real files, and may name any path. The guard ends the process before it
 does anything that reaches beyond its own folders, or that Python would not report. Its owner then
 repeats the scenario without neighbours, so a needless exit costs only time.
+
+It is an audit hook, and also ends the process before it starts a program, opens the terminal, or
+loads C code that could do so unseen. A request for the host ends it too.
 """
 
 from __future__ import annotations

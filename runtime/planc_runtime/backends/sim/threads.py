@@ -6,6 +6,8 @@ time. Its scheduling delay is random and depends on the seed.
 
 When a node's event loop waits for a thread, as in `join()`, the node's threads run inline and
 advance the node's time. Nothing else of that node runs meanwhile.
+
+A runnable thread starts after a random delay of 20 us to 2 ms.
 """
 
 from __future__ import annotations

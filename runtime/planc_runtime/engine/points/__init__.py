@@ -7,4 +7,8 @@ point_selection     traces -> points
 load_selection      traces of the whole load -> points
 trial_planning      points -> trials, breadth first
 quick_checks        ends a check as soon as it holds, also for schedules that share a cluster
+
+Trials of one operation or recovery share a cluster. Tolerated and unclaimed faults never share one,
+because a late failure could then be either a finding or an advisory. Each trial of the start-up or
+of the whole load has a cluster of its own.
 """

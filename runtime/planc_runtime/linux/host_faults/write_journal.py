@@ -7,6 +7,8 @@ executes them, and recording one that then fails is harmless.
 
 The journal outlives incarnations. It is saved when the node exits, and is read by the next node
 supervisor or by `power_loss`.
+
+A file with a shared writable mapping is copied at every sync.
 """
 
 from __future__ import annotations

@@ -3,6 +3,9 @@
 A hosts file cannot give the name of a group to every resolver: some read only the first address,
 and nginx does not read the file at all. The server runs in a process without third-party
 packages. It knows only A records and forwards nothing, so an unknown name fails at once.
+
+`fail names` empties the hosts file and makes the server answer "no such name", because musl retries
+a server failure for five seconds.
 """
 
 from __future__ import annotations

@@ -7,6 +7,9 @@ channel closes, it kills all its processes.
 If the main process exits with a nonzero status, the rest of the tree is killed, as under a service
 manager. If it exits with 0 while other processes live, it has daemonized, and the incarnation lasts
 until the last of them exits.
+
+The node supervisor signals process groups, because a program that forks quickly could outrun
+signals to single processes.
 """
 
 from __future__ import annotations
