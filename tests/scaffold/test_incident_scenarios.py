@@ -145,6 +145,7 @@ def test_stores_do_not_crash_and_callers_start_after_their_dependencies(tmp_path
         "incidents of api, web, worker: busy_crash",
         "incidents of db, web, worker: new_container",
     ]
+    assert summary[-1].startswith("no crash of db, because")
 
 
 def test_a_fault_that_the_engine_lacks_is_left_out_with_the_reason(tmp_path: Path) -> None:

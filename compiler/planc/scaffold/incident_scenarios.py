@@ -310,6 +310,9 @@ class IncidentScenarios:
                 left_out.append(f"no {fault.name}, which this engine cannot inject: {reason}")
             else:
                 by_services.setdefault(_listed(some), []).append(fault.name)
+        if skipped := [each for each in self._targets if each not in self._crashed]:
+            reason = "a store is crashed only if its SQL tables hold a checked write"
+            left_out.append(f"no crash of {_listed(skipped)}, because {reason}")
         if skipped := [each for each in self._services if each not in self._targets]:
             left_out.append(f"no incident of {_listed(skipped)}, to keep the run short; {_ADD}")
         if skipped := self._dependencies[MAX_DEPENDENCIES:]:
