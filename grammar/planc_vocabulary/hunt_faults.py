@@ -1,7 +1,5 @@
 """The kinds of faults that `planc hunt` can generate, which a service may list in `tolerates`."""
 
-from planc_vocabulary.spellings import Place, preferred
-
 DELAY_KINDS = frozenset(
     {
         "pause",
@@ -38,19 +36,3 @@ HUNT_ADVISORY = "hunt-advisory"
 """The tag of a saved advisory. Such a scenario is skipped unless the run has `--runxfail`."""
 DELAYS = "delays"
 """The name for all of `DELAY_KINDS` in `tolerates`."""
-
-
-def name_of(kind: str) -> str:
-    """Return the name of a kind of fault in `tolerates`, in planc.yaml and in messages."""
-    return preferred(Place.FAULT_NAME, kind.replace("_", " "))
-
-
-KINDS_BY_NAME = {
-    name_of(kind): kind for kind in sorted(GENERATED_KINDS | DISK_ERRORS | INCIDENT_KINDS)
-}
-"""The kinds by their preferred names."""
-
-
-def kind_named(name: str) -> str | None:
-    """Return the kind that a plan or planc.yaml names in any spelling, or None if there is none."""
-    return KINDS_BY_NAME.get(preferred(Place.FAULT_NAME, name))

@@ -9,6 +9,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from enum import Enum
 
+from planc_vocabulary.hunt_faults import DISK_ERRORS, GENERATED_KINDS, INCIDENT_KINDS
+
 
 class Place(Enum):
     """Where a word has another spelling. The same word may mean something else elsewhere."""
@@ -29,3 +31,19 @@ PREFERRED: Mapping[Place, Mapping[str, str]] = {
 def preferred(place: Place, word: str) -> str:
     """Return the preferred spelling of a word, which for most words is the word itself."""
     return PREFERRED[place].get(word, word)
+
+
+def name_of(kind: str) -> str:
+    """Return the name of a kind of fault in `tolerates`, in planc.yaml and in messages."""
+    return preferred(Place.FAULT_NAME, kind.replace("_", " "))
+
+
+KINDS_BY_NAME = {
+    name_of(kind): kind for kind in sorted(GENERATED_KINDS | DISK_ERRORS | INCIDENT_KINDS)
+}
+"""The kinds by their preferred names."""
+
+
+def kind_named(name: str) -> str | None:
+    """Return the kind that a plan or planc.yaml names in any spelling, or None if there is none."""
+    return KINDS_BY_NAME.get(preferred(Place.FAULT_NAME, name))

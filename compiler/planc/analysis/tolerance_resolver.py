@@ -5,7 +5,8 @@ from __future__ import annotations
 from planc import model as m
 from planc.analysis.settings_reader import SettingsBlock
 from planc.syntax import nodes as n
-from planc_vocabulary.hunt_faults import DELAY_KINDS, DELAYS, KINDS_BY_NAME, kind_named
+from planc_vocabulary.hunt_faults import DELAY_KINDS, DELAYS
+from planc_vocabulary.spellings import KINDS_BY_NAME, kind_named
 
 
 def tolerance(body: SettingsBlock) -> m.Tolerance | None:

@@ -22,11 +22,11 @@ from planc import model as m
 from planc.analysis.protobuf.imports import candidates, imported_names
 from planc.diff.stack_files import InputFilter, input_files
 from planc.model.base import Part
-from planc.python_syntax import syntax_tree
 from planc.source.load import decode
 from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc.syntax.traversal import walk
+from planc_vocabulary.python_syntax import syntax_tree
 
 SUFFIX = ".py"
 _PYTHON_REFERENCE = re.compile(rb'"([A-Za-z_][\w.]*):[\w.]+"')

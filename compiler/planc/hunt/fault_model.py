@@ -22,9 +22,8 @@ from planc_vocabulary.hunt_faults import (
     DISK_ERRORS,
     GENERATED_KINDS,
     INCIDENT_KINDS,
-    KINDS_BY_NAME,
-    kind_named,
 )
+from planc_vocabulary.spellings import KINDS_BY_NAME, kind_named
 
 RELATED_KINDS = (
     ("crash", "restart", "stop"),

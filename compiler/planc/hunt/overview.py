@@ -8,7 +8,8 @@ from dataclasses import replace
 from planc.hunt.base_scenario import BaseScenario
 from planc.hunt.check_selection import GUESS
 from planc.hunt.fault_model import DOWN_KINDS, FaultModel
-from planc_vocabulary.hunt_faults import DELAY_KINDS, GENERATED_KINDS, INCIDENT_KINDS, name_of
+from planc_vocabulary.hunt_faults import DELAY_KINDS, GENERATED_KINDS, INCIDENT_KINDS
+from planc_vocabulary.spellings import name_of
 
 
 def overview_lines(

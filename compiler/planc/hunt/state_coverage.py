@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.results.events import Event, FaultEvent, StatusEvent
-from planc_vocabulary.hunt_faults import name_of
+from planc_vocabulary.spellings import name_of
 
 NO_ROLE = "in no role"
 """The role of a node that has none. Corpora store this value, and the text of each state."""

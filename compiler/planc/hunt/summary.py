@@ -24,7 +24,7 @@ from planc.hunt.standing import Standing
 from planc.hunt.state_coverage import StateCoverage
 from planc.hunt.stats import HuntStats, RunPurpose
 from planc_runtime.results.failure_points import TrialOutcome
-from planc_vocabulary.hunt_faults import name_of
+from planc_vocabulary.spellings import name_of
 
 _WITHOUT_VERDICT = {
     "inconclusive": "inconclusive",

@@ -14,6 +14,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
 from planc_runtime.code_coverage.source_tree import SourceTree
+from planc_vocabulary.python_syntax import syntax_tree
 
 _REFERENCE = re.compile(
     rb'(?P<setting>(?:^|[{;])[ \t]*)?\bpython[ \t]+"(?P<module>[\w.]+):[\w.]+"(?P<call>[ \t]*\()?',
@@ -87,7 +88,7 @@ def _imported(source: bytes, path: str) -> Iterator[str]:
     try:
         with warnings.catch_warnings():
             warnings.simplefilter("ignore")
-            nodes = ast.walk(ast.parse(source))  # noqa: TID251
+            nodes = ast.walk(syntax_tree(source))
     except (SyntaxError, ValueError, RecursionError):
         return
     for node in nodes:

@@ -27,6 +27,7 @@ from pathlib import Path
 from planc_runtime.plan.location import SourceLocation
 from planc_vocabulary import bundled_libraries, source_marks
 from planc_vocabulary.module_header import source_in
+from planc_vocabulary.python_syntax import syntax_tree
 
 _COMMENT = re.compile(r"#\s*(?P<file>\S.*\.plan)?:(?P<line>\d+)\s*(# fmt: skip\s*)?$")
 _OPENING = (tokenize.LPAR, tokenize.LSQB, tokenize.LBRACE)
@@ -176,7 +177,7 @@ def module_map(file: str) -> ModuleMap:
     """Read a module's source map. It is empty if the source is unreadable."""
     source = "".join(linecache.getlines(file))
     try:
-        tree = ast.parse(source)  # noqa: TID251
+        tree = syntax_tree(source)
         tokens = list(tokenize.generate_tokens(io.StringIO(source).readline))
     except (SyntaxError, ValueError, tokenize.TokenError):
         return ModuleMap()

@@ -19,8 +19,8 @@ from pathlib import Path, PurePosixPath
 from planc import model as m
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import Subject
-from planc.python_syntax import syntax_tree
 from planc.source import Span
+from planc_vocabulary.python_syntax import syntax_tree
 
 MAX_MODULE_BYTES = 1024 * 1024
 """The size in bytes of the largest module that is parsed."""

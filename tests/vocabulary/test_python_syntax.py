@@ -1,10 +1,11 @@
-"""Python source can be parsed in several threads at once."""
+"""Python source can be parsed in several threads at once, and in finalizers."""
 
+import ast
 import gc
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from planc.python_syntax import syntax_tree
+from planc_vocabulary.python_syntax import syntax_tree
 
 
 def test_threads_may_switch_while_a_tree_is_built():
@@ -23,3 +24,15 @@ def test_threads_may_switch_while_a_tree_is_built():
     finally:
         gc.set_threshold(*thresholds)
         gc.callbacks.remove(switch_threads)
+
+
+def test_a_finalizer_may_parse_while_a_tree_is_built():
+    def parse_again(phase, info):
+        ast.parse("x")
+
+    gc.callbacks.append(parse_again)
+    try:
+        assert len(syntax_tree("x = [f(1)]\n" * 5000).body) == 5000
+    finally:
+        gc.callbacks.remove(parse_again)
+    assert gc.isenabled()
