@@ -1,6 +1,6 @@
-"""Projects of the recent releases (commits ab0c5abb, 54ff704f, 17bcff09, 0e54f499) keep working.
+"""Projects of recent releases ( ab0c5abb, 54ff704f, 17bcff09, 0e54f499, and 0.7.0) still work.
 
-`third_release/` to `sixth_release/` hold plans, generated modules and stored results as those
+`third_release/` to `seventh_release/` hold plans, generated modules and stored results as those
 releases wrote them. `stored/kept_reports` is the folder of two runs of `planc run --coverage`,
 without its log and its large pages. Its coverage data names the project's folder `/project`.
 Nothing in the folders is ever regenerated or edited.
@@ -22,7 +22,9 @@ pytestmark = pytest.mark.process
 MEASURED_IN = "/project"
 
 
-@pytest.fixture(params=["third_release", "fourth_release", "fifth_release", "sixth_release"])
+@pytest.fixture(
+    params=[f"{each}_release" for each in ("third", "fourth", "fifth", "sixth", "seventh")]
+)
 def project(request, tmp_path):
     """A copy of a release's project, without the plans that other modules run."""
     release = Path(__file__).parent / request.param

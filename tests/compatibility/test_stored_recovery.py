@@ -1,8 +1,8 @@
-"""The scenarios of recovery that commit 0e54f499 ran keep their verdicts, loads and reports.
+"""The scenarios of recovery of releases 0.6.0 and 0.7.0 keep their verdicts, loads and reports.
 
-`sixth_release/plans/recovery` has faults, flows, `tags serves-again`, and clusters whose nodes have
-the same name. `stored/recovery_reports` is its run with seed 5, without the pages and the files
-that only join those of the scenarios. Half of the scenarios failed.
+Their `plans/recovery` has faults, flows, `tags serves-again`, and clusters whose nodes have the
+same name. That of 0.7.0 adds its new forms. `stored/recovery_reports` is the run with seed 5,
+without the pages and the files that only join those of the scenarios.
 """
 
 import json
@@ -19,20 +19,33 @@ from .projects import STORED_MODULES, digest, planc, python, verdicts
 
 pytestmark = pytest.mark.process
 
-RELEASE = Path(__file__).parent / "sixth_release"
+TOTALS = {"sixth_release": "4 failed, 4 passed", "seventh_release": "4 failed, 1 xfailed, 5 passed"}
 REPORTS = Path("stored/recovery_reports")
 SCENARIOS = Path("recovery/stores/scenarios")
-DIGESTS: dict[str, str] = json.loads((RELEASE / "stored/digests.json").read_text("utf-8"))
+
+
+@pytest.fixture(params=TOTALS)
+def release(request: pytest.FixtureRequest) -> Path:
+    return Path(__file__).parent / request.param
 
 
 @pytest.fixture
-def project(tmp_path: Path) -> Path:
-    return shutil.copytree(RELEASE, tmp_path / "project")
+def project(release: Path, tmp_path: Path) -> Path:
+    return shutil.copytree(release, tmp_path / "project")
+
+
+@pytest.fixture
+def digests(release: Path) -> dict[str, str]:
+    return json.loads((release / "stored/digests.json").read_text("utf-8"))
 
 
 @pytest.mark.parametrize("module", ["stored", "recompiled"])
 def test_the_scenarios_keep_their_verdicts_and_loads(
-    project: Path, monkeypatch: pytest.MonkeyPatch, module: str
+    release: Path,
+    project: Path,
+    digests: dict[str, str],
+    monkeypatch: pytest.MonkeyPatch,
+    module: str,
 ) -> None:
     monkeypatch.chdir(project)
     if module == "recompiled":
@@ -42,21 +55,23 @@ def test_the_scenarios_keep_their_verdicts_and_loads(
     done = python(project, "-m", "pytest", "-q", *STORED_MODULES, *options)
 
     reports = project / "reports"
-    assert verdicts(reports) == verdicts(RELEASE / REPORTS), done.stdout + done.stderr
+    assert verdicts(reports) == verdicts(release / REPORTS), done.stdout + done.stderr
     # The digests were recorded with the asyncio of Python 3.11.
     if sys.version_info < (3, 12):
-        assert {test: digest(reports / SCENARIOS / test) for test in DIGESTS} == DIGESTS
+        assert {test: digest(reports / SCENARIOS / test) for test in digests} == digests
 
 
-def test_the_reports_can_be_rebuilt_with_their_failures(project: Path) -> None:
+def test_the_reports_can_be_rebuilt_with_their_failures(
+    release: Path, project: Path, digests: dict[str, str]
+) -> None:
     reports = project / REPORTS
 
     done = python(project, "-m", "planc_runtime.report", str(reports))
 
-    assert "4 failed, 4 passed" in done.stdout, done.stdout + done.stderr
-    assert verdicts(reports) == verdicts(RELEASE / REPORTS)
+    assert TOTALS[release.name] in done.stdout, done.stdout + done.stderr
+    assert verdicts(reports) == verdicts(release / REPORTS)
     page = (reports / "recovery/stores/index.html").read_text("utf-8")
-    assert [test for test in DIGESTS if title(reports / SCENARIOS / test) not in page] == []
+    assert [test for test in digests if title(reports / SCENARIOS / test) not in page] == []
     assert "14 got 500" in page
     assert "still ends with timeout" in page
 
