@@ -68,6 +68,29 @@ def test_other_backends_do_not_probe_the_host(
 
 
 @pytest.mark.system
+def test_the_probe_imports_nothing_from_the_project(planc: Planc, project: Path) -> None:
+    for name in ("docker", "argparse", "json"):
+        (project / f"{name}.py").write_text("open('imported', 'w')")
+
+    done = planc("check", "--on", "local")
+
+    assert done.status in (0, 1), done.err
+    assert not (project / "imported").exists()
+
+
+@pytest.mark.process
+@pytest.mark.only_on("Linux")
+def test_a_probe_that_crashes_is_a_plain_error(
+    planc: Planc, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(host_capabilities, "MODULE", "no_such_module")
+
+    done = planc("check", "--on", "local")
+
+    assert (done.status, "run `planc doctor`" in done.err) == (2, True), done.err
+
+
+@pytest.mark.system
 def test_the_error_of_a_failed_probe_is_quoted(project: Path) -> None:
     here = [sys.executable, denied.__file__, "unshare", sys.executable, "-m", "planc"]
     done = subprocess.run(

@@ -30,6 +30,8 @@ PORTABLE_MODULE = "planc_runtime.portable_doctor"
 CACHE_FILE = Path(".planc", "machine.json")
 _SETTINGS = (*VARIABLES, "DOCKER_HOST", "DOCKER_CONTEXT")
 """The environment variables that affect the result."""
+_PYTHON = (sys.executable, "-P", "-m")
+"""Without -P, a file or folder of the project, such as docker/, would be imported as a package."""
 _OK_STATUSES = (0, 1)
 PROBED = ("local", "docker")
 """The backends whose capabilities depend on the host."""
@@ -44,7 +46,7 @@ def require_backend(backend: str) -> None:
 def doctor_command(module: str, output_format: str, allow_remote: bool) -> list[str]:
     """Return the command for a report that includes a trial of each fault on the engine."""
     options = ["--format", output_format, "--engine-kernel", *["--allow-remote"] * allow_remote]
-    return [sys.executable, "-m", module, *options]
+    return [*_PYTHON, module, *options]
 
 
 def missing_on_engine(allow_remote: bool = False) -> dict[str, str]:
@@ -91,9 +93,10 @@ class HostCapabilities:
     def _probe(self) -> dict[str, Any]:
         import subprocess
 
-        command = [sys.executable, "-m", MODULE, "--format", "json"]
+        command = [*_PYTHON, MODULE, "--format", "json"]
         process = subprocess.run(command, capture_output=True, text=True, check=False)
-        if process.returncode not in _OK_STATUSES:
+        # Python also exits with 1 after an exception, but then nothing was printed.
+        if process.returncode not in _OK_STATUSES or not process.stdout:
             raise UsageError(
                 _line_after(process.stderr, "error: ")
                 or "the capabilities of this host could not be determined",

@@ -16,7 +16,8 @@ CONNECTIONS = 16
 def connect(address: Address) -> Any:
     """Return the SDK's `DockerClient`, which the caller closes. Raises CannotRun."""
     try:
-        import docker
+        # Without the SDK, `import docker` would find a project's folder of that name.
+        from docker.errors import DockerException
     except ImportError:
         from planc_vocabulary.program_lookup import install_extra
 
@@ -26,7 +27,7 @@ def connect(address: Address) -> Any:
 
     try:
         return new_client(address, _TIMEOUT, CONNECTIONS)
-    except docker.errors.DockerException as error:
+    except DockerException as error:
         raise CannotRun(
             f"no container engine responds at {address.url}: {_reason(error)}",
             help=_remedy(address),

@@ -100,7 +100,8 @@ class StackSurvey:
         return entries
 
     def _explore_grpc(self, entry: Entry) -> None:
-        if not find_spec("grpc"):
+        # A folder of the project named grpc/ has a spec too, but no origin.
+        if not getattr(find_spec("grpc"), "origin", None):
             self._notes.append(
                 f"port {entry.port} of {plan_name(entry.service)} does not speak HTTP/1; "
                 "if it serves gRPC, install planc's extra `grpc` and generate the plan again"

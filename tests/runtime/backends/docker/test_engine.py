@@ -44,7 +44,8 @@ def test_without_the_sdk_the_command_that_installs_it_is_named(
     found = builtins.__import__
 
     def without(name: str, *arguments: Any, **named: Any) -> Any:
-        if name == "docker":
+        # The top-level name can be imported, if the project has a folder docker/.
+        if name.startswith("docker."):
             raise ImportError(name)
         return found(name, *arguments, **named)
 
