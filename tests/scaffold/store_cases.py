@@ -252,7 +252,10 @@ REDIS = {
         """hset order:#U item tea#N status new; set page:#N tea#N ex 999; rpush todo tea#N;
         hset bull:mail:#R data tea#N; lpush recent tea#N; hset order:latest item tea#N""",
         "hset order:#U status shipped; set order:#U:payment 5; del todo",
-        left_out=("page:*", "todo", "bull:mail:*", "recent", "order:latest"),
+        left_out=(
+            *(f"the keys that match `{each}`" for each in ("page:*", "bull:mail:*")),
+            *("todo", "recent", "order:latest"),
+        ),
     ),
     "json": Case(["a record in task:*"], 'set task:#R {"title":"tea#N"}'),
     "shared hash": Case(["a record in notes"], "hset notes #R tea#N"),

@@ -14,13 +14,15 @@ import pytest
 from planc.cli.engine_options import Place
 from planc.cli.init import command_route, compose_route
 from planc.cli.main import main
+from planc.scaffold.plan_summary import plan_notes
 from planc.scaffold.recording.exchanges import Door
 from planc.scaffold.service.first_start import OpenPort, probed
 from planc.scaffold.service.library_printer import StartLibrary
 from planc.scaffold.service.library_stack import library_stack
 from planc.scaffold.service.start_options import StartOptions
 from planc.scaffold.service.wiring import wire
-from planc.scaffold.stack_facts import long_running
+from planc.scaffold.stack_facts import StackFacts, long_running
+from planc.scaffold.stack_plan import StackPlan
 
 PROCFILE = "web: touch ran && python3 app.py --port $PORT\nrelease: python3 migrate.py\n"
 DATABASES = "services:\n  db: {image: 'postgres:16'}\n  cache: {image: redis}\n"
@@ -147,14 +149,18 @@ def test_the_library_is_a_stack_for_the_survey(capsys):
     assert len(long_running(stack)) == 5
     assert [each["target"] for each in stack.services["web"].settings["ports"]] == [3000, 9100]
     assert {"web", "postgres"} < set(stack.services["worker"].dependencies)
+    notes = plan_notes(StackPlan(stack, StackFacts()), "plans/service.plan", "plans/start.plan")
+    assert "delete its `restart` line in plans/start.plan" in "\n".join(notes)
 
 
 @contextmanager
 def serving(statuses):
     class Handler(BaseHTTPRequestHandler):
         def do_GET(self):
-            self.send_response(statuses.get(self.path, statuses.get("*", 404)))
+            other = statuses.get("/*" * self.path.count("/"), statuses.get("*", 404))
+            self.send_response(statuses.get(self.path, other))
             self.end_headers()
+            self.wfile.write(b"ok" if self.path in statuses else b"No page. See our health blog.")
 
     with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
         threading.Thread(target=server.serve_forever, args=(0.01,)).start()
@@ -169,6 +175,8 @@ def serving(statuses):
     [
         ({"/healthz": 200, "/": 200}, "/healthz", True),
         ({"*": 200}, "/", True),
+        ({"/*": 302, "/*/*": 200, "/": 200}, "/", True),
+        ({"/*": 302, "/*/*": 200, "/api/health": 200}, "/api/health", True),
         ({"*": 401}, "/", True),
         ({"/": 302}, "/ready", True),
         ({"/": 500}, "/ready", True),

@@ -14,11 +14,13 @@ import pytest
 from tests.scaffold import recorded_shop
 from tests.scaffold.recorded_shop import ADMIN_PASSWORD, API_KEY, Shop
 
+from planc.cli.init.learned_plan import describe
 from planc.cli.main import main
 from planc.scaffold.learning import replay, write_trials
 from planc.scaffold.learning.learner import Learner
 from planc.scaffold.learning.offers import Page
-from planc.scaffold.plan_summary import summary_lines
+from planc.scaffold.plan_summary import secret_places, summary_lines
+from planc.scaffold.project_files import StackProject, project_settings
 from planc.scaffold.recording.exchanges import Answer, Door, Exchange, SentRequest
 from planc.scaffold.stack_facts import StackFacts
 from planc.scaffold.stack_plan import StackPlan
@@ -267,6 +269,57 @@ def test_no_check_uses_a_read_that_needs_the_writers_cookie(status: int, is_priv
     assert ("shows its effect to another client" in "\n".join(summary_lines(plan))) == is_private
 
 
+@pytest.mark.parametrize(
+    ("name", "value", "place"),
+    [
+        (
+            "authorization",
+            f"Token {API_KEY}",
+            "the value of the header Authorization, without `Token `",
+        ),
+        ("x-auth-token", f"Token {API_KEY}", "the whole value of the header X-Auth-Token"),
+        (
+            "authorization",
+            f"Basic {b64encode(b'admin:secret').decode()}",
+            "the password in the header Authorization, without the user and not in Base64",
+        ),
+    ],
+)
+def test_the_place_of_a_secret_is_named(
+    name: str, value: str, place: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    class Open(Shop):
+        def answer(self, method, path, headers, body):
+            return super().answer(
+                method, path, {"x-api-key": API_KEY, "content-type": "application/json"}, body
+            )
+
+    person = Person()
+    person.send, person.headers = sender(Open()), {name: value}
+    person.api("POST", "1/boards", {"title": "Plans"})
+    person.api("GET", "1/boards/1")
+    plan = learned(person.exchanges, Open())
+
+    [variable] = plan.draft.variables
+    config, _ = project_settings(Path.cwd(), "docker")
+    describe(Path(), StackProject(config, "plans/stack.plan", plan))
+    output = capsys.readouterr().out
+    assert f"export {variable}=...  # the recorded secret: {place}\n" in output
+    assert API_KEY not in output
+
+
+def test_the_summary_claims_only_what_the_plan_checks() -> None:
+    plan = plan_of("bearer")
+    plan.facts.lessons[0].left_out.append((CARDS[0], "it sends no text"))
+    summary = "\n".join(summary_lines(plan))
+
+    of_each, _, of_one = summary.partition("the plan checks that one new")
+    assert "is shown by" in of_each
+    assert "after each incident" in of_one
+    assert "after each incident" not in of_each
+    assert f"another {CARDS[0]}: it sends no text" in summary
+
+
 def test_a_key_in_the_query_is_a_secret() -> None:
     class ByQuery(Shop):
         def answer(self, method, path, headers, body):
@@ -281,6 +334,8 @@ def test_a_key_in_the_query_is_a_secret() -> None:
     plan = learned(person.exchanges, ByQuery())
 
     assert plan.draft.variables == {"APP_TOKEN": 2 * API_KEY}
+    steps = plan.facts.lessons[0].script.steps
+    assert secret_places(steps, "APP_TOKEN") == "the query parameter `key`"
     assert API_KEY not in plan.text('use "compose.yaml"')
 
 

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 
+from planc.scaffold.learning.steps import Base64, Credential, Slot, Step, slots_of
 from planc.scaffold.plan_syntax import printable
 from planc.scaffold.printing.draft import Moment
 from planc.scaffold.stack_facts import has_containers
@@ -23,7 +24,8 @@ _HOW_TO_RECORD = (
 
 def summary_lines(plan: StackPlan) -> list[str]:
     sections: dict[str, Iterable[str]] = {
-        "the plan checks that each acknowledged": _checked(plan),
+        "the plan checks that each acknowledged": _checked(plan, (Moment.WAIT, Moment.END)),
+        "the plan checks that one new": _checked(plan, (Moment.START, Moment.RECOVERY)),
         "it exercises:": _exercised(plan),
         "it does not check:": dict.fromkeys(_unchecked(plan)),
         "a run is inconclusive, because this was not seen:": _gaps(plan),
@@ -35,12 +37,14 @@ def summary_lines(plan: StackPlan) -> list[str]:
     return [printable(each) for each in lines]
 
 
-def _checked(plan: StackPlan) -> Iterator[str]:
+def _checked(plan: StackPlan, moments: Collection[Moment]) -> Iterator[str]:
     for write in plan.facts.writes:
         claims = [
             each.claim
             for each in plan.checks
-            if each.write is write and not (each.moment is Moment.WAIT and write.footprint.marks)
+            if each.write is write
+            and each.moment in moments
+            and not (each.moment is Moment.WAIT and write.footprint.marks)
         ]
         earlier = plan.facts.writes[: plan.facts.writes.index(write)]
         is_twin = any(
@@ -66,8 +70,10 @@ def _exercised(plan: StackPlan) -> Iterator[str]:
 def _unchecked(plan: StackPlan) -> Iterator[str]:
     facts = plan.facts
     reasons = defaultdict(list)
+    # Requests that differ only in the query or the body have one label.
+    checked = {each.write.step.label for each in plan.checks}
     for label, reason in (each for lesson in facts.lessons for each in lesson.left_out):
-        reasons[reason].append(label)
+        reasons[reason].append("another " * (label in checked) + label)
     yield from (f"{_some(labels)}: {reason}" for reason, labels in reasons.items())
     for lesson, write in ((e, write) for e in facts.lessons for write in e.writes):
         label, marks, listing = write.step.label, write.footprint.marks, write.listing
@@ -133,8 +139,36 @@ def _some(items: Iterable[str]) -> str:
     return ", ".join(listed[:_MAX_LISTED]) + more
 
 
-def plan_notes(plan: StackPlan) -> Iterator[str]:
-    """Yield what the user should know about the services."""
+def secret_places(steps: Iterable[Step], variable: str) -> str:
+    """Say where the recording had the value of a variable, without showing the value."""
+    return _some(
+        place
+        for step in steps
+        for slot, place in _places(step)
+        if isinstance(slot.origin, Credential) and slot.origin.variable == variable
+    )
+
+
+def _places(step: Step) -> Iterator[tuple[Slot, str]]:
+    for name, pieces in step.headers.items():
+        header, prefix = f"the header {name.title()}", pieces[0] if pieces else ""
+        if any(isinstance(each, Base64) for each in pieces):
+            place = f"the password in {header}, without the user and not in Base64"
+        elif prefix and isinstance(prefix, str):
+            place = f"the value of {header}, without `{prefix}`"
+        else:
+            place = f"the whole value of {header}"
+        yield from ((each, place) for each in slots_of(pieces))
+    yield from ((each, f"the query parameter `{name}`") for name, each in step.query)
+    yield from ((each, f"the field `{each.name}`") for each in step.body_slots)
+    yield from ((each, f"a part of the path of {step.label}") for each in slots_of(step.path))
+
+
+def plan_notes(plan: StackPlan, path: str, library: str) -> Iterator[str]:
+    """Yield what the user should know about the services.
+
+    `path` is the plan's file, and `library` the one that starts services without containers.
+    """
     facts, settings = plan.facts, {e: plan.stack.services[e].settings for e in plan.services}
     known = {name for link in facts.links for name in link} | facts.reached
     if len(plan.services) > 1 and (alone := [e for e in plan.services if e not in known]):
@@ -144,10 +178,11 @@ def plan_notes(plan: StackPlan) -> Iterator[str]:
         if not script.sign_ups and any(e.is_made_up for e in script.account_credentials):
             yield "the recording has a sign-up but no login, so a lost session fails a run"
     for name in map(plan_name, facts.jobs):
-        yield f"{name} is treated as a job; if it should stay up, delete `extend {name}`"
+        yield f"{name} is treated as a job; if it should stay up, delete `extend {name}` in {path}"
     if not has_containers(plan.stack):
         for name in (each for each in plan.services if "restart" in settings[each]):
-            yield f"an exit of {name} is only a remark; delete its `restart` line to make it fail"
+            remedy = f"to make it fail a run, delete its `restart` line in {library}"
+            yield f"an exit of {name} is only a remark; {remedy}"
     for name in facts.unsteady:
         if settings.get(name, {}).get("restart", "no") == "no":
             consequence = "without a `restart` policy, that fails a run"
@@ -155,5 +190,5 @@ def plan_notes(plan: StackPlan) -> Iterator[str]:
     if unchecked := [
         e for e in plan.services if "healthcheck" not in settings[e] and e not in facts.reached
     ]:
-        probe = "a `healthcheck`" if has_containers(plan.stack) else "a `ready` line"
+        probe = "a `healthcheck`" if has_containers(plan.stack) else f"a `ready` line in {library}"
         yield f"without {probe}, a broken service may seem ready: {_services(unchecked)}"

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import os
+import posixpath
 from pathlib import Path
 
 from planc.atomic_write import write_atomically
 from planc.cli.init.new_files import advise_on_gitignore, next_steps, write_all
 from planc.errors import UsageError
 from planc.scaffold.plan_additions import add_to_existing
-from planc.scaffold.plan_summary import plan_notes, summary_lines
+from planc.scaffold.plan_summary import plan_notes, secret_places, summary_lines
 from planc.scaffold.plan_syntax import printable
 from planc.scaffold.project_files import StackProject
 
@@ -52,12 +53,14 @@ def describe(folder: Path, project: StackProject) -> None:
     assert project.plan is not None
     plan = project.plan
     print(*summary_lines(plan), sep="\n")
-    for note in (*project.left_out.values(), *plan.facts.notes, *plan_notes(plan)):
+    library = posixpath.join(posixpath.dirname(project.plan_path), *project.named[:1])
+    notes = plan_notes(plan, project.plan_path, library)
+    for note in (*project.left_out.values(), *plan.facts.notes, *notes):
         print(f"note: {printable(note)}")
     advise_on_gitignore(folder, project.config.reports)
     for warning in plan.facts.warnings:
         print(f"warning: {printable(warning)}")
+    steps = [each for lesson in plan.facts.lessons for each in lesson.script.steps]
     for name in (each for each in plan.draft.variables if each not in os.environ):
-        print(
-            f"before the first run: export {name}=...  # the recorded secret, which the plan lacks"
-        )
+        places = printable(secret_places(steps, name))
+        print(f"before the first run: export {name}=...  # the recorded secret: {places}")

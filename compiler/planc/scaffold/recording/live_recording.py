@@ -167,7 +167,9 @@ class _Recorder:
             doors.setdefault(entrance, entrance.door(seen.origin.host))
         hosts = {seen.origin: doors[entrance].host for entrance, seen in kept}
         exchanges = [exchange_of(seen, doors[entrance], hosts) for entrance, seen in kept]
-        return Recording(f"the traffic of {name}" if name else _SOURCE, exchanges, notes)
+        # The program alone may be only an interpreter.
+        source = "the traffic of the `--record` command" if name else _SOURCE
+        return Recording(source, exchanges, notes)
 
     def _await_answers(self, cluster: HeldCluster) -> dict[Entrance, int]:
         """Return the ports that lead to the stack. Those that answer become the first."""

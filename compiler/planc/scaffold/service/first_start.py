@@ -1,8 +1,9 @@
 """The `python` step that finds the ports of a service, and the request that shows it ready.
 
 It ignores debuggers' ports, and random ports beside a fixed one. Of the usual health paths and `/`,
-it keeps the first with a 2xx status. Otherwise any status below 500 shows the service ready, and
-for a port without HTTP, an accepted connection does.
+it keeps the first with a 2xx status, unless a path that cannot exist gets the same response.
+Otherwise any status below 500 shows the service ready, and for a port without HTTP, an accepted
+connection does.
 """
 
 from __future__ import annotations
@@ -20,6 +21,7 @@ from planc.scaffold.recording.exchanges import Door, SentRequest
 from planc.scaffold.survey.http_sender import TIMEOUT, HttpSender
 from planc.scaffold.survey.node_networks import NodeNetworks, running_nodes
 from planc.scaffold.survey.open_doors import STARTING
+from planc.scaffold.survey.path_search import PathProbe
 
 OPENS_WITHIN = 120
 """The seconds in which a command must open a port, and later become ready."""
@@ -111,10 +113,15 @@ def probed(address: str, door: Door) -> tuple[OpenPort | None, bool]:
     # A service that answers every path has no health check to find.
     for path in (*(() if 200 <= unknown < 300 else _HEALTH_PATHS), "/"):
         try:
-            answers.append(OpenPort(door.port, path, status(path)))
+            answer = OpenPort(door.port, path, status(path))
         except (OSError, ValueError, HTTPException):
             continue
-        if answers[-1].is_success:
+        # A catch-all page may serve only some paths, such as those with two segments.
+        paths = PathProbe(HttpSender(address, door, time.monotonic() + 2 * TIMEOUT))
+        if answer.is_success and path != "/" and not paths.exists(path):
+            continue
+        answers.append(answer)
+        if answer.is_success:
             break
     is_final = not any(each.status in STARTING for each in answers)
     answers.append(OpenPort(door.port, _UNKNOWN_PATH, unknown))

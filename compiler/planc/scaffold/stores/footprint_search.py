@@ -256,7 +256,8 @@ class FootprintSearch:
 
     def _leave_out(self, table: Table, reason: str, part: str = "") -> None:
         service = self._stores[table.store].service
-        self._left_out[printable(f"{part}{table.name} in {service} ({reason})")] = None
+        name = f"the keys that match `{table.name}`" if table.is_pattern else table.name
+        self._left_out[printable(f"{part}{name} in {service} ({reason})")] = None
 
 
 def _is_shared(rows: Sequence[Sequence[Row]]) -> bool:

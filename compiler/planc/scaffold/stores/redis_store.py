@@ -119,7 +119,15 @@ class RedisStore(Store):
             identity: tuple[str, ...] = ("field",)
         else:
             identity = (("id",) if pattern.count("*") == 1 else ("key",)) if is_one else ()
-        return Table(self.serial, schema, pattern, passing, key=identity, foreign_keys=links)
+        return Table(
+            self.serial,
+            schema,
+            pattern,
+            passing,
+            key=identity,
+            foreign_keys=links,
+            is_pattern=has_id,
+        )
 
 
 def _source_of(table: Table) -> dict[str, object]:

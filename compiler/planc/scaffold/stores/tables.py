@@ -53,6 +53,8 @@ class Table:
     columns: Mapping[str, Column] = field(default_factory=dict, compare=False)
     key: tuple[str, ...] = field(default=(), compare=False)
     foreign_keys: tuple[ForeignKey, ...] = field(default=(), compare=False)
+    is_pattern: bool = field(default=False, compare=False)
+    """Whether its name stands for many keys, as `order:*` does."""
 
 
 class Hex(str):

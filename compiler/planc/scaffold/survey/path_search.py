@@ -55,7 +55,8 @@ class PathProbe:
         if response.status in (0, 404, 410):
             return False
         unknown = f"{path.partition('?')[0].rstrip('/').rpartition('/')[0]}/{_UNKNOWN}"
-        return path == "/" or _shape(response, path) != _shape(self.get(unknown), unknown)
+        both = (unknown, path)
+        return path == "/" or _shape(response, both) != _shape(self.get(unknown), both)
 
     def accepts(self, write: Request) -> bool:
         """Send a write, and return whether the server has a route for it."""
@@ -67,9 +68,14 @@ class PathProbe:
         return status not in (0, *NO_ROUTE) and status != self.sender.send(unknown).status
 
 
-def _shape(response: Response, path: str) -> tuple[int, str]:
-    """Return a response without what varies: an echo of the path, counters, times and ids."""
-    text = response.text.replace(path, "").replace(path.rstrip("/").rpartition("/")[2], "")
+def _shape(response: Response, paths: Sequence[str]) -> tuple[int, str]:
+    """Return a response without what varies: an echo of the path, counters, times and ids.
+
+    Both compared paths are removed, because a catch-all page may have a word such as "status".
+    """
+    text = response.text
+    for path in paths:
+        text = text.replace(path, "").replace(path.rstrip("/").rpartition("/")[2], "")
     return response.status, re.sub(r"[\w-]*\d[\w-]*", "", text[:4000])
 
 
