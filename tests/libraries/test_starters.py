@@ -61,7 +61,10 @@ def test_the_setting_of_a_starter_has_an_unsafe_value_that_its_comment_names(sys
 @pytest.mark.system
 @pytest.mark.parametrize("system", cases(starters()))
 def test_a_starter_passes(system: str, tmp_path: Path) -> None:
-    done = run_starter(tmp_path, system, unsafe=False)
+    # No Unix socket can have a whole path in this project.
+    (project := tmp_path / ("long" * 27)).mkdir()
+
+    done = run_starter(project, system, unsafe=False)
 
     assert done.returncode == 0, done.stdout + done.stderr
 
