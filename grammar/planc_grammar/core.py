@@ -7,6 +7,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
+from planc_vocabulary.measures import MEASURES
+
 
 def _words(text: str) -> frozenset[str]:
     return frozenset(text.split())
@@ -33,8 +35,8 @@ class Extension:
     keywords: frozenset[str]
 
 
-def _extension(topic: str, page: str, keywords: str) -> Extension:
-    return Extension(topic, f"reference/{page}.md", _words(keywords))
+def _extension(topic: str, page: str, *keywords: str) -> Extension:
+    return Extension(topic, f"reference/{page}.md", _words(" ".join(keywords)))
 
 
 EXTENSIONS = (
@@ -104,9 +106,9 @@ EXTENSIONS = (
     _extension(
         "measures",
         "measures",
-        """availability baseline bytes delivery downtime error goodput growth increase lag latency
-        max mean memory metric min open recovery requests share slower staleness than throughput
-        time""",
+        """baseline bytes delivery error growth increase lag max mean memory min open requests
+        slower than time""",
+        *(name for name in MEASURES if " " not in name),
     ),
     _extension("invariants across services", "cross-service", "nothing per"),
     _extension("HTTP", "http", "body multipart"),

@@ -11,6 +11,7 @@ import json
 import os
 import re
 import stat
+import sys
 from contextlib import suppress
 from pathlib import Path
 
@@ -108,7 +109,7 @@ class _Repair:
             self._record(path, "mode", mode=f"{stat.S_IMODE(found.st_mode):04o}")
         # After `sudo planc`, the owner of the checkout uploads. Other users gain no access.
         is_private = not found.st_mode & stat.S_IROTH
-        if is_private and hasattr(os, "chown") and hasattr(os, "geteuid") and os.geteuid() == 0:
+        if sys.platform != "win32" and is_private and os.geteuid() == 0:
             owner = os.stat(os.curdir).st_uid
             is_shared = stat.S_ISREG(found.st_mode) and found.st_nlink > 1
             if owner not in (0, found.st_uid) and not is_shared:

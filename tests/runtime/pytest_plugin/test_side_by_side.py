@@ -14,7 +14,6 @@ import sys
 import time
 from pathlib import Path
 
-import psutil
 import pytest
 
 from planc_runtime.results.summary import ScenarioSummary
@@ -140,6 +139,8 @@ def test_no_fork_outlives_the_run(project, victim):
     while not all((project / "marks" / name).exists() for name in "ab"):
         assert command.poll() is None
         time.sleep(0.02)
+    import psutil  # It cannot be imported where another system is emulated.
+
     forks = [psutil.Process(row[2]) for row in rows(project)]
     if victim == "command":
         command.send_signal(signal.SIGINT)

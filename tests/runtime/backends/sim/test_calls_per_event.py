@@ -33,7 +33,8 @@ def messages(exchange: Exchange, seconds: float, folder: Path) -> int:
     return SimBackend().execute(settings, lambda world: exchange(world, seconds))["messages"]
 
 
-# The streams of asyncio make more calls since Python 3.13.
+# The streams of asyncio make more calls since Python 3.13, and so does an emulated system.
+@pytest.mark.only_on("Linux")
 @pytest.mark.parametrize(
     ("form", "most"), [("queues", 41.2), ("machines", 49.5 if sys.version_info < (3, 13) else 53.5)]
 )
