@@ -23,7 +23,9 @@ _MS_BIND, _MS_REC, _MS_PRIVATE = 4096, 16384, 1 << 18
 _MS_RDONLY, _MS_REMOUNT, _MS_MOVE = 1, 32, 8192
 _MS_NOSUID, _MS_NODEV, _MS_NOEXEC = 2, 4, 8
 _LOCKED_FLAGS = _MS_NOSUID | _MS_NODEV | _MS_NOEXEC
-"""The flags that a user namespace must repeat when it changes a mount. statvfs has the same bits."""
+"""The flags that a user namespace must repeat when it changes a mount, with the same bits
+as in statvfs.
+"""
 _CAP_SYS_ADMIN = 21
 
 _libc = ctypes.CDLL(None, use_errno=True)
