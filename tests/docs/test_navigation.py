@@ -13,6 +13,7 @@ from support.documents.blocks import ROOT, reading_order
 
 DOCS = ROOT / "docs"
 MAX_WORDS = 55_000
+MAX_WORDS_IN_ALL = 100_000
 
 
 def test_the_navigation_has_every_page_once() -> None:
@@ -30,6 +31,12 @@ def test_the_reading_order_stays_short() -> None:
     words = sum(len((ROOT / page).read_text("utf-8").split()) for page in reading_order())
 
     assert words <= MAX_WORDS
+
+
+def test_the_whole_manual_stays_short() -> None:
+    words = sum(len(page.read_text("utf-8").split()) for page in DOCS.rglob("*.md"))
+
+    assert words <= MAX_WORDS_IN_ALL
 
 
 def test_the_index_leads_to_every_extension() -> None:
