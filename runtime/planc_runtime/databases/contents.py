@@ -1,0 +1,61 @@
+"""The whole contents of a database, in one form for all products. A collection is a table too."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any, Protocol
+
+Row = Mapping[str, Any]
+"""The cells by column, as JSON values. A time is in ISO 8601, and bytes are hexadecimal."""
+
+
+@dataclass(frozen=True, slots=True)
+class TableRows:
+    key: tuple[str, ...]
+    """The columns of the primary key, if it has one."""
+    rows: Sequence[Row]
+    stored: Any = field(default=None, compare=False, repr=False)
+    """What the database needs to restore the rows exactly."""
+
+
+Contents = Mapping[str, TableRows]
+"""The tables by name. A table that has not changed since the last read is the same object."""
+
+
+class DatabaseError(Exception):
+    """A database did not answer, or refused a request."""
+
+
+class Databases(Protocol):
+    """All databases of a scenario. A name has its schema or database only where it needs one."""
+
+    @property
+    def servers(self) -> Sequence[str]:
+        """The nodes that run PostgreSQL, MySQL or MariaDB."""
+
+    @property
+    def nodes(self) -> Sequence[str]:
+        """The nodes that run any known database, cache or broker."""
+
+    @property
+    def unread(self) -> Sequence[str]:
+        """A sentence for each store or table that is not compared, with the reason and the fix."""
+
+    @property
+    def restore_obstacle(self) -> str | None:
+        """Why `restore` is refused, as for a database that planc has not created."""
+
+    async def discover(self) -> bool:
+        """Add the databases that have appeared, and return whether there were any."""
+
+    async def read(self) -> Contents:
+        """Return the committed rows. Raises DatabaseError."""
+
+    async def restore(self, contents: Contents) -> None:
+        """Bring back what `read` returned. Sequences do not go back. Raises DatabaseError."""
+
+    async def has_lock_wait(self) -> bool:
+        """Return whether a statement waits for a lock."""
+
+    async def close(self) -> None: ...
