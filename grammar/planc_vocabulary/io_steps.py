@@ -6,6 +6,8 @@ from enum import StrEnum
 
 AT_STEP = "at_step"
 """The capability to trace steps and to trigger faults by them."""
+SQL_STATEMENTS = "sql_statements"
+"""The need to watch SQL statements. A world with real processes meets it if it has `AT_STEP`."""
 NEIGHBOURING_STEPS = "neighbouring-steps"
 """The tag of a scenario whose triggers fall back on other steps if theirs never come."""
 

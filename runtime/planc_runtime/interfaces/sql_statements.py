@@ -79,7 +79,7 @@ class StatementWatch(Protocol):
 
 @runtime_checkable
 class WatchesStatements(Protocol):
-    """A world with real processes. `Settings.faults` has to contain `AT_STEP`."""
+    """A world with real processes. `Settings.faults` has to contain `SQL_STATEMENTS`."""
 
     async def watch_statements(self, servers: Collection[str]) -> StatementWatch:
         """Watch the answers of the nodes `servers`, and the SQLite files of all nodes."""
