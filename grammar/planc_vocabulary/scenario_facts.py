@@ -33,6 +33,8 @@ class Feature(StrEnum):
     """A fault that is limited to one port."""
     AT_STEP = "at step"
     """A fault that an I/O step triggers."""
+    OVERLAPS = "overlaps"
+    """`explore together`."""
     STEP_LATENCY = "step latency"
     """The field `latency` of a result."""
     HOST_PROGRAM = "host program"

@@ -42,6 +42,7 @@ _TOP_LEVEL_ONLY: tuple[tuple[type[n.Node], str], ...] = (
     (n.Run, "run"),
     (n.Over, "over"),
     (n.Explore, "explore"),
+    (n.ExploreTogether, "explore together"),
     (n.Play, "play"),
 )
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 from planc import model as m
 from planc.analysis import constant_folding
 from planc.analysis.call_outcome_resolver import resolve_condition
@@ -13,9 +15,10 @@ from planc.analysis.generator_source_resolver import resolve_value_source
 from planc.analysis.hidden_measure_checks import check_hidden_measure, comparison_of_variable
 from planc.analysis.known_bug_resolver import with_mark
 from planc.analysis.operator_type_rules import condition
+from planc.analysis.overlap_resolver import explore_together
 from planc.analysis.scope import Local, Scope
 from planc.analysis.sql_interleaving_resolver import play
-from planc.analysis.statement_placement_rules import ENDLESS, StatementContext, misplaced
+from planc.analysis.statement_placement_rules import ENDLESS, SCENARIO, StatementContext, misplaced
 from planc.analysis.type_compatibility import COMPUTABLE, describe_type, fits
 from planc.syntax import nodes as n
 from planc.syntax.fault_loops import is_fault_loop, passes
@@ -289,6 +292,9 @@ class StatementResolver:
                 return m.Mark(span=span, name=self.resolver.text(name, scope, "the name of a mark"))
             case n.Explore():
                 return self.explore(node, scope)
+            case n.ExploreTogether():
+                in_order = partial(self.block, scope=scope, context=SCENARIO)
+                return explore_together(self.resolver, node, scope, in_order)
             case n.Play():
                 return play(self.resolver, node, scope)
             case n.Heal(target=target):

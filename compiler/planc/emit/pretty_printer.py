@@ -96,8 +96,8 @@ class _Printer:
         match code:
             case Call(function=Method(value=Bracketed() as inner, name=name)) if not code.arguments:
                 return self.broken(inner, indent, before, f".{name}(){after}")
-            case Lambda(parameter=parameter, body=body):
-                return self.print(body, indent, f"{before}lambda {parameter}: ", after)
+            case Lambda(head=head, body=body):
+                return self.print(body, indent, before + head, after)
             case Bracketed() if code.arguments:
                 return self.bracketed(code, indent, before, after)
             case Subscript(value=Bracketed() | Subscript() as value, index=index):

@@ -125,11 +125,11 @@ class Dict(Bracketed):
 
 
 class Lambda(Code):
-    __slots__ = ("body", "parameter")
+    __slots__ = ("body", "head")
 
-    def __init__(self, parameter: str, body: Code) -> None:
-        super().__init__(f"lambda {parameter}: {body.flat}", body.must_break)
-        self.parameter = parameter
+    def __init__(self, parameters: str, body: Code) -> None:
+        self.head = f"lambda {parameters}: " if parameters else "lambda: "
+        super().__init__(self.head + body.flat, body.must_break)
         self.body = body
 
 

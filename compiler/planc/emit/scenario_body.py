@@ -10,6 +10,7 @@ from planc.emit.call_lowering import condition as observed
 from planc.emit.call_lowering import in_scenario, marked
 from planc.emit.declaration_lowering import Declarations
 from planc.emit.expression_lowering import Expressions
+from planc.emit.overlap_lowering import explore_together
 from planc.emit.pretty_printer import INDENT, Statement, lay_out, spread
 from planc.emit.python_names import Names, identifier
 from planc.emit.python_tree import Argument, Call, Code, Constant, call, keyword
@@ -131,6 +132,8 @@ class ScenarioBodyWriter:
                 return call(
                     "s.explore", exprs.lower(machine), keyword("steps", exprs.number(steps))
                 )
+            case m.ExploreTogether():
+                return explore_together(self.module, self.local.block(), self.marks, node)
             case m.Play(schedule=schedule, client=client):
                 options = exprs.options(at=node.level, showing=node.showing)
                 return call("s.play", exprs.lower(schedule), exprs.lower(client), *options)

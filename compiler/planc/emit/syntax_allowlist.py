@@ -51,7 +51,7 @@ PLANC = frozenset(
         "repeat_every", "repeat", "when", "for_each", "do_call", "do_http", "do_exec", "do_python",
         "do_wait", "do_wait_until", "do_mark", "do_eventually", "do_stays", "do_expect",
         "history", "no_acknowledged_write_is_lost", "some_acknowledged_write_is_lost",
-        "appears", "agrees", "operations_of",
+        "appears", "agrees", "operations_of", "explored", "known_harm",
         "near", "levels_off", "not_slower_than_baseline",
         "no_log_line_matches", "reached", "metrics", "tls", "token",
         "for_good", "on_port", "at_step", "succeeds", "answers", "fails", "times_out",
@@ -67,6 +67,7 @@ SCENARIO = frozenset(
         "run", "over", "do", "call", "http", "exec", "python", "cluster", "wait", "wait_until",
         "mark", "eventually", "stays", "always", "never", "expect", "explore", "play",
         "let", "fetch", "each", "when", "times", "find_largest", "generated", "abort_when",
+        "explore_together",
     }
 )  # fmt: skip
 TIMELINE = frozenset({"at", "do", "always", "never"})

@@ -126,12 +126,14 @@ from planc.model.statements import ExpectReached as ExpectReached
 from planc.model.statements import ExpectSchema as ExpectSchema
 from planc.model.statements import ExpectTransitions as ExpectTransitions
 from planc.model.statements import Explore as Explore
+from planc.model.statements import ExploreTogether as ExploreTogether
 from planc.model.statements import FaultInjection as FaultInjection
 from planc.model.statements import FaultUse as FaultUse
 from planc.model.statements import For as For
 from planc.model.statements import GeneratedValues as GeneratedValues
 from planc.model.statements import Heal as Heal
 from planc.model.statements import Invoke as Invoke
+from planc.model.statements import KnownHarm as KnownHarm
 from planc.model.statements import Links as Links
 from planc.model.statements import Mark as Mark
 from planc.model.statements import Never as Never

@@ -75,6 +75,8 @@ def _features(part: m.Part) -> Iterator[Feature]:
             | m.Play()
         ):
             yield from (Feature.EXPECTATION, Feature.CHECK)
+        case m.ExploreTogether():
+            yield from (Feature.EXPECTATION, Feature.CHECK, Feature.OVERLAPS)
         case m.Invoke() | m.Bind() if part.call is not None:
             yield Feature.CHECK
         case m.ExpectHistory():

@@ -7,11 +7,12 @@ from __future__ import annotations
 from typing import Literal
 
 from planc.model.base import Item, Markable
-from planc.model.calls import Call, Condition, PythonCall
+from planc.model.calls import Call, ClientCall, Condition, PythonCall
 from planc.model.cross_service import ExpectAgrees, ExpectAppears
 from planc.model.expressions import Expression, Measure, Reference, Window
 from planc_vocabulary.faults import ON_PORT
 from planc_vocabulary.io_steps import AT_STEP
+from planc_vocabulary.overlaps import DEFAULT_SECONDS
 
 
 class Bind(Item):
@@ -151,6 +152,32 @@ class Explore(Markable):
     kind: Literal["explore"] = "explore"
     machine: Reference
     steps: Expression
+
+
+class KnownHarm(Markable):
+    """A finding that an `explore together` accepts. `harm` is a value of `Harm`."""
+
+    kind: Literal["known_harm"] = "known_harm"
+    harm: str
+    client: Reference
+    operation: str
+    table: str | None = None
+
+
+class ExploreTogether(Item):
+    kind: Literal["explore_together"] = "explore_together"
+    seconds: float | None
+    body: tuple[Bind | Invoke, ...]
+    known: tuple[KnownHarm, ...] = ()
+
+    @property
+    def limit(self) -> float:
+        """The seconds that its trials take at most."""
+        return self.seconds or DEFAULT_SECONDS
+
+    @property
+    def calls(self) -> list[ClientCall]:
+        return [each.call for each in self.body if isinstance(each.call, ClientCall)]
 
 
 class Play(Markable):
@@ -354,6 +381,7 @@ Statement = (
     | Abort
     | Stays
     | Explore
+    | ExploreTogether
     | Play
     | Heal
     | FaultInjection

@@ -172,6 +172,9 @@ class Prerequisites:
                 case m.Client(over="sql"):
                     message = f"`sim` cannot run the driver of the SQL client `{part.name}`"
                     yield part.span, message, f"run it {with_backend('local')}"
+                case m.ExploreTogether():
+                    message = "`sim` cannot run `explore together`, which needs a real database"
+                    yield part.span, message, f"run it {with_backend('local')}"
                 case m.Measure() | m.Apply() if _measures_memory(part):
                     message = "`sim` cannot measure the memory of a node: all share one process"
                     yield part.span, message, f"run it {with_backend('local')}"

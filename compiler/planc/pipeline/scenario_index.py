@@ -97,7 +97,8 @@ def _seconds(scenario: m.Scenario) -> float:
     """Add up the constant durations of the blocks and waits at the top of a scenario."""
     timed = (e for e in scenario.body if isinstance(e, m.Run | m.Over | m.Wait | m.Stays))
     values = (_display(each.duration) for each in timed if each.duration is not None)
-    return float(sum(each for each in values if isinstance(each, int | float)))
+    trials = sum(each.limit for each in scenario.body if isinstance(each, m.ExploreTogether))
+    return float(trials + sum(each for each in values if isinstance(each, int | float)))
 
 
 def _clusters(plan: m.Plan, scenario: m.Scenario) -> list[m.Cluster]:

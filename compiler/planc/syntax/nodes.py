@@ -392,6 +392,21 @@ class Explore(Node):
     xfail: KnownBug | None = None
 
 
+class KnownHarm(Node):
+    """`xfail lost-update by shop.edit in "jars" "the reason"`."""
+
+    harm: Name
+    client: Name
+    operation: Name
+    table: Text | None
+    reason: Text
+
+
+class ExploreTogether(Node):
+    duration: Expr | None
+    body: tuple[Statement | KnownHarm, ...]
+
+
 class Play(Node):
     """`play anomalies over sessions at "serializable" showing [...]`."""
 
@@ -1031,7 +1046,7 @@ class Scenario(Node):
 Statement = (
     Let | CallStatement | Run | Over | At | RepeatTimes | RepeatEvery | Pick | For | When | Wait
     | WaitUntil | Mark | Together | Eventually | Always | Never | Stays | Explore | Play | Heal
-    | Abort
+    | Abort | ExploreTogether
     | Fault | FaultCall | Expect | Broken
 )  # fmt: skip
 

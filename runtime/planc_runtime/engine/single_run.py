@@ -34,7 +34,7 @@ from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.summary.early_endings import Excluded, is_scenario_error, record_error
 from planc_runtime.engine.verdicts.finished_run import FinishedRun
 from planc_runtime.engine.wiring import assemble
-from planc_runtime.errors import CannotRun
+from planc_runtime.errors import CannotRun, NotSupported
 from planc_runtime.faults.capability_checks import fault_kinds_in
 from planc_runtime.interfaces.backend import (
     Settings,
@@ -92,6 +92,8 @@ def run_once(
         allow_many_descriptors()
         fault_kinds = frozenset(fault_kinds_in(declaration.body)) | _kinds_at_points(options)
         fault_kinds |= options.prepared_faults
+        if Feature.OVERLAPS in declaration.facts.features:
+            fault_kinds |= _kinds_for_overlaps(options.backend)
         simulator = summary.simulator or CURRENT
         settings = Settings(summary.seed, folder, options.coverage, fault_kinds, alias, simulator)
         settings = replace(settings, budget=_budget(), allow_hosts=options.allow_hosts)
@@ -141,6 +143,14 @@ def _kinds_at_points(options: Options) -> set[str]:
     from planc_runtime.results.failure_points import Exploration
 
     return {AT_STEP}.union(*Exploration.read(options.points).assignment.faults.values())
+
+
+def _kinds_for_overlaps(backend: str) -> set[str]:
+    """Return what `explore together` uses if the world has it. It also runs without."""
+    if backend == "sim":
+        help = "it needs a real database; run it with `--on local` or `--on docker`"
+        raise NotSupported(backend, "run `explore together`", help=help)
+    return {AT_STEP}
 
 
 def _with_redacted_progress(config: ScenarioConfig) -> ScenarioConfig:

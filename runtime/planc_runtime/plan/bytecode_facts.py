@@ -62,6 +62,8 @@ def facts_of(body: Callable[..., Any]) -> Facts:
     called = {_callee(each) for each in terms} | {_api_name(each) for each in terms}
     workloads = _workloads(terms)
     features = {_FEATURES[name] for name in called & _FEATURES.keys()}
+    if ".explore_together" in called:
+        features |= {Feature.EXPECTATION, Feature.OVERLAPS}
     if _has_check(terms) or any(map(_has_flow_check, workloads)):
         features.add(Feature.CHECK)
     if any(map(_is_step_latency, terms)):

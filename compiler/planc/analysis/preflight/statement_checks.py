@@ -138,6 +138,8 @@ class StatementChecker:
             case m.Explore():
                 self._explore(statement)
                 return check_amount(evaluator, limits.REPEATS, statement.steps, names) or 1
+            case m.ExploreTogether():
+                return self._explore_together(statement, ChainMap({}, names))
             case m.Play():
                 self._check_reachable(statement.client, None, statement.span)
             case _:
@@ -291,14 +293,7 @@ class StatementChecker:
         if isinstance(call, m.HttpCall):
             check_amount(evaluator, limits.TIME_BOUND, call.timeout, names)
         if isinstance(call, m.ClientCall | m.HttpCall) and call.origin is not None:
-            origin = evaluator.nodes(call.origin, names)
-            everyone = getattr(call.origin, "function", "") in ("running", "nodes")
-            if origin is not None and len(origin.members) > 1 and (origin.exact or everyone):
-                message = f"a call must come from one node, but this selects {len(origin.members)}"
-                help = "write `from any 1 of ...`, or name the node"
-                self.findings.failure(
-                    "several-nodes", call.origin.span, message, help, origin.exact
-                )
+            self._check_one_node(call.origin, names, "a call must come from", "from")
 
     def _check_reachable(self, reference: m.Reference, on: Value, span: Span) -> None:
         """Check that a client finds its port on the given nodes, or on any if `on` is None."""
@@ -340,6 +335,23 @@ class StatementChecker:
         if nodes is not None:
             # Each step chooses one of the nodes at random.
             self._check_reachable(machine.client, nodes.some(single=True), explore.span)
+
+    def _explore_together(self, block: m.ExploreTogether, names: Names) -> float:
+        for step in block.body:
+            self._check_and_count(step, names)
+            on = step.call.on if isinstance(step.call, m.ClientCall) else None
+            # The client's `route` chooses one node of a cluster.
+            if on is not None and on.type == "nodes":
+                self._check_one_node(on, names, "an explored call must go to", "on")
+        return len(block.body)
+
+    def _check_one_node(self, target: m.Expression, names: Names, rule: str, word: str) -> None:
+        nodes = self.evaluator.nodes(target, names)
+        everyone = getattr(target, "function", "") in ("running", "nodes")
+        if nodes is not None and len(nodes.members) > 1 and (nodes.exact or everyone):
+            message = f"{rule} one node, but this selects {len(nodes.members)}"
+            help = f"write `{word} any 1 of ...`, or name the node"
+            self.findings.failure("several-nodes", target.span, message, help, nodes.exact)
 
     def _check_windows(self) -> None:
         windows, self.evaluator.windows = self.evaluator.windows, []

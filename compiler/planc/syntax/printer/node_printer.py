@@ -170,6 +170,9 @@ class SyntaxPrinter:
                 return text(call)
             case n.Together(body=body):
                 return "\n".join(("together {", *map(text, body), "}"))
+            case n.ExploreTogether(duration=limit, body=entries):
+                head = f"explore together{self._clauses({'for': limit})} {{"
+                return "\n".join((head, *map(text, entries), "}"))
             case n.Wait(duration=duration):
                 return f"wait {text(duration)}"
             case n.Let(name=variable, value=assigned):

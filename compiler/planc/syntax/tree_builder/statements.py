@@ -129,6 +129,19 @@ class Statements(Expectations):
     def explore(self, span: Span, children: Children) -> n.Explore:
         return n.Explore(span, *children)
 
+    def explore_machine_together(self, span: Span, children: Children) -> n.Explore:
+        """Build the walk of a machine whose name the lexer has taken for the keyword."""
+        name = "together"
+        start = self.source.text.index(name, span.start)
+        return n.Explore(span, n.Name(self.span(start, start + len(name)), name), *children)
+
+    def explore_together(self, span: Span, children: Children) -> n.ExploreTogether:
+        return n.ExploreTogether(span, children[0], tuple(children[1:]))
+
+    def known_harm(self, span: Span, children: Children) -> n.KnownHarm:
+        harm, path, table, reason = children
+        return n.KnownHarm(span, harm, *self.client_and_operation(path, "by "), table, reason)
+
     def play(self, span: Span, children: Children) -> n.Play:
         return n.Play(span, *children)
 

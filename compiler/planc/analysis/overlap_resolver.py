@@ -1,0 +1,85 @@
+"""Semantic analysis of `explore together`."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from planc import model as m
+from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.known_bug_resolver import reason_of
+from planc.analysis.scope import Scope
+from planc.syntax import nodes as n
+from planc_vocabulary.overlaps import Harm
+
+_STEPS = (n.Let, n.CallStatement, n.Broken)
+
+
+def explore_together(
+    resolver: ExpressionResolver,
+    node: n.ExploreTogether,
+    scope: Scope,
+    resolve_block: Callable[[tuple[n.Node, ...]], tuple[m.Statement, ...]],
+) -> m.ExploreTogether:
+    seconds = None
+    if node.duration is not None:
+        what = "the duration of `explore together`"
+        seconds = resolver.number(node.duration, scope, "duration", what, positive=True)
+    steps = tuple(each for each in node.body if not isinstance(each, n.KnownHarm))
+    for each in steps:
+        _check_step(resolver, each)
+    resolved = resolve_block(tuple(e for e in steps if isinstance(e, _STEPS)))
+    body = tuple(each for each in resolved if isinstance(each, m.Bind | m.Invoke))
+    block = m.ExploreTogether(span=node.span, seconds=seconds, body=body)
+    if len(body) < len(steps):
+        return block  # A step with an error may be the call that the checks below would miss.
+    if not any(each.call for each in body):
+        message = "`explore together` has no call to explore"
+        help = "add the writes that may overlap: call CLIENT.OPERATION(...)"
+        resolver.problems.report("nothing-to-explore", node.span, message, help=help)
+    marks = (each for each in node.body if isinstance(each, n.KnownHarm))
+    known = (_known_harm(resolver, each, block, scope) for each in marks)
+    return block.changed(known=tuple(filter(None, known)))
+
+
+def _check_step(resolver: ExpressionResolver, step: n.Statement) -> None:
+    match step:
+        case n.Let(value=call) | n.CallStatement(call=call):
+            if not isinstance(call, n.HttpCall | n.ExecCall | n.PythonCall):
+                return
+            help = "declare it as an operation of a client, or put it before the block"
+        case n.Broken():
+            return
+        case _:
+            help = "put it before or after the block"
+    message = "only `call`, `let` and `xfail` are allowed inside `explore together`"
+    resolver.problems.report("misplaced-step", step.span, message, help=help)
+
+
+def _known_harm(
+    resolver: ExpressionResolver, node: n.KnownHarm, block: m.ExploreTogether, scope: Scope
+) -> m.KnownHarm | None:
+    harm, operation, harms = node.harm.id, node.operation.id, [each.value for each in Harm]
+    if harm not in harms:
+        message, help = f"there is no harm `{harm}`", f"the harms are {', '.join(harms)}"
+        resolver.problems.unknown("unknown-harm", node.harm.span, message, harm, harms, help=help)
+    client = resolver.names.declared(node.client, scope, "client")
+    if client is None:
+        return None
+    called = [each.operation for each in block.calls if each.client.key == client.key]
+    if operation not in called:
+        resolver.problems.unknown(
+            "xfail-without-call",
+            node.operation.span,
+            f"this block does not call `{node.client.id}.{operation}`",
+            operation,
+            called,
+            help="name a call of the block, or remove the line",
+        )
+    return m.KnownHarm(
+        span=node.span,
+        harm=harm,
+        client=client,
+        operation=operation,
+        table=resolver.plain(node.table, "the table") if node.table else None,
+        xfail=reason_of(resolver, node.reason),
+    )
