@@ -90,6 +90,10 @@ class SessionRequest:
     """The file of an `Exploration` of failure points, which the run continues."""
     watch: float | None = None
     """The most seconds for which an invariant across services is watched once it holds."""
+    calls: str | None = None
+    """The one or two calls to which `explore together` is limited, separated by a comma."""
+    overlap_seconds: float | None = None
+    """Replaces the time limit of each `explore together`."""
     run_id: str = ""
     """Sessions with the same id share their builds and pulls."""
     hold_fd: int | None = None

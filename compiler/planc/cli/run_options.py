@@ -92,6 +92,15 @@ def _shard(text: str) -> tuple[int, int]:
     return int(found[1]), int(found[2])
 
 
+def _calls(text: str) -> str:
+    names = text.split(",")
+    if len(names) > 2 or not all("." in each for each in names):
+        raise UsageError(
+            f"`{text}` does not name one or two calls", "write them as shop.edit,shop.scoop"
+        )
+    return text
+
+
 def _control(text: str) -> str:
     name = text.partition(":")[0]
     if name not in CONTROLS:
@@ -205,6 +214,12 @@ def _add_debugging(parser: Parser) -> None:
     option("--hold", action="store_true", help="keep the cluster of a failed scenario up")
     option("--plant", action=AddPlant, metavar="BUG", help="enable a planted bug; repeatable")
     option("--control", type=_control, metavar="NAME", help="apply a built-in defect from outside")
+    option(
+        "--calls",
+        type=_calls,
+        metavar="A[,B]",
+        help="in `explore together`, only overlap A with B, or only stop A half-way",
+    )
     option(
         "--check-determinism",
         action="store_true",

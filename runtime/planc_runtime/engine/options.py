@@ -47,6 +47,10 @@ class Options:
     """The file of an `Exploration` of failure points, which the run continues."""
     watch: float | None = None
     """The most seconds for which an invariant across services is watched once it holds."""
+    calls: tuple[str, ...] = ()
+    """Limits `explore together` to the overlaps of two calls, or to stopping one half-way."""
+    overlap_seconds: float | None = None
+    """Replaces the time limit of each `explore together`."""
     hold_fd: int | None = None
     """See `SessionRequest`, also for the next two."""
     stays_up: bool = False

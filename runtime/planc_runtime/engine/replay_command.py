@@ -28,7 +28,12 @@ def named_simulator(declaration: ScenarioDeclaration, options: Options) -> int |
     return options.simulator or declaration.simulator or declaration.plan.simulator
 
 
-def command(summary: ScenarioSummary, stretch: float = 1.0, hosts: Sequence[str] = ()) -> str:
+def command(
+    summary: ScenarioSummary,
+    stretch: float = 1.0,
+    hosts: Sequence[str] = (),
+    calls: Sequence[str] = (),
+) -> str:
     """Return `planc run PLAN::TEST --on BACKEND --seed N`, quoted for a shell.
 
     A hand-written module has no plan, so its command uses pytest.
@@ -44,6 +49,8 @@ def command(summary: ScenarioSummary, stretch: float = 1.0, hosts: Sequence[str]
         argv += [f"{option_prefix}plant", bug]
     if summary.control:
         argv += [f"{option_prefix}control", summary.control]
+    if calls:
+        argv += [f"{option_prefix}calls", ",".join(calls)]
     if hosts:
         argv += [f"{option_prefix}allow-host", ",".join(hosts)]
     if stretch != 1:

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from planc_host.kept_secrets import export_kept_secrets
+from planc_host.platform_support import with_backend
 from planc_host.system_calls.resources import allow_many_descriptors
 from planc_runtime.backend_support.seat import Seat
 from planc_runtime.clients.error_samples import ErrorSamples
@@ -51,7 +52,7 @@ from planc_runtime.results.redaction import Redactor
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary import run_budget
 from planc_vocabulary.hunt_faults import HUNT_ADVISORY
-from planc_vocabulary.io_steps import AT_STEP
+from planc_vocabulary.io_steps import AT_STEP, SQL_STATEMENTS
 from planc_vocabulary.scenario_facts import Feature
 from planc_vocabulary.scenario_runs import Run
 from planc_vocabulary.simulator_versions import CURRENT, STRESS_RUNS
@@ -148,9 +149,9 @@ def _kinds_at_points(options: Options) -> set[str]:
 def _kinds_for_overlaps(backend: str) -> set[str]:
     """Return what `explore together` uses if the world has it. It also runs without."""
     if backend == "sim":
-        help = "it needs a real database; run it with `--on local` or `--on docker`"
+        help = f"it needs a real database; run it {with_backend('local')}"
         raise NotSupported(backend, "run `explore together`", help=help)
-    return {AT_STEP}
+    return {SQL_STATEMENTS}
 
 
 def _with_redacted_progress(config: ScenarioConfig) -> ScenarioConfig:

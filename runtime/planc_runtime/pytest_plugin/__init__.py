@@ -134,6 +134,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     option(
         "--planc-new-baseline", action="store_true", help="discard the stored baselines and trends"
     )
+    option("--planc-calls", metavar="A[,B]", help="limit `explore together` to these calls")
     option("--planc-coverage", action="store_true", help="measure the coverage of the nodes' code")
     option(
         "--planc-phase", type=int, default=0, metavar="N",

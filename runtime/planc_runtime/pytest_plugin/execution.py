@@ -259,6 +259,8 @@ def options_of(item: pytest.Function, declaration: ScenarioDeclaration) -> Optio
         verdict_only=request.verdict_only,
         stop_at=request.stop_at,
         watch=request.watch,
+        calls=tuple(request.calls.split(",")) if request.calls else (),
+        overlap_seconds=request.overlap_seconds,
         points=Path(request.points) if request.points else None,
         hold_fd=request.hold_fd,
         stays_up=request.stays_up,

@@ -228,6 +228,7 @@ class _Run:
             simulator=options.simulator,
             plant=options.plant,
             control=options.control,
+            calls=options.calls,
             allow_hosts=tuple(options.allow_hosts),
             repeat=options.repeat,
             stretch=options.stretch,

@@ -56,5 +56,7 @@ def initial_summary(
         StatementSummary(line=str(line), text=line.text)
         for line in statements_of(location, plan.source)
     ]
-    summary.replay = replay_command.command(summary, options.stretch, options.allow_hosts)
+    summary.replay = replay_command.command(
+        summary, options.stretch, options.allow_hosts, options.calls
+    )
     return summary
