@@ -38,10 +38,6 @@ class SharedFolder:
         return self._plans.is_dir()
 
     @property
-    def has_notes(self) -> bool:
-        return any(self._plans.glob("*"))
-
-    @property
     def has_turns(self) -> bool:
         alone = (Sharing.ALONE_FOR_NOW, Sharing.ALONE)
         return any(each.read_text("ascii") in alone for each in self._plans.glob("*"))
@@ -55,8 +51,19 @@ class SharedFolder:
         draft.write_text(sharing, "ascii")
         draft.replace(self._file_of(plan))
 
+    def note_need(self, reason: str) -> None:
+        """Record why a run that has counted needed the host."""
+        (self.path / f"need-{_digest(reason)}").touch()
+
+    def has_need(self, reason: str) -> bool:
+        return (self.path / f"need-{_digest(reason)}").exists()
+
     def _file_of(self, plan: str) -> Path:
-        return self._plans / hashlib.sha256(os.fsencode(plan)).hexdigest()
+        return self._plans / _digest(plan)
+
+
+def _digest(text: str) -> str:
+    return hashlib.sha256(os.fsencode(text)).hexdigest()
 
 
 @contextmanager

@@ -23,7 +23,7 @@ def explore_together(
     seconds = None
     if node.duration is not None:
         what = "the duration of `explore together`"
-        seconds = resolver.number(node.duration, scope, "duration", what, positive=True)
+        seconds = resolver.number(node.duration, scope, "duration", what, least=0)
     steps = tuple(each for each in node.body if not isinstance(each, n.KnownHarm))
     for each in steps:
         _check_step(resolver, each)

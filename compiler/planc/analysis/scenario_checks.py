@@ -277,8 +277,11 @@ class _ScenarioChecker:
         suites = {each.key for each in self.needed if isinstance(each, m.Suite)}
         runs = [each for each in self.items if isinstance(each, m.Run)]
         self.check_suites(suites, runs)
+        blocks = (each for each in self.items if isinstance(each, m.ExploreTogether))
+        unrecorded = {id(call) for each in blocks for call in each.calls}
         if any(not e.workloads or {w.key for w in e.workloads} - suites for e in runs) or any(
-            isinstance(each, m.ClientCall | m.Explore | m.PythonCall) for each in self.items
+            isinstance(each, m.ClientCall | m.Explore | m.PythonCall) and id(each) not in unrecorded
+            for each in self.items
         ):
             return
         for each in self.items:

@@ -220,7 +220,7 @@ class _TimelineBuilder:
                 return replace(at, now=None) if waits else at
             case m.Bind(call=call) if call is not None:
                 self.add_calls(part)
-            case m.Invoke():
+            case m.Invoke() | m.ExploreTogether():
                 self.add_calls(part)
             case m.Wait(duration=duration):
                 timeline.steps.append((self.order, at.block, part))

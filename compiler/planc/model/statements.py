@@ -173,7 +173,7 @@ class ExploreTogether(Item):
     @property
     def limit(self) -> float:
         """The seconds that its trials take at most."""
-        return self.seconds or DEFAULT_SECONDS
+        return DEFAULT_SECONDS if self.seconds is None else self.seconds
 
     @property
     def calls(self) -> list[ClientCall]:

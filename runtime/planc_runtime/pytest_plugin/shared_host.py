@@ -123,9 +123,10 @@ class _GuardedRun:
             self._discard(departure)
             return None
         # Another repetition may have created what this one was about to, such as a cache.
-        eviction = None if self._shared.has_notes else self._eviction
-        self._record.annotate(departure, eviction)
+        is_explained = self._eviction is not None and self._shared.has_need(self._eviction)
+        self._record.annotate(departure, None if is_explained else self._eviction)
         if departure.reason:
+            self._shared.note_need(departure.reason)
             self._note(Sharing.ALONE_FOR_NOW, departure.reason)
         elif self._sharing is Sharing.ALONE_FOR_NOW:
             self._shared.note(self._plan, Sharing.GUARDED)

@@ -18,6 +18,8 @@ from planc.commands.hunt.corpus import Corpus
 from planc.commands.hunt.corpus_progress import Progress
 from planc.commands.hunt.findings.finding_ledger import FindingObserver
 from planc.commands.hunt.findings.finding_store import FindingStore
+from planc.commands.hunt.overlaps.scenarios import OverlapScenario, load_overlap_scenarios
+from planc.commands.hunt.overlaps.stage import OverlapStage
 from planc.commands.hunt.overview import overview_lines
 from planc.commands.hunt.points.reports import PAGE, write_reports
 from planc.commands.hunt.scenarios.base_scenario import BaseScenario
@@ -97,7 +99,10 @@ class Hunt:
         ] or request.plans
         unused: dict[str, str] = {}
         bases = load_base_scenarios(project, plans, request.backend, unused)
-        self.bases = _select(bases, request)
+        self._overlaps: list[OverlapScenario] = []
+        if Part.OVERLAPS in _parts(request) and request.backend != "sim":
+            self._overlaps += load_overlap_scenarios(project, plans, request.backend)
+        self.bases = _select(bases, request) if bases or not self._overlaps else []
         if request.only_points and not any(base.operations for base in self.bases):
             raise UsageError(
                 "these plans send no operation, so they have no failure points",
@@ -106,7 +111,11 @@ class Hunt:
         selected = {base.location for base in self.bases}
         for location in (base.location for base in bases if base.location not in selected):
             unused[location] = f"its services do not have the planted bug `{request.planted_bug}`"
-        self.overview = list(overview_lines(self.bases, unused, unsupported_kinds(request.backend)))
+        self.overview: list[str] = []
+        for each in self._overlaps:
+            del unused[each.location]
+            self.overview.append(f'{each.location}: "{each.title}": only its own trials')
+        self.overview += overview_lines(self.bases, unused, unsupported_kinds(request.backend))
         self._ranges = list(parse_ranges(project.config.hunt.get("vary", {}), self.bases))
 
     def run(self, observer: HuntObserver) -> HuntResult:
@@ -174,6 +183,13 @@ class Hunt:
                 self._corpus.coverage.states if self._corpus else ()
             )
             workers = request.workers or workers
+            search.step_overlaps = OverlapStage(
+                self._overlaps,
+                local,
+                search.runner,
+                request.planted_bug,
+                self._project.reports(None) / "hunted" / "overlaps",
+            ).step
             return search.run(workers, observer.tick, first_only=request.first_only)
 
 

@@ -25,10 +25,11 @@ class Gap(Enum):
     UNEXPLAINED_FAILURE = auto()
     UNDECIDED_RUN = auto()
     UNDECIDED_POINT = auto()
+    UNDECIDED_OVERLAPS = auto()
 
 
 def exit_status(stats: HuntStats) -> int:
-    if stats.gate_failures:
+    if stats.has_failed:
         return FINDINGS
     if _nothing_could_run(stats):
         return CANNOT_RUN
@@ -49,7 +50,9 @@ def gaps(stats: HuntStats) -> Iterator[Gap]:
         yield Gap.UNDECIDED_RUN
     if any(each.undecided_trials for each in stats.points):
         yield Gap.UNDECIDED_POINT
-    if not _has_judged(stats):
+    if stats.overlaps.is_undecided:
+        yield Gap.UNDECIDED_OVERLAPS
+    if not (_has_judged(stats) or (stats.only_overlaps and stats.overlaps.trials)):
         yield Gap.NOTHING_JUDGED
 
 

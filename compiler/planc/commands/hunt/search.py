@@ -44,6 +44,7 @@ class Part(Enum):
     OPENING = auto()
     SCHEDULES = auto()
     POINTS = auto()
+    OVERLAPS = auto()
 
 
 class Search:
@@ -66,13 +67,15 @@ class Search:
         budget = budget or Budget(deterministic=backend == "sim")
         unresolved, progress = unresolved or UnresolvedSchedules(), progress or Progress()
         self.stats = HuntStats(started=budget.started, is_simulated=backend == "sim")
+        self.stats.only_overlaps = not bases
         self.stats.only_points = Part.SCHEDULES not in parts
-        runner = self._runner = TrialRunner(executor, budget, self.stats, unresolved)
+        runner = self.runner = TrialRunner(executor, budget, self.stats, unresolved)
         confirmer = Confirmer(self._replay, store, backend == "sim", runner.has_time)
         self.triage = Triage(
             confirmer, self.stats, unresolved, observer, lambda: runner.is_satisfied
         )
         self.schedules = ScheduleStage(bases, runner, self.triage, seed, planted_bug, ranges)
+        self.step_overlaps: Callable[[], bool] = lambda: False
 
         # A run for each fault that the backend lacks would use up a short hunt.
         lacking, generator = unsupported_kinds(backend), self.schedules.generator
@@ -110,8 +113,8 @@ class Search:
         first_only: bool = False,
     ) -> HuntStats:
         """Search until the budget is spent or the executor is stopped."""
-        self._runner.first_only = first_only
-        if not self._runner.budget.is_reproducible:
+        self.runner.first_only = first_only
+        if not self.runner.budget.is_reproducible:
             limit = workers if self._backend == "local" else _MAX_CONTAINER_CLUSTERS
             self._episodes.spread(min(quota(_OPENING_SHARE, workers), limit))
         dispatcher = Dispatcher(self._stages(workers), workers)
@@ -124,13 +127,13 @@ class Search:
                     for future in done:
                         future.result()
             except BaseException:
-                self._runner.cancel()
+                self.runner.cancel()
                 raise
         return self.stats
 
     def _stages(self, workers: int) -> list[Stage]:
         """Return the stages in the order in which they get a free worker."""
-        runner, schedules = self._runner, self.schedules
+        runner, schedules = self.runner, self.schedules
         order = None if self.stats.only_points else schedules.order
         opening = OpeningStage(self._episodes, runner, self.triage, schedules)
         points = PointsTurns(self._points, runner, order, workers)
@@ -139,6 +142,7 @@ class Search:
             Stage(opening.step, _OPENING_SHARE),
             Stage(self.triage.confirm_next, 0.1),
             Stage(points.step_reduction, 0.1),
+            Stage(self.step_overlaps, 0.1),
             Stage(points.step, 0.5),
             # The number of a random schedule must not depend on when the long incidents end.
             Stage(opening.step_long_incident, 1.0 if runner.budget.is_reproducible else 0.35),
@@ -147,7 +151,7 @@ class Search:
 
     def _confirm_in_time(self) -> bool:
         """Confirm a failure before the rest of the opening, if that might leave no time for it."""
-        budget = self._runner.budget
+        budget = self.runner.budget
         is_tight = not budget.has_time(self.stats.opening.seconds_needed, budget.reserve)
         return is_tight and not budget.is_reproducible and self.triage.confirm_next()
 
@@ -157,22 +161,22 @@ class Search:
         return is_due and self.schedules.step()
 
     def _run_at_points(self, trial: Trial) -> TrialResult:
-        result = self._runner.search(trial)
-        self._runner.record(trial, result, RunPurpose.POINTS)
+        result = self.runner.search(trial)
+        self.runner.record(trial, result, RunPurpose.POINTS)
         return result
 
     def _replay_at_points(self, trial: Trial) -> TrialResult:
         try:
-            result = self._runner.replay(trial)
+            result = self.runner.replay(trial)
         except InvalidTrialError as error:
             return TrialResult("error", reason=str(error))
-        self._runner.record(trial, result, RunPurpose.REPLAY)
+        self.runner.record(trial, result, RunPurpose.REPLAY)
         return result
 
     def _replay(self, trial: Trial, finding: PlanFile | None) -> TrialResult:
         """Run a variant of a failure, which may show a new symptom."""
-        result = self._runner.replay(trial, finding)
-        self._runner.record(trial, result, RunPurpose.REPLAY)
+        result = self.runner.replay(trial, finding)
+        self.runner.record(trial, result, RunPurpose.REPLAY)
         # The plan of a saved finding is not this trial, and it is on record anyway.
         if finding is None or finding.path.endswith(REPLAY_FILE):
             self.triage.submit_variant(trial, result)

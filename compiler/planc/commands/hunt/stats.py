@@ -14,6 +14,7 @@ from planc.commands.hunt.findings.finding_store import Finding
 from planc.commands.hunt.findings.standing import Standing
 from planc.commands.hunt.incidents.opening_matrix import Matrix
 from planc.commands.hunt.incidents.opening_rounds import Outcome
+from planc.commands.hunt.overlaps.results import OverlapResults
 from planc.commands.hunt.points.coverage import PointCoverage
 from planc.commands.hunt.schedules.state_coverage import StateCoverage
 from planc.commands.hunt.trials.trial import Trial
@@ -65,6 +66,9 @@ class HuntStats:
     """The monotonic time at which each new state was first observed."""
     opening: Matrix = field(default_factory=Matrix)
     points: list[PointCoverage] = field(default_factory=list)
+    overlaps: OverlapResults = field(default_factory=OverlapResults)
+    only_overlaps: bool = False
+    """Whether the plans have no base scenario, so that no schedule is due."""
     only_points: bool = False
     """Whether the points stage is the whole hunt."""
     old_programs: set[str] = field(default_factory=set)
@@ -83,6 +87,13 @@ class HuntStats:
     def gate_failures(self) -> list[Finding]:
         """The entries of `findings` that make the hunt fail."""
         return self.entries(Standing.FINDING, *[Standing.ADVISORY] * self.is_strict)
+
+    @property
+    def has_failed(self) -> bool:
+        return bool(self.gate_failures or self.overlaps.entries(Standing.FINDING))
+
+    def count(self, standing: Standing) -> int:
+        return len(self.entries(standing)) + len(self.overlaps.entries(standing))
 
     def entries(self, *standings: Standing) -> list[Finding]:
         return [each for each in self.findings if Standing.of(each) in standings]

@@ -49,6 +49,7 @@ _GAPS = {
     Gap.UNEXPLAINED_FAILURE: "a failure could not be confirmed",
     Gap.UNDECIDED_RUN: "a schedule under tolerated faults gave no verdict",
     Gap.UNDECIDED_POINT: "a trial at a failure point gave no verdict",
+    Gap.UNDECIDED_OVERLAPS: "a scenario with `explore together` gave no verdict",
 }
 
 
@@ -66,7 +67,7 @@ def progress_line(stats: HuntStats) -> str:
         f"{simulated} {'simulated' if stats.is_simulated else 'in scenarios'}",
         f"{stats.runs * 60 / max(now - stats.started, 1.0):.0f} runs/min",
         f"{plural(new_states, 'new state')} in the last minute",
-        plural(len(stats.entries(Standing.FINDING)), "finding"),
+        plural(stats.count(Standing.FINDING), "finding"),
         *_other_entries(stats),
         f"shrinking {len(stats.shrinking)}" if stats.shrinking else "",
     ]
@@ -74,11 +75,11 @@ def progress_line(stats: HuntStats) -> str:
 
 
 def _other_entries(stats: HuntStats) -> Iterator[str]:
-    if advisories := len(stats.entries(Standing.ADVISORY)):
+    if advisories := stats.count(Standing.ADVISORY):
         yield "1 advisory" if advisories == 1 else f"{advisories} advisories"
-    if known := len(stats.entries(Standing.KNOWN_BUG)):
+    if known := stats.count(Standing.KNOWN_BUG):
         yield plural(known, "known bug")
-    if accepted := len(stats.entries(Standing.ACCEPTED)):
+    if accepted := stats.count(Standing.ACCEPTED):
         yield f"{accepted} accepted"
 
 
@@ -100,8 +101,8 @@ def terminal_summary(stats: HuntStats, bases: Sequence[BaseScenario]) -> Iterato
         yield from _wrapped(line)
     # These lines are not wrapped, because users copy from them.
     for standing in Standing:
-        for entry in stats.entries(standing):
-            first, *advice = map(plain, _describe_entry(entry, stats))
+        for entry in _described(stats, standing):
+            first, *advice = map(plain, entry)
             yield from (f"{standing.value}: {first}", *(f"  {each}" for each in advice))
     if exit_status(stats) != CANNOT_RUN:
         yield from textwrap.wrap(_never_tried(stats, bases), _LIST_WIDTH, subsequent_indent="  ")
@@ -151,6 +152,11 @@ def summary_lines(
     yield from _closing_lines(stats, bases)
     if conclusion := _conclusion(stats):
         yield conclusion
+
+
+def _described(stats: HuntStats, standing: Standing) -> list[list[str]]:
+    saved = [list(_describe_entry(each, stats)) for each in stats.entries(standing)]
+    return [*saved, *stats.overlaps.entries(standing)]
 
 
 def _describe_entry(entry: Finding, stats: HuntStats) -> Iterator[str]:
@@ -203,7 +209,8 @@ def _closing_lines(stats: HuntStats, bases: Sequence[BaseScenario]) -> Iterator[
         yield f"not tried, but passed in an earlier hunt: {plural(earlier, 'incident')}"
     if accepted := sum(each.result.outcome is Outcome.ACCEPTED for each in cells):
         yield f"not tried, because the plan accepts the failure: {plural(accepted, 'incident')}"
-    if not any(base.has_checks for base in bases):
+    yield from map(plain, stats.overlaps.lines())
+    if bases and not any(base.has_checks for base in bases):
         yield "these scenarios have no invariants, so the hunt checked only for recovery"
     yield progress_line(stats)
     yield from _outcome_lines(stats)
@@ -276,14 +283,14 @@ def _conclusion(stats: HuntStats) -> str:
             "raise `--for` or `--runs`"
         )
     if status == FINDINGS:
-        return (
-            "" if stats.entries(Standing.FINDING) else "`--strict` makes advisories fail the hunt"
-        )
+        return "" if stats.count(Standing.FINDING) else "`--strict` makes advisories fail the hunt"
     if status == CLEAN or gap is None:
-        if stats.entries(Standing.KNOWN_BUG):
+        if stats.count(Standing.KNOWN_BUG):
             return "no promise of the plans was broken, except by known bugs"
         return "no promise of the plans was broken" if stats.findings else "nothing was found"
-    if gap is Gap.NOTHING_JUDGED and not (stats.outcomes or stats.only_points):
+    if gap is Gap.NOTHING_JUDGED and not (
+        stats.outcomes or stats.only_points or stats.only_overlaps
+    ):
         return "no schedule has run; allow more time with `--for`"
     if gap is Gap.UNDECIDED_POINT:
         subject = next(each for each in stats.points if each.undecided_trials)
@@ -311,10 +318,10 @@ def markdown_report(
     lines = ["# Hunt", "", code(command), "", *stats.opening.markdown_lines(stats.findings), ""]
     lines += (f"- {as_text(line)}" for line in summary_lines(stats, coverage, bases))
     for standing, heading in _HEADINGS.items():
-        if entries := stats.entries(standing):
+        if entries := _described(stats, standing):
             lines += ["", f"## {heading}", ""]
         for entry in entries:
-            first, *advice = map(as_text, _describe_entry(entry, stats))
+            first, *advice = map(as_text, entry)
             lines += [f"- {first}", *(f"  - {each}" for each in advice)]
     if checks := dict.fromkeys((*_skipped_checks(bases), *_skipped_at_points(stats))):
         lines += ["", "## Skipped checks", ""]

@@ -21,6 +21,7 @@ from planc.pipeline.project_diagnostics import code_of
 from planc.source import SourceFile, Span
 from planc.source.load import decode
 from planc.syntax import nodes as n
+from planc.syntax.traversal import walk
 
 _TYPED = "<statement>"
 _CHANGES = (m.FaultInjection, m.FaultUse, m.Heal)
@@ -172,9 +173,11 @@ def _as_stop(statement: m.Statement) -> m.Statement | None:
 
 def _misplaced(tree: n.File, start: int) -> list[Diagnostic]:
     scenario = next(each for each in tree.declarations if isinstance(each, n.Scenario))
-    settings = (
+    settings: list[n.Node] = [
         e for e in scenario.body if not isinstance(e, n.Statement) or isinstance(e, n.Abort)
-    )
+    ]
+    # Its restores would undo what the user or their tests write meanwhile.
+    settings += (each for each in walk(scenario) if isinstance(each, n.ExploreTogether))
     message = "this line is not allowed on a cluster that is already up"
     return [
         Diagnostic(code_of("misplaced-step"), message, each.span, help="write it in the plan")

@@ -84,11 +84,18 @@ class Executor(ExitStack):
         return self._shared is not None and self._shared.has_turns
 
     def run(
-        self, request: RunRequest, observer: RunObserver | None = None, cancel: Cancel | None = None
+        self,
+        request: RunRequest,
+        observer: RunObserver | None = None,
+        cancel: Cancel | None = None,
+        purpose: Purpose | None = None,
     ) -> RunResult:
-        """Run a job to its end, or until `cancel` returns true. Raises UsageError."""
+        """Run a job to its end, or until `cancel` returns true. Raises UsageError.
+
+        A job with a `purpose` of its own still shares the guard with the others.
+        """
         session = PytestSession(
-            self._complete(request),
+            self._complete(request, purpose or self.purpose),
             observer,
             fork_server=self._fork_server,
             terminal=self._terminal,
@@ -133,8 +140,7 @@ class Executor(ExitStack):
                 "the runs were interrupted", "everything they had started was cleaned up"
             )
 
-    def _complete(self, request: RunRequest) -> RunRequest:
-        purpose = self.purpose
+    def _complete(self, request: RunRequest, purpose: Purpose) -> RunRequest:
         return replace(
             request,
             purpose=purpose,

@@ -49,6 +49,7 @@ class Purpose(NamedTuple):
 
 TEST = Purpose(Settings.ALL, KnownBugs.EXPECTED, Starved.ALL)
 TRIAL = Purpose(Settings.WITHOUT_SELECTION, KnownBugs.JUDGED, Starved.FAILURES, is_batch=True)
+OVERLAPS = Purpose(Settings.WITHOUT_SELECTION, KnownBugs.EXPECTED, Starved.NONE, is_batch=True)
 MUTANT = Purpose(Settings.ALL, KnownBugs.SKIPPED, Starved.NONE, is_batch=True, renders_reports=True)
 LEARN = Purpose(Settings.NONE, KnownBugs.EXPECTED, Starved.NONE)
 HOLD = Purpose(Settings.NONE, KnownBugs.EXPECTED, Starved.NONE, stays_up=True)

@@ -30,7 +30,10 @@ from planc_vocabulary.faults import HEALING_FAULTS
 from planc_vocabulary.measures import MEASURES
 
 Body = tuple[m.Statement, ...]
-_CHECKS = (m.Always, m.Never, m.Eventually, m.Stays, m.Expect, m.WaitUntil, m.Explore, m.Play)
+_CHECKS = (
+    *(m.Always, m.Never, m.Eventually, m.Stays, m.Expect, m.WaitUntil),
+    *(m.Explore, m.ExploreTogether, m.Play),
+)
 
 
 def compare_blocks(differ: Differ, old: Body, new: Body, scope: Scope) -> None:
@@ -147,7 +150,8 @@ def _checks_history(statement: m.Statement) -> bool:
 def _has_load_or_fault(statement: m.Statement) -> bool:
     """Return whether a statement runs a load or injects a fault."""
     return fault_comparison.injects_fault(statement) or any(
-        isinstance(each, m.Run | m.Explore | m.Play) for each in m.walk(statement)
+        isinstance(each, m.Run | m.Explore | m.ExploreTogether | m.Play)
+        for each in m.walk(statement)
     )
 
 

@@ -74,7 +74,7 @@ def _role(side: Revision, statement: m.Statement) -> _Role | None:
     for each in expanded_parts(side, statement):
         if isinstance(each, m.Expect | m.Eventually | m.Stays) or _runs_tests_once(side, each):
             role = _Role.CHECK
-        elif isinstance(each, m.Run | m.Explore | m.Play) or (
+        elif isinstance(each, m.Run | m.Explore | m.ExploreTogether | m.Play) or (
             isinstance(each, m.FaultInjection) and each.name not in HEALING_FAULTS
         ):
             return _Role.DISTURBANCE

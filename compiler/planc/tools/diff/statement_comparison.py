@@ -30,6 +30,7 @@ from planc.tools.diff.change import (
 )
 from planc.tools.diff.change_collector import Differ, Scope
 from planc.tools.diff.known_bug_comparison import compare_known_bugs
+from planc.tools.diff.overlap_comparison import compare_overlaps
 from planc.tools.diff.revision_snapshot import Revision
 from planc.tools.diff.statement_pairing import pair
 
@@ -375,6 +376,7 @@ _COMPARATORS: dict[type[m.Statement], Callable[[Differ, Any, Any, Scope], None]]
     m.Never: compare_invariants,
     m.Expect: compare_expect,
     m.Explore: compare_explore,
+    m.ExploreTogether: compare_overlaps,
     m.FaultInjection: fault_comparison.compare_faults,
     m.FaultUse: fault_comparison.compare_fault_uses,
 }

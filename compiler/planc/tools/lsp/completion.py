@@ -172,8 +172,8 @@ def _statements(context: CompletionContext) -> Iterator[Candidate]:
     for kind, (form, pattern) in patterns.fault_patterns().items():
         if form.split()[0].upper() in expected:
             yield _snippet(context, form, form, pattern, 4, partial(describe_fault, kind))
-    for word, (form, pattern) in patterns.STATEMENTS.items():
-        if word.upper() in expected:
+    for words, (form, pattern) in patterns.STATEMENTS.items():
+        if words.split()[0].upper() in expected:
             yield _snippet(context, form, form, pattern, 3)
     if "EXPECT" in expected:
         for each in patterns.EXPECTATIONS:

@@ -23,6 +23,7 @@ from planc.vocabulary.keywords import (
     SEVERITIES,
     SIGNALS,
 )
+from planc_vocabulary.overlaps import Harm
 
 NameInfo = tuple[str, str, str]
 """A name, its kind and a short description."""
@@ -37,6 +38,7 @@ _FIXED_CHOICES: Mapping[str, tuple[str, ...]] = {
     "stress": ("on", "off"),
     "backend": tuple(BACKENDS),
     "property": tuple(HISTORY_PROPERTIES),
+    "harm": tuple(each.value for each in Harm),
     "model": MODELS,
 }
 _DECLARATION_KINDS = (

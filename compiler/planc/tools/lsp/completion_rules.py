@@ -54,6 +54,8 @@ _TABLE: tuple[tuple[str, str, str], ...] = (
     ("", r"HTTP$", "method"),
     ("", r"(?:^|\s)RUN(?: NAME COMMA| NAME DOT NAME COMMA)*$", "workload"),
     ("", r"EXPLORE$", "machine"),
+    ("EXPLORE", r"^XFAIL$", "harm"),
+    ("EXPLORE", r"^XFAIL \S+ BY$", "client"),
     ("", r"PLAY$", "schedule"),
     ("", r"PLAY \S+ OVER$", "client"),
     ("", r"CALL$", "client"),

@@ -9,7 +9,7 @@ from planc.syntax.token_recorder import Token
 from planc.tools.lsp.constant_evaluation import Values, format_constant, scalar
 from planc.tools.lsp.document import Document, PositionedChunk
 from planc.tools.lsp.keyword_docs import (
-    describe_expectations,
+    describe_entry,
     describe_fault,
     describe_function,
     describe_keyword,
@@ -174,6 +174,9 @@ def describe_token(positioned: PositionedChunk, token: Token) -> str:
     if not token.text[0].isalpha():
         return ""
     statement = _statement_of(positioned, token)
+    kinds = [each.kind for each in statement[:2]]
+    if kinds in (["EXPLORE", "TOGETHER"], ["XFAIL", "DASHED"]):
+        return describe_entry("explore together")
     if statement and token.kind in ("DASHED", "NAME"):
         return describe_property(token.text)
     first = statement[0].text if statement else ""
@@ -197,7 +200,7 @@ def _measure(statement: list[Token], token: Token) -> str:
         starts = range(max(at - len(name_words) + 1, 0), at + 1)
         if any(texts[start : start + len(name_words)] == name_words for start in starts):
             return describe_measure(name)
-    return describe_expectations() if texts[2:4] == ["log", "line"] and at < 5 else ""
+    return describe_entry("expect") if texts[2:4] == ["log", "line"] and at < 5 else ""
 
 
 _METRIC_STATISTICS = ("increase", "rate", "max", "min", "mean")

@@ -75,7 +75,7 @@ def _uncertainty_markers(scenario: m.Scenario) -> list[tuple[int, str]]:
     found = []
     for each in scenario.body:
         may_end_early = isinstance(each, m.Run) and each.until is not None
-        if isinstance(each, m.WaitUntil | m.Eventually) or may_end_early:
+        if isinstance(each, m.WaitUntil | m.Eventually | m.ExploreTogether) or may_end_early:
             found.append((each.span.end_line, "≤"))
         elif _has_unknown_duration(each):
             found.append((each.span.end_line, "+"))

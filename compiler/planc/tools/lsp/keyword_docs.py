@@ -54,10 +54,10 @@ def describe_keyword(word: str, statement: str = "", block: str = "") -> str:
     return _format_entry((fitting or found)[0])
 
 
-def describe_expectations() -> str:
-    """Return the reference text for `expect`."""
+def describe_entry(title: str) -> str:
+    """Return the reference text that has a title."""
     entries = (entry for page in read_pages() for entry in page.entries)
-    return next(_format_entry(entry) for entry in entries if entry.title == "expect")
+    return next(_format_entry(entry) for entry in entries if entry.title == title)
 
 
 def _format_entry(entry: Entry) -> str:

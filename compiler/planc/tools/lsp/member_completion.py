@@ -35,7 +35,8 @@ def fields_of(
         if function is not None and function.returns == "nodes":
             yield from _fields(NODE_FIELDS, "a node")
         return
-    if len(tokens) > 1 and tokens[-2].kind == "CALL":
+    before = [each.kind for each in tokens[-4:-1]]
+    if before[-1:] == ["CALL"] or before == ["XFAIL", "DASHED", "BY"]:
         yield from operations_of(project, document, name)
     local = _visible(positioned, cursor, name)
     if local is not None:

@@ -35,6 +35,7 @@ STATEMENTS: dict[str, tuple[str, str]] = {
     "http": ('http GET "URL"', 'http {GET} "{http://}"'),
     "exec": ('exec "COMMAND" on T', 'exec "{command}" on {n1}'),
     "explore": ("explore MACHINE for N steps", "explore {machine} for {200} steps"),
+    "explore together": ("explore together { }", "explore together {{\n  {}\n}}"),
     "play": ("play SCHEDULE over CLIENT", "play {schedule} over {client} showing [{}]"),
 }
 

@@ -183,6 +183,13 @@ class StatementDescriber:
             "transitions"
         )
 
+    def explore_together(self, part: m.ExploreTogether) -> str:
+        known = "".join(f" (a known bug is accepted: {self.code(each)})" for each in part.known)
+        return (
+            f"{self.block(part.body)}; for up to {part.limit:g}s, make these calls overlap and "
+            f"stop half-way, which must do no harm{known}"
+        )
+
     def play(self, part: m.Play) -> str:
         level = f" at {self.text(part.level)}" if part.level else ""
         shown = f"only {self.text(part.showing)}" if part.showing else "no anomaly"
@@ -311,6 +318,7 @@ _DESCRIBERS: dict[type[m.Statement], Callable[[StatementDescriber, Any], str]] =
     m.Bind: StatementDescriber.bind,
     m.Invoke: StatementDescriber.invoke,
     m.Explore: StatementDescriber.explore,
+    m.ExploreTogether: StatementDescriber.explore_together,
     m.Play: StatementDescriber.play,
     m.Heal: StatementDescriber.heal,
     m.Mark: StatementDescriber.mark,

@@ -133,6 +133,8 @@ class _TimelineBuilder:
             case m.Stays(duration=duration):
                 length = self.number(duration)
                 return self.add("check", part, now, None if length is None else now + length)
+            case m.ExploreTogether():
+                return self.add("check", part, now, now + part.limit, "explore together")
             case m.Abort():
                 return self.moment("step", part, now)
             case m.Always() | m.Never():

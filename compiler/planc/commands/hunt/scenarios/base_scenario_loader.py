@@ -90,6 +90,7 @@ _SETTLE = n.Wait(GENERATED, quantity(_SETTLE_SECONDS, "s"))
 """Replaces a wait for a condition that may never hold under other faults. It also precedes the
 calls after the load."""
 _NO_LOAD = "it reaches no `run`"
+_OVERLAPS = "`explore together` does not run on sim, or with `--points` or `--random`"
 _CHECKS_AND_MARKS = (n.Always, n.Never, n.Expect, n.Eventually, n.Stays, n.Mark)
 _MAY_NAME_FILES = (
     n.Version,
@@ -204,6 +205,9 @@ class _PlanLoader:
             excluded = backend in dict(scenario.skip_on)
             if excluded or backend not in (scenario.only_on or (backend,)):
                 unused[location] = f"it does not run on {backend}"
+                continue
+            if any(isinstance(each, n.ExploreTogether) for each in walk(node)):
+                unused[location] = _OVERLAPS
                 continue
             in_stack = is_stack(clusters_of(self._plan, scenario))
             if not has_load(node) and not in_stack:

@@ -16,6 +16,7 @@ from itertools import count
 from pathlib import Path
 
 from planc.commands.hunt.incidents.opening_rounds import is_in_rounds
+from planc.commands.hunt.overlaps.scenarios import OverlapScenario
 from planc.commands.hunt.plans.plan_printer import print_plan
 from planc.commands.hunt.trials.admission import Admission, default_workers
 from planc.commands.hunt.trials.trial import InvalidTrialError, PlanFile, Trial
@@ -28,7 +29,7 @@ from planc.commands.hunt.trials.trial_result import (
 from planc.diagnostics import Severity
 from planc.emit.module_renderer import emit
 from planc.execution.runner.executor import Executor
-from planc.execution.runner.purposes import TRIAL, Starved
+from planc.execution.runner.purposes import OVERLAPS, TRIAL, Starved
 from planc.execution.runner.pytest_supervisor import SilentObserver
 from planc.execution.runner.report_dir import scratch_dir
 from planc.execution.runner.request import RunRequest
@@ -47,12 +48,16 @@ from planc_host.host_admission import Priority
 from planc_host.host_load import HostLoad
 from planc_host.system_calls.paths import relative_path
 from planc_runtime.results.failure_points import Exploration
+from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.session_request import ANY_CHECK
 from planc_vocabulary.module_header import read_module
 
 _TRIAL_FILE = "hunt.plan"
 """The file name under which an unsaved trial is compiled."""
-_PYTEST_FILES = ("conftest.py", "pytest.ini", "pytest.toml", "pyproject.toml", "tox.ini")
+_PYTEST_FILES = (
+    *("conftest.py", "pytest.ini", ".pytest.ini", "pytest.toml", ".pytest.toml"),
+    *("pyproject.toml", "tox.ini", "setup.cfg"),
+)
 WAITING = -1.0
 """The argument of `Cancel` while a run waits for its turn."""
 
@@ -110,6 +115,32 @@ class LocalTrialExecutor(TrialExecutor, SilentObserver):
         while progress.notices:
             self.on_notice(progress.notices.pop(0))
 
+    def run_overlaps(
+        self,
+        scenario: OverlapScenario,
+        planted_bug: str | None,
+        seconds: Callable[[], float],
+        cancel: Cancel,
+    ) -> tuple[list[Path], str]:
+        """Return the folders of a scenario's cases, and the error if pytest could not run one.
+
+        `seconds` gives the time for its trials, once it is the scenario's turn.
+        """
+        plan, admission = scenario.plan, self._admission
+        assert admission is not None
+        request = self._compiled(plan, plan.path, planted_bug)
+        request = replace(request, only=[f"{plan.path}::{scenario.test}"], verdict_only=False)
+        with admission.slot(alone=False, cancelled=lambda: cancel(WAITING)) as slot:
+            if slot is None:
+                return [], ""
+            request = replace(request, overlap_seconds=seconds())
+            result = self._executor.run(request, self, self._sampling(admission, cancel), OVERLAPS)
+        folders = [request.reports / each.folder for each in result.outcomes]
+        folders = [each for each in folders if ScenarioSummary.find(each)]
+        if result.interrupted or 0 < len(folders) == len(result.outcomes):
+            return folders, ""
+        return folders, result.progress.error or "pytest could not run"
+
     def _submit(self, trial: Trial, finding: PlanFile | None, cancel: Cancel) -> TrialResult:
         is_replay = finding is not None
         path = posixpath.join(posixpath.dirname(trial.base.plan), _TRIAL_FILE)
@@ -137,22 +168,25 @@ class LocalTrialExecutor(TrialExecutor, SilentObserver):
         watch = trial.base.watch_seconds if is_search else None
         return replace(request, stop_at=ANY_CHECK, watch=watch)
 
-    def _prepare(self, trial: Trial, plan: PlanFile) -> RunRequest:
+    def _compiled(self, plan: PlanFile, origin: str, planted_bug: str | None) -> RunRequest:
+        """Return the request for a plan in memory, with the pytest settings of `origin`."""
         folder = self._base.reports / f"run-{threading.get_native_id()}"
         # Compiling holds the GIL, so one trial at a time finishes sooner than all at once.
         with self._compile_lock:
-            module = self._module_folder(trial.base.plan) / folder.name / "test_hunt.py"
+            module = self._module_folder(origin) / folder.name / "test_hunt.py"
             text = compile_plan(self._project, plan, module)
         for each in {folder, module.parent}:
             shutil.rmtree(each, ignore_errors=True)
             each.mkdir(parents=True, exist_ok=True)
         module.write_text(text, encoding="utf-8")
-        request = replace(
-            self._base, modules=[module], reports=folder / "reports", plant=trial.planted_bug
-        )
+        return replace(self._base, modules=[module], reports=folder / "reports", plant=planted_bug)
+
+    def _prepare(self, trial: Trial, plan: PlanFile) -> RunRequest:
+        request = self._compiled(plan, trial.base.plan, trial.planted_bug)
         if trial.exploration is None:
             return request
-        _write_exploration(trial.exploration, points := folder.absolute() / "points.json")
+        points = request.reports.absolute().with_name("points.json")
+        _write_exploration(trial.exploration, points)
         return replace(request, points=str(points))
 
     def _module_folder(self, plan: str) -> Path:
@@ -174,12 +208,6 @@ class LocalTrialExecutor(TrialExecutor, SilentObserver):
     ) -> TrialResult:
         if (admission := self._admission) is None:
             return self._execute(trial, plan, request, cancel)
-
-        def on_tick(seconds: float) -> bool:
-            admission.sample()
-            admission.is_one_at_a_time = self._executor.takes_turns
-            return cancel(seconds)
-
         attempts, episode = count(), trial.episode
 
         def start() -> TrialResult:
@@ -189,7 +217,7 @@ class LocalTrialExecutor(TrialExecutor, SilentObserver):
             if not is_first and trial.exploration is not None and request.points is not None:
                 _write_exploration(trial.exploration, Path(request.points))
             attempt = replace(request, reports=reports)
-            result = self._execute(trial, plan, attempt, on_tick)
+            result = self._execute(trial, plan, attempt, self._sampling(admission, cancel))
             if result.failed_to_start and _has_begun_trials(request):
                 return replace(result, failed_to_start=False)
             return result
@@ -208,6 +236,14 @@ class LocalTrialExecutor(TrialExecutor, SilentObserver):
             scenario=trial.base.location,
             on_failed_start=on_failed_start,
         )
+
+    def _sampling(self, admission: Admission, cancel: Cancel) -> Cancel:
+        def on_tick(seconds: float) -> bool:
+            admission.sample()
+            admission.is_one_at_a_time = self._executor.takes_turns
+            return cancel(seconds)
+
+        return on_tick
 
     def _execute(
         self, trial: Trial, plan: PlanFile, request: RunRequest, cancel: Cancel

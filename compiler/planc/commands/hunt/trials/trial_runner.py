@@ -41,7 +41,7 @@ class TrialRunner:
     @property
     def is_satisfied(self) -> bool:
         """Whether `--first` has its finding. Only confirmations run after that."""
-        return self.first_only and bool(self.stats.gate_failures)
+        return self.first_only and self.stats.has_failed
 
     def cancel(self) -> None:
         self._is_cancelled = True

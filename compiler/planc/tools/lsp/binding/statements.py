@@ -100,11 +100,11 @@ class StatementBinder(ScopeRecorder):
             self.visit(node.function)
         self.visit_all(node.arguments)
 
-    def client_call(self, node: n.ClientCall) -> None:
+    def client_call(self, node: n.ClientCall | n.KnownHarm) -> None:
         owner = self.declared(node.client)
         owners = (owner,) if owner else ()
         self.name(node.operation, Member(owners, "operation", node.operation.id))
-        self.visit_children(node, "client", "operation")
+        self.visit_children(node, "client", "operation", "harm")
 
     def http(self, node: n.HttpCall) -> None:
         if local := self.find(node.method):
@@ -222,6 +222,8 @@ _HANDLERS: Mapping[type[n.Node], Any] = {
     n.TcpCheck: StatementBinder.tcp,
     n.FaultCall: StatementBinder.fault_call,
     n.Explore: StatementBinder.explore,
+    n.ExploreTogether: StatementBinder.nested,
+    n.KnownHarm: StatementBinder.client_call,
     n.Play: StatementBinder.play,
     n.Measure: StatementBinder.measure,
     n.ExpectHistory: StatementBinder.history,
