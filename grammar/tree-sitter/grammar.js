@@ -712,6 +712,8 @@ module.exports = grammar({
       $.abort,
       $.invariant,
       $.explore,
+      $.explore_machine_together,
+      $.explore_together,
       $.play,
       $.heal,
       $.fault,
@@ -777,6 +779,10 @@ module.exports = grammar({
 
     explore: $ => seq('explore', $.plain, 'for', $._expr, 'steps', optional($.known_bug)),
 
+    explore_machine_together: $ => seq('explore', 'together', 'for', $._expr, 'steps', optional($.known_bug)),
+
+    explore_together: $ => seq('explore', 'together', optional(seq('for', $._expr)), '{', items($, $._explored_item), '}'),
+
     play: $ => seq('play', $.plain, 'over', $.plain, optional(seq('at', $._expr)), optional(seq('showing', $._expr)), optional($.known_bug)),
 
     heal: $ => seq('heal', optional(choice('all', $.targets))),
@@ -792,6 +798,13 @@ module.exports = grammar({
     block: $ => seq('{', items($, $._statement), '}'),
 
     known_bug: $ => seq('xfail', $.text),
+
+    _explored_item: $ => choice(
+      $._statement,
+      $.known_harm,
+    ),
+
+    known_harm: $ => seq('xfail', $.id, 'by', $.plain, optional(seq('in', $.text)), $.text),
 
     _new_version: $ => choice(
       $.dotted,
