@@ -42,6 +42,7 @@ from planc_runtime.plan.builtin_functions import children as children
 from planc_runtime.plan.builtin_functions import connections as connections
 from planc_runtime.plan.builtin_functions import cookie as cookie
 from planc_runtime.plan.builtin_functions import count as count
+from planc_runtime.plan.builtin_functions import crlf as crlf
 from planc_runtime.plan.builtin_functions import decode as decode
 from planc_runtime.plan.builtin_functions import distinct as distinct
 from planc_runtime.plan.builtin_functions import endpoint as endpoint
@@ -73,6 +74,7 @@ from planc_runtime.plan.builtin_functions import str_ as str_
 from planc_runtime.plan.builtin_functions import sum_ as sum_
 from planc_runtime.plan.builtin_functions import text_of as text_of
 from planc_runtime.plan.builtin_functions import unbase64 as unbase64
+from planc_runtime.plan.builtin_functions import unescape as unescape
 from planc_runtime.plan.builtin_functions import unique_key as unique_key
 from planc_runtime.plan.builtin_functions import unique_number as unique_number
 from planc_runtime.plan.builtin_functions import upper as upper

@@ -84,6 +84,8 @@ FUNCTIONS: dict[str, FunctionDefinition] = {
         _function("text", "any", "text"),
         _function("captures", "any text", "list"),
         _function("form_field", "text text", "text"),
+        _function("unescape", "text", "text"),
+        _function("crlf", "text", "text"),
         _function(COOKIE, "text", "text", needs="world"),
         _function("lower", "text", "text"),
         _function("upper", "text", "text"),

@@ -117,7 +117,13 @@ class CookieJar:
     def added_to(
         self, request: HttpRequest, defaults: Mapping[str, str], *, secure: bool, host: str = NODES
     ) -> HttpRequest:
-        """Return a request with the jar's cookies after those that the plan writes itself."""
+        """Return a request with the jar's cookies after those that the plan writes itself.
+
+        A request whose own header is empty begins a new visit, and so empties the jar.
+        """
+        if any(name.lower() == "cookie" and not value for name, value in request.headers.items()):
+            self._cookies = {}
+            self._refresh()
         if not (cookies := self.header(request.path, secure=secure, host=host)):
             return request
         given = (*defaults.items(), *request.headers.items())

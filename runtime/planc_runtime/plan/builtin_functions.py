@@ -351,6 +351,20 @@ def _form_field(page: Any, name: Any) -> str:
     return value
 
 
+def unescape(x: Any) -> Expr:
+    """Decode the escapes of HTML, of scripts and of URLs."""
+    from planc_runtime.plan.html_forms import unescaped
+
+    return Call("unescape", lambda value: unescaped(as_text(value)), (x,))
+
+
+def crlf(x: Any) -> Expr:
+    """End each line as a browser does when it submits a form."""
+    from planc_runtime.plan.html_forms import with_crlf
+
+    return Call("crlf", lambda value: with_crlf(as_text(value)), (x,))
+
+
 def cookie(name: Any) -> Expr:
     """Return the percent-decoded value of a cookie that the client holds."""
     return Call("cookie", _cookie, (name,), wants_scope=True)

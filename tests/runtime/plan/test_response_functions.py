@@ -8,6 +8,8 @@ from planc_runtime.plan.scope import Missing, Scope
 FIELDS = {
     '<INPUT value="a&amp;b&#x3d;" NAME=t>': "a&b=",
     "<input name='t' value='1' value='2'/><input name=t value=3>": "1",
+    "<input type=radio name=t value=1><input type=radio name=t value=2 checked>": "2",
+    "<input type=radio name=t value=1><input type=radio name=t value=2>": "1",
     '<input name="t">': "",
     '<input data-name="t" value="1"><input name="t" title=">" value="2">': "2",
     '<!-- <input name="t" value="1"> --><input name="t" value="2">': "2",

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from base64 import b64decode, b64encode
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
@@ -87,7 +88,7 @@ class _Binder:
         self._credentials = credentials
         credentials.cookies.update(cookies, self._set_cookies.values())
         self._passwords = [_passwords(each.request) for each in exchanges]
-        self._headers = [pair for each in exchanges for pair in each.request.headers]
+        self._headers = Counter(pair for each in exchanges for pair in each.request.headers)
         logins = (_basic_login(value) for name, value in self._headers if name == "authorization")
         self._basic_passwords = {password for _, password in logins}
         self._literal_paths: set[tuple[str, ...]] = set()
@@ -246,8 +247,9 @@ class _Binder:
         return Document([e if isinstance(e, str) else self._embedded(e) for e in pieces])
 
     def _embedded(self, piece: Embedded) -> Slot:
-        if isinstance(piece.value, float):
-            return Slot(piece.name, piece.value, [Fixed(piece.value)])
+        if isinstance(piece.value, float) or piece.is_heading:
+            name = "column" if piece.is_heading else piece.name
+            return Slot(name, piece.value, [Fixed(piece.value)], is_choice=piece.is_heading)
         return self._field(piece.name, piece.value, is_typed=True)
 
     def _key(self, name: str) -> str | Slot:
@@ -339,10 +341,12 @@ class _Binder:
             if name == "accept":
                 if (first := value.partition(",")[0].strip()) not in ("*/*", "text/html"):
                     yield name, [first]
+            elif name == "x-requested-with":
+                yield name, [value]
             elif name == "authorization":
                 yield name, self._authorization(value)
             elif not _OWN_HEADERS.fullmatch(name) and value:
-                is_single = self._headers.count((name, value)) == 1 and not step.is_read
+                is_single = self._headers[name, value] == 1 and not step.is_read
                 yield name, [self._field(name, value, is_typed=is_single and "key" in name)]
         # A script may have set a cookie from a token in a response.
         pieces: Pieces = []
@@ -416,4 +420,4 @@ def _passwords(request: SentRequest) -> set[str]:
             name = str(place[-1]) if place else ""
             pieces = split_document(value, name, is_body=not place)
             fields += [Embedded(name, value), *(e for e in pieces if isinstance(e, Embedded))]
-    return {value for name, value in fields if isinstance(value, str) and PASSWORD.search(name)}
+    return {value for name, value, _ in fields if isinstance(value, str) and PASSWORD.search(name)}

@@ -1,4 +1,4 @@
-"""The values inside a text that is a document itself: GraphQL, JSON or XML.
+"""The values inside a text that is a document itself: GraphQL, JSON, XML or CSV.
 
 A parser would lose the spelling of the rest, which a replay must send as it was. A value keeps its
 escapes too, so a plan can put it back without knowing the language.
@@ -9,6 +9,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from typing import NamedTuple
+
+from planc.commands.init.learning.shapes import is_plain
 
 _RECORD = re.compile(r'\s*(\[\s*["\d{\[]|\{\s*"|(query|mutation)\s*\w*\s*[({])')
 _RECORD_TOKEN = re.compile(
@@ -28,6 +30,7 @@ _VALUE_GROUPS = ("block", "text", "number", "quoted")
 class Embedded(NamedTuple):
     name: str
     value: str | int | float
+    is_heading: bool = False
 
 
 def split_document(text: str, name: str, *, is_body: bool) -> list[str | Embedded]:
@@ -41,7 +44,33 @@ def split_document(text: str, name: str, *, is_body: bool) -> list[str | Embedde
         return list(_pieces(text, name, _RECORD_TOKEN))
     if start.startswith("<" if is_body else "<?xml") and end.endswith(">"):
         return list(_pieces(text, name, _XML_TOKEN))
-    return []
+    return next(filter(None, (_cells(text, name, each) for each in ",;\t")), [])
+
+
+def _cells(text: str, name: str, separator: str) -> list[str | Embedded]:
+    """Return the pieces of a table. In prose, the lines differ, or a space follows a comma."""
+    cell = re.compile(rf'"((?:[^"]|"")*)"|([^{separator}\r\n\ufeff]+)')
+    widths = [each.count(separator) for each in cell.sub("x", text).splitlines() if each]
+    if len(widths) < 2 or set(widths) != {max(widths[0], 1)}:
+        return []
+    pieces: list[str | Embedded] = []
+    first = [each.strip('"\ufeff') for each in text.splitlines()[0].split(separator)]
+    if any(each.startswith(" ") for each in first):
+        return []
+    headings = dict(enumerate(first)) if all(e[:1].isalpha() and is_plain(e) for e in first) else {}
+    position, column, is_heading = 0, 0, bool(headings)
+    for found in cell.finditer(text):
+        start, end = found.span(found.lastindex or 0)
+        _, line_end, gap = text[position:start].rpartition("\n")
+        if line_end:
+            column, is_heading = 0, False
+        column += gap.count(separator)
+        pieces += (
+            text[position:start],
+            Embedded(headings.get(column, name), text[start:end], is_heading),
+        )
+        position = end
+    return [*pieces, text[position:]]
 
 
 def _pieces(text: str, name: str, tokens: re.Pattern[str]) -> Iterator[str | Embedded]:

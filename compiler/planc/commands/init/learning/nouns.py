@@ -8,7 +8,9 @@ from collections.abc import Sequence
 from planc.commands.init.learning.shapes import is_plain
 from planc.commands.init.learning.stores.tables import singular
 
-ID = re.compile(r"(?i:_?(id|pk|uuid|key|slug|code|number))|.+(_(?i:id|pk|uuid|key|slug)|Id|ID)s?")
+ID = re.compile(
+    r"((?i:_?(ids?|pks?|uuids?|key|slug|code|number))|.+(_(?i:id|pk|uuid|key|slug)|Id|ID)s?)(\[\])?"
+)
 VERBS = {
     **dict.fromkeys(("new", "add", "create", "publish", "submit"), "create"),
     **dict.fromkeys(("edit", "update", "save", "change"), "update"),

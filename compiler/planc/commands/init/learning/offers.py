@@ -15,6 +15,7 @@ from typing import Any
 from urllib.parse import unquote
 
 from planc.commands.init.learning.nouns import ID, field_noun, path_noun
+from planc.commands.init.learning.shapes import is_opaque
 from planc.commands.init.learning.steps import (
     FormField,
     HeaderPart,
@@ -26,7 +27,7 @@ from planc.commands.init.learning.steps import (
 )
 from planc.commands.init.recording.exchanges import Answer, header
 from planc.commands.init.recording.survey.request_templates import NUMBER, Place, leaves, part_at
-from planc_runtime.plan.html_forms import field_value
+from planc_runtime.plan.html_forms import field_value, unescaped, with_crlf
 
 SCHEMES = ("Bearer ", "Token ", "")
 """What may precede a token in the header `Authorization`."""
@@ -38,6 +39,10 @@ _MAX_OCCURRENCES = 20
 _TOKEN = 10
 """The least length of a value that needs no other evidence than its presence in a page."""
 _CONTEXT = re.compile(r"""(/[\w-]+/|[\w-]+["']?\s*[=:(]\s*["']?|["']/)$""")
+_NAMED_VALUE = re.compile(r"""name=["']?[\w\[\]-]+["']? value=["']?$""")
+_ASSIGNMENT = re.compile(r"""([=:(]\s*|[=:(,\[]\s*["'`])$""")
+_TOKEN_GROUP = r"([\w.~+/=:|$!*@-]+)"
+_ACTION = re.compile(r"""(?i)<form\b[^>]*?\s(action=["']?[^\s"'>?]*.)""")
 _SUFFIX = re.compile(r"/[a-z_]+(?![\w-])")
 """An action after an id, such as `/edit`. A slug differs between records."""
 
@@ -69,9 +74,30 @@ class Page:
     """A response, with the parts that are parsed from it."""
 
     def __init__(self, answer: Answer, noun: str = "") -> None:
-        self.status, self.headers, self.text = answer.status, answer.headers, answer.text or ""
+        self.status, self.headers, self._answer = answer.status, answer.headers, answer
         self.location = header(answer.headers, "location")
         self._noun = noun
+        self._fields: dict[FormField, str | None] = {}
+
+    @property
+    def text(self) -> str:
+        return self._answer.text or ""
+
+    @cached_property
+    def _unescaped(self) -> bytes:
+        return unescaped(self.text).encode(errors="replace")
+
+    def _may_have(self, value: str) -> bool:
+        """Most pages lack most values, which this shows without parsing them."""
+        word = max(re.findall("[A-Za-z0-9 _-]*", unescaped(value)), key=len)
+        return word.encode() in self._unescaped
+
+    def _field(self, field: FormField) -> str | None:
+        if field not in self._fields:
+            form = next(iter(re.findall(field.form, self.text)), "") if field.form else self.text
+            value = field_value(form, field.name)
+            self._fields[field] = with_crlf(value) if value and field.has_lines else value
+        return self._fields[field]
 
     @property
     def is_ok(self) -> bool:
@@ -109,15 +135,16 @@ class Page:
                 )
             case JsonField(place):
                 return part_at(self.json, place)
-            case FormField(name):
-                return field_value(self.text, name)
+            case FormField():
+                return self._field(source)
             case HeaderPart(name, ""):
                 return header(self.headers, name) or None
             case HeaderPart(name, pattern):
                 return next(iter(re.findall(pattern, header(self.headers, name))), None)
-            case TextPart(pattern, anchor, is_last):
+            case TextPart(pattern, anchor, is_last, is_escaped):
                 number = "" if anchor is None else str(numbers.get(anchor))
-                matches = re.findall(pattern.replace(NUMBER, number), self.text)
+                text = self._unescaped.decode() if is_escaped else self.text
+                matches = re.findall(pattern.replace(NUMBER, number), text)
                 return matches[-is_last] if matches else None
         return None
 
@@ -162,18 +189,48 @@ class Page:
                 noun = path_noun(self.location[:at].split("/")[-3:])
                 nouns = frozenset({noun or self._noun})
                 yield Offer(HeaderPart("location", found[1]), "id", nouns, depth=3)
+        if not self._may_have(value):
+            return
         if self.json is not None:
-            yield from self._json_offers(value, anchors)
+            yield from list(self._json_offers(value, anchors)) or self._token_offers(value)
         elif self.text:
-            names = [name, *(e for e in _names_near(self.text, value) if e != name)]
-            fields = (e for e in names if e in self.text and field_value(self.text, e) == value)
-            for each in fields:
-                nouns = frozenset({field_noun(each)} if ID.fullmatch(each) else ())
-                yield Offer(FormField(each), each, nouns)
+            yield from self._field_offers(value, name)
+            yield from self._token_offers(value)
             links = list(self._text_offers(value, anchors, lead)) if lead else []
             yield from (replace(each, is_certain=True) for each in links)
             others = () if links else self._text_offers(value, anchors)
             yield from (replace(each, is_certain=each.is_certain and not lead) for each in others)
+
+    def _field_offers(self, value: str, name: str) -> Iterator[Offer]:
+        text = self.text
+        # Each form may have a token of its own. A form with an id is that of a record.
+        actions = dict.fromkeys(_ACTION.findall(text)) if len(value) >= _TOKEN else ()
+        forms = ["", *(f"(?si){_loose(each)}.*?</form" for each in actions)]
+        for each in dict.fromkeys([name, *_names_near(text, value)]):
+            if each not in text or (value.isdigit() and _is_selection(text, each)):
+                continue
+            fields = (FormField(each, form, "\r\n" in value) for form in forms)
+            if field := next((e for e in fields if self._field(e) == value), None):
+                yield Offer(
+                    field, each, frozenset({field_noun(each)} if ID.fullmatch(each) else ())
+                )
+
+    def _token_offers(self, value: str) -> Iterator[Offer]:
+        """Yield the shortest pattern that finds a long value in a script or an attribute.
+
+        The page is always decoded, because the next token may need escapes that this one does not.
+        """
+        if len(value) < _TOKEN or (self.json is not None and not is_opaque(value)):
+            return
+        text = self._unescaped.decode()
+        for at in _occurrences(value, text)[:_MAX_IDS]:
+            window = text[max(0, at - _LABEL_DISTANCE) : at]
+            starts = [each.start() for each in re.finditer(r"(?<![\w-])[A-Za-z_]", window)]
+            for start in () if window.endswith("/") else reversed(starts):
+                source = TextPart(_loose(window[start:]) + _TOKEN_GROUP, is_escaped=True)
+                if _ASSIGNMENT.search(window) and self.read(source, {}) == value:
+                    yield Offer(source, "", depth=11)
+                    return
 
     def _json_offers(self, value: str, anchors: Sequence[Anchor]) -> Iterator[Offer]:
         for place, found in self._places.get(value, ())[:_MAX_OCCURRENCES]:
@@ -198,11 +255,10 @@ class Page:
                 continue
             before, pattern = context
             name, noun = "id" if before.endswith("/") else "", path_noun(before.split("/"))
-            if len(value) >= _TOKEN and not name and re.findall(pattern, self.text)[:1] == [value]:
-                yield Offer(TextPart(pattern), name, depth=11)
             for anchor in anchors:
                 for distance, source in self._anchored(at, before, pattern, anchor):
                     is_label = before.startswith("value") and distance < _LABEL_DISTANCE
+                    is_label |= before.startswith("name=") and "value=" in before
                     offer = Offer(source, name, frozenset({noun, anchor.noun}), True, 9, is_label)
                     found.append((distance, anchor, offer))
         # A row also shows the older records that its own record refers to.
@@ -232,14 +288,16 @@ class Page:
 def _occurrences(value: str, text: str) -> list[int]:
     if value not in text:
         return []
-    found = re.finditer(rf"(?<![\w.-]){re.escape(value)}(?![\w-])", text)
+    # A pattern that begins with the value is many times faster.
+    literal = re.escape(value)
+    found = re.finditer(rf"{literal}(?<![\w.-]{literal})(?![\w-])", text)
     return [each.start() for each in found][: 10 * _MAX_OCCURRENCES]
 
 
 def _context(text: str, at: int, value: str) -> tuple[str, str] | None:
     """Return what precedes a value, and the pattern that finds its like."""
     window = text[max(0, at - 40) : at]
-    if before := _CONTEXT.search(window):
+    if before := _NAMED_VALUE.search(window) or _CONTEXT.search(window):
         lead = before[0]
     elif window.endswith("/"):
         lead = "^/" if at == 1 else ""
@@ -254,7 +312,19 @@ def _context(text: str, at: int, value: str) -> tuple[str, str] | None:
 
 def _escaped(text: str) -> str:
     """Return the pattern for what precedes a value, which may be the id of its record."""
-    return re.sub(r"/\d+/", r"/\\d+/", re.sub(r"([()])", r"\\\1", text))
+    return re.sub(r"/\d+/", r"/\\d+/", re.sub(r"([][()])", r"\\\1", text))
+
+
+def _loose(text: str) -> str:
+    """Return the pattern for a part of a page, in which ids and other tokens may differ."""
+    parts = re.split(r"[\w-]*\d[\w-]*", text)
+    return r"[\w-]+".join(re.sub(r"[][.+*?(){}^$|\\]", r"\\\g<0>", each) for each in parts)
+
+
+def _is_selection(text: str, name: str) -> bool:
+    """Return whether a page has a field for each of its records, so that the first is any."""
+    tags = re.findall(rf"""<input[^>]*\sname=["']?{re.escape(name)}["'\s][^>]*""", text)
+    return len({each for each in tags if "radio" not in each}) > 1 or "checkbox" in "".join(tags)
 
 
 def _names_near(text: str, value: str) -> list[str]:

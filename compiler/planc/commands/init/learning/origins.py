@@ -57,6 +57,9 @@ class Use:
 class EarlierSteps:
     def __init__(self) -> None:
         self._steps: list[tuple[Step, Page]] = []
+        self._shown: dict[Step, list[Anchor]] = {}
+        """The typed texts that each response may show."""
+        self._found: dict[Step, dict[Use, list[Offer]]] = {}
         self._anchors: list[Anchor] = []
         self._typed: dict[str, list[tuple[Step, Slot]]] = {}
 
@@ -73,6 +76,9 @@ class EarlierSteps:
                 text = max(re.split("[\udc80-\udcff]", str(slot.recorded)), key=len)
                 if is_text and not is_account and not is_update and len(text) > 2:
                     self._anchors.append(Anchor(step.index, text, noun))
+        self._shown[step], self._found[step] = self._anchors[-_MAX_ANCHORS:], {}
+        if len(self._steps) > _LOOKBACK:
+            del self._found[self._steps.pop(0)[0]]
 
     def typed(self, use: Use) -> tuple[Step, Slot] | None:
         """Return where the same text was typed last, if possible for the same kind of record."""
@@ -82,15 +88,17 @@ class EarlierSteps:
     def was_shown(self, use: Use) -> bool:
         """Return whether a page offered the value as a choice."""
         choice = re.compile(rf"""value=["']{re.escape(use.value)}["']""")
-        pages = (page for _, page in self._steps[-5:] if page.json is None)
-        return any(choice.search(each.text) for each in pages)
+        return any(choice.search(page.text) and page.json is None for _, page in self._steps[-5:])
 
     def given(self, use: Use, sign_ups: set[int]) -> list[Given]:
         """Return the responses that the value may come from, with the likeliest first."""
+        for step, page in self._steps:
+            if use not in self._found[step]:
+                self._found[step][use] = list(self._offers(step, page, use))
         ranked = [
             (_rank(step, offer, use, is_sign_up=step.index in sign_ups), step, offer)
-            for step, page in self._steps[-_LOOKBACK:]
-            for offer in self._offers(step, page, use)
+            for step, found in self._found.items()
+            for offer in found[use]
         ]
         ranked.sort(key=lambda each: each[0])
         found = (Given(step.index, offer.source, offer.is_text) for _, step, offer in ranked)
@@ -106,14 +114,16 @@ class EarlierSteps:
         return []
 
     def _offers(self, step: Step, page: Page, use: Use) -> Iterator[Offer]:
-        anchors = [each for each in self._anchors if each.step <= step.index][-_MAX_ANCHORS:]
+        anchors = self._shown[step]
+        if not (offers := list(page.offers(use.value, use.name, use.lead, anchors))):
+            return
         # A response that repeats an id of its own request does not supply it.
         sent = [e for e in step.slots if str(e.recorded) == use.value and _is_bound(e)]
         nouns = {field_noun(each.name) or path_noun(step.path) for each in sent}
         is_word = bool(_WORDS.fullmatch(use.value)) and not use.value[0].isdigit()
         # A word in a path belongs to the route, unless it was made from a text or is random.
         is_key = use.is_distinctive or bool(is_word and use.lead and _is_slug(use.value, anchors))
-        for offer in page.offers(use.value, use.name, use.lead, anchors):
+        for offer in offers:
             is_field = isinstance(offer.source, FormField) and offer.name == use.name
             if is_field and not use.is_id:
                 yield offer

@@ -6,13 +6,14 @@ import re
 import time
 from datetime import date
 
-from planc.commands.init.recording.survey.request_templates import DIGITS, NUMBER, UUID
+from planc.commands.init.recording.survey.request_templates import DIGITS, KEY, NUMBER, UUID
 
 _EMAIL = re.compile(r"([^@\s]+)(@[^@\s]+)")
 _URL = re.compile(r"(https?://[^/?#\s]+)([^?#\s]*)\S*")
 _FILE = re.compile(r"([\w-]+)(\.[a-z]{2,4})")
 _QUANTITY = re.compile(r"[\d\s.,:/TZ+-]*|#[0-9a-fA-F]{3,8}|(?i:on|off|true|false|yes|no|null)")
 """Numbers, dates, colours and switches."""
+_MEDIA_TYPE = re.compile(r"(application|audio|font|image|text|video)/[\w.+-]+(; ?charset=[\w-]+)?")
 _MAX_LENGTH = 32
 _SWITCH = re.compile(r"(?i)\W*\w?\W*\w?\W*|off|true|false|yes|null")
 _WORD = re.compile(
@@ -29,6 +30,8 @@ def is_trivial(text: str) -> bool:
     """Return whether a value tells nothing about anyone: a switch, two characters, or the time."""
     if re.fullmatch(r"\d{10}(\d{3}|\.\d+)?", text):
         return abs(int(text[:10]) - time.time()) < _YEAR_SECONDS
+    if _MEDIA_TYPE.fullmatch(text):
+        return True
     is_today = _DAY.fullmatch(text) and text.startswith(str(date.today()))
     return bool(is_today or (len(text) < _MAX_LENGTH and _SWITCH.fullmatch(text)))
 
@@ -51,7 +54,9 @@ def shape_of(text: str) -> str | None:
     """Return the template for a text, or None if no variant of it would be valid."""
     if uuid := UUID.fullmatch(text):
         return uuid[1] + DIGITS
-    if _QUANTITY.fullmatch(text):
+    # These characters are the marks of templates.
+    text = re.sub(f"[{NUMBER}-{KEY}]", "x", text)
+    if _QUANTITY.fullmatch(text) or _MEDIA_TYPE.fullmatch(text):
         return None
     if url := _URL.fullmatch(text):
         return url[1] + _numbered(url[2] or "/")

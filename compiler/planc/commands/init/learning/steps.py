@@ -13,7 +13,7 @@ from urllib.parse import quote
 from planc.commands.init.recording.exchanges import GRPC, Answer, Door
 from planc.commands.init.recording.survey.request_templates import GRPC_READ, Place, leaves
 
-_GRAPHQL_READ = re.compile(r"\s*(query\b|\{)")
+_GRAPHQL_READ = re.compile(r"(?s)\s*(query\b|fragment\b|\{)(?!.*\}\s*mutation\b)")
 _RESERVED_ESCAPE = re.compile("(?i)%(2[14-9abcf]|3[abdf]|40)")
 
 
@@ -25,6 +25,9 @@ class JsonField:
 @dataclass(frozen=True)
 class FormField:
     name: str
+    form: str = ""
+    """A regular expression for its form, if an earlier form has a field of that name too."""
+    has_lines: bool = False
 
 
 @dataclass(frozen=True)
@@ -41,6 +44,8 @@ class TextPart:
     pattern: str
     anchor: int | None = None
     is_last: bool = False
+    is_escaped: bool = False
+    """Whether the page is decoded first."""
 
 
 @dataclass(frozen=True)
@@ -230,8 +235,10 @@ class Step:
 
     @property
     def graphql(self) -> str:
-        query = self.body.get("query") if isinstance(self.body, dict) else None
-        return query.syntax if isinstance(query, Document) else ""
+        """The syntax of its document, or of all those in a batch."""
+        batch = self.body if isinstance(self.body, list) else [self.body]
+        queries = (each.get("query") for each in batch if isinstance(each, dict))
+        return "\n".join(each.syntax for each in queries if isinstance(each, Document))
 
     @property
     def body_slots(self) -> list[Slot]:

@@ -142,14 +142,17 @@ class RequestPrinter:
                 return text(before, self.extraction(step, inner), after)
             case JsonField(place):
                 return _json_field(step, place)
-            case FormField(field):
-                return call("form_field", name("text"), field)
+            case FormField(field, form, has_lines):
+                page = call("first", call("captures", name("text"), form)) if form else name("text")
+                value = call("form_field", page, field)
+                return call("crlf", value) if has_lines else value
             case HeaderPart(field, pattern):
                 header = member(name("headers"), [field])
                 return call("first", call("captures", header, pattern)) if pattern else header
-            case TextPart(pattern, anchor, is_last):
+            case TextPart(pattern, anchor, is_last, is_escaped):
                 found = numbered_text(pattern, (anchor is not None and self.number(anchor)) or "n")
-                return call("last" if is_last else "first", call("captures", text_of(step), found))
+                whole = call("unescape", text_of(step)) if is_escaped else text_of(step)
+                return call("last" if is_last else "first", call("captures", whole, found))
         raise AssertionError(source)
 
 

@@ -30,12 +30,23 @@ class SentRequest:
     """The body without its content encoding."""
 
 
+class _CompactText:
+    """A field that is stored as UTF-8. With one emoji, a string takes four bytes per character."""
+
+    def __get__(self, owner: object, _: object = None) -> str | None:
+        data: bytes | None = b"" if owner is None else vars(owner)["_text"]
+        return None if data is None else data.decode(errors="surrogatepass")
+
+    def __set__(self, owner: object, text: str | None) -> None:
+        vars(owner)["_text"] = None if text is None else text.encode(errors="surrogatepass")
+
+
 @dataclass(frozen=True)
 class Answer:
     status: int
     """0 if there was no complete response."""
     headers: Headers = ()
-    text: str | None = ""
+    text: _CompactText = _CompactText()
     """The decoded body, or None if the recording lacks it."""
 
 

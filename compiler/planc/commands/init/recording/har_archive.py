@@ -6,7 +6,7 @@ import json
 import re
 import zipfile
 import zlib
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from functools import partial
@@ -20,13 +20,15 @@ EXPORT_AGAIN = (
     "export it from the network panel of a browser, with `recordHar` of Playwright, "
     "or with `mitmdump --set hardump=FILE`"
 )
+_ENTRIES = re.compile(r'"entries"\s*:\s*\[\s*(?=\{)')
+_NEXT_ENTRY = re.compile(r"\s*,\s*")
 _BAD_ZIP = (zipfile.BadZipFile, zlib.error, EOFError, NotImplementedError, RuntimeError, ValueError)
 
 
 @dataclass(frozen=True)
 class HarArchive:
     creator: str
-    entries: list[object]
+    entries: Iterable[object]
     attachment: Callable[[str], bytes | None]
     """Returns None for a body that is missing or too large."""
 
@@ -38,7 +40,7 @@ def open_har(path: Path) -> Iterator[HarArchive]:
         _require_size(path, path.stat().st_size)
         with path.open("rb") as file:
             if not file.peek(2).startswith(b"PK"):
-                data = file.read(MAX_BYTES + 1)
+                data = file.read(path.stat().st_size or MAX_BYTES + 1)
                 yield _parsed(path, inflated(data, MAX_BYTES) or data, partial(_beside, path))
                 return
             try:
@@ -75,7 +77,7 @@ def _har_member(path: Path, archive: zipfile.ZipFile) -> zipfile.ZipInfo:
 def _parsed(path: Path, data: bytes, attachment: Callable[[str], bytes | None]) -> HarArchive:
     _require_size(path, len(data))
     try:
-        document = json.loads(_text(data), strict=False)
+        document = _outline(data)
     except json.JSONDecodeError as error:
         place = f"line {error.lineno}, column {error.colno}"
         problem = f"its JSON is invalid or incomplete at {place}" if data.strip() else "it is empty"
@@ -86,8 +88,31 @@ def _parsed(path: Path, data: bytes, attachment: Callable[[str], bytes | None]) 
         case {"log": {"entries": list(entries)} as log}:
             creator = log.get("creator")
             name = creator.get("name") if isinstance(creator, dict) else ""
-            return HarArchive(str(name), entries, attachment)
+            return HarArchive(str(name), map(_entry, entries), attachment)
     raise UsageError(f"`{path}` is not a HAR file: it has no list `log.entries`", EXPORT_AGAIN)
+
+
+def _outline(data: bytes) -> object:
+    """Parse a file, but leave each entry as its bytes. Parsed, they take many times the memory."""
+    if not json.detect_encoding(data).startswith("utf-8"):
+        data = _text(data).encode(errors="replace")
+    # In Latin-1, each character is one byte, and the syntax of JSON is that of UTF-8.
+    text, decoder, entries = data.decode("latin-1"), json.JSONDecoder(strict=False), []
+    first = found = _ENTRIES.search(text)
+    if first:
+        while found:
+            _, end = decoder.raw_decode(text, found.end())
+            entries.append(memoryview(data)[found.end() : end])
+            found = _NEXT_ENTRY.match(text, end)
+        with suppress(json.JSONDecodeError):
+            match decoder.decode(_text(data[: first.end()] + data[end:])):
+                case {"log": {"entries": []} as log}:
+                    return {"log": {**log, "entries": entries}}
+    return decoder.decode(_text(data))
+
+
+def _entry(entry: object) -> object:
+    return json.loads(_text(bytes(entry)), strict=False) if isinstance(entry, memoryview) else entry
 
 
 def _text(data: bytes) -> str:

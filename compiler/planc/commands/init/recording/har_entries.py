@@ -29,6 +29,7 @@ from planc.commands.init.recording.traffic_filter import (
 Attachment = Callable[[str], bytes | None]
 _Object = dict[str, Any]
 _URL_CHARACTERS = "!$%&'()*+,/:;=?@[]^|{}"
+_ENCODED = re.compile(r"([\w.~*+-]|%[0-9A-Fa-f]{2})*", re.ASCII)
 _LEADING_HEADERS = re.compile(rb"\AContent-Type: [^\n]+\n(Content-Length: \d+\r?\n)?\r?\n")
 """Firefox puts them into the text of a submitted form."""
 
@@ -147,7 +148,12 @@ def _form(fields: list[_Object], headers: Headers) -> tuple[bytes, Headers]:
     if media_type(headers) != "multipart/form-data":
         pairs = [(_string(each, "name"), _string(each, "value")) for each in fields]
         kind = header(headers, "content-type") or "application/x-www-form-urlencoded"
-        return urlencode(pairs, errors="replace").encode(), (*others, ("content-type", kind))
+        # Some tools decode the fields, and others do not.
+        joined, length = "&".join(map("=".join, pairs)), header(headers, "content-length")
+        is_encoded = all(_ENCODED.fullmatch(each) for pair in pairs for each in pair)
+        is_encoded &= length == str(len(joined)) if length else "%" in joined
+        body = joined if is_encoded else urlencode(pairs, errors="replace")
+        return body.encode(), (*others, ("content-type", kind))
     boundary, text = type_parameter(headers, "boundary") or "recorded-form-boundary", ""
     for each in fields:
         text += f"--{boundary}\r\nContent-Disposition: form-data; name={_quoted(each, 'name')}"
@@ -155,9 +161,18 @@ def _form(fields: list[_Object], headers: Headers) -> tuple[bytes, Headers]:
             text += f"; filename={_quoted(each, 'fileName')}"
         if kind := _string(each, "contentType"):
             text += f"\r\nContent-Type: {kind}"
-        text += f"\r\n\r\n{_string(each, 'value')}\r\n"
+        text += f"\r\n\r\n{_part_content(each)}\r\n"
     kind = f"multipart/form-data; boundary={boundary}"
     return _encoded(f"{text}--{boundary}--\r\n", ""), (*others, ("content-type", kind))
+
+
+def _part_content(field: _Object) -> str:
+    """Charles saves a binary file in Base64, without saying so."""
+    value, kind = _string(field, "value"), _string(field, "contentType")
+    if "fileName" in field and kind and not kind.startswith("text/"):
+        with suppress(ValueError):
+            return base64.b64decode(value, validate=True).decode(errors="surrogateescape")
+    return value
 
 
 def _quoted(field: _Object, key: str) -> str:

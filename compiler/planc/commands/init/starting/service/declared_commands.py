@@ -104,7 +104,9 @@ def looks_like_service(root: Path) -> bool:
 def _procfile(root: Path) -> Declared | None:
     lines = dict(re.findall(r"(?m)^[ \t]*([\w-]+)[ \t]*:[ \t]*(\S.*)", text_of(root / "Procfile")))
     lines = {name: line.strip() for name, line in lines.items()}
-    setups = [lines.pop("release")] if "release" in lines else []
+    setups = [lines.pop(each) for each in ("release", "postdeploy") if each in lines]
+    # Heroku starts these only for `heroku run`.
+    lines = {name: line for name, line in lines.items() if name not in ("console", "rake")}
     if not lines:
         return None
     web = lines.pop(WEB if WEB in lines else next(iter(lines)))

@@ -38,6 +38,10 @@ _COPIES = Path(".planc", "written")
 _PORT = {"PORT": "8000"}
 
 
+class _NoPort(NotObserved):
+    """The service has started, but has exited or does not listen."""
+
+
 def has_library(root: Path) -> bool:
     """Return whether an earlier call has written how the project's service starts."""
     path = f"{project_settings(root, BACKEND)[0].plans}/{_LIBRARY}"
@@ -88,7 +92,12 @@ class ServiceProject:
         if self._wiring is not None:
             for each in self._wiring.notes:
                 announce(f"note: {printable(each)}")
-            library = self._observed(sessions, StartLibrary(self._options, self._wiring), announce)
+            library = StartLibrary(self._options, self._wiring)
+            try:
+                library = self._observed(sessions, library, announce)
+            except NotObserved as error:
+                lines = [str(error), *map(printable, self._wiring.addresses)]
+                raise NotObserved("\n".join(lines)) from error
             project.files[self._library] = project.unsaved[self._library] = library.text()
             sessions = replace(sessions, unsaved={self._library: _built(library).text()})
         try:
@@ -108,8 +117,15 @@ class ServiceProject:
         is_expected = "PORT" in " ".join(options.commands) or (self._root / "Procfile").exists()
         library = with_port if lacks_port and is_expected else library
         announce("starting the service in a test network, on a copy of its files, to find its port")
-        ports = self._ports(sessions, library)
-        if lacks_port and not is_expected and _first(ports).number >= FIRST_RANDOM_PORT:
+        try:
+            ports = self._ports(sessions, library)
+        except _NoPort:
+            if not lacks_port or is_expected:
+                raise
+            # It is not set at first, because a recorded command may rely on the default port.
+            announce("the service opened no port, so trying again with PORT set")
+            library, ports = with_port, self._ports(sessions, _built(with_port))
+        if lacks_port and library is not with_port and _first(ports).number >= FIRST_RANDOM_PORT:
             announce(f"port {_first(ports).number} may be random, so trying again with PORT set")
             library, ports = with_port, self._ports(sessions, _built(with_port))
         for name, some in ports.items():
@@ -130,11 +146,11 @@ class ServiceProject:
         result = replace(sessions, unsaved=unsaved).run(plan, library.names)
         ports, logs = result.answer, f"its log is below {sessions.reports}"
         if not result.has_passed and result.summary and result.summary.exits:
-            raise NotObserved(_described(result.summary.exits[0], logs))
+            raise _NoPort(_described(result.summary.exits[0], logs))
         if not isinstance(ports, dict) or not result.has_passed:
             raise NotObserved(result.reason)
         if not any(ports.values()):
-            raise NotObserved(
+            raise _NoPort(
                 f"no port answered while the command ran, for at most {OPENS_WITHIN} s; {logs}"
             )
         if (first := _first(ports)).status >= 500:

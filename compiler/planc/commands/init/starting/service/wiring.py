@@ -40,6 +40,8 @@ class Wiring:
     port: int | None = None
     """The service's own port, if its settings give one."""
     notes: list[str] = field(default_factory=list)
+    addresses: list[str] = field(default_factory=list)
+    """A sentence on where each server is, for a start that fails."""
 
 
 def wire(root: Path, names: Sequence[str]) -> Wiring:
@@ -58,10 +60,13 @@ def wire(root: Path, names: Sequence[str]) -> Wiring:
         )
         # Two servers may both fall back on DATABASE_URL.
         wiring.variables |= {k: v for k, v in own.variables().items() if k not in wiring.variables}
+        variables = ", ".join(own.variables())
+        address = f"at {host}:{product.port} and at localhost:{product.port}"
+        wiring.addresses.append(f"{product.title} is {address}, and the plan sets {variables}")
         if own.guessed:
             wiring.notes.append(
                 f"no setting names the host of {product.title}, so the plan sets {own.guessed[0]}; "
-                f"the server is at {host}:{product.port} and at localhost:{product.port}"
+                f"the server is {address}"
             )
         if converted := own.converted():
             wiring.notes.append(f"the plan switches {', '.join(converted)} to {product.title}")
