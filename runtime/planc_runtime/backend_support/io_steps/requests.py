@@ -21,7 +21,9 @@ _RESP_BULK = re.compile(rb"\$(\d{1,9})\r\n")
 _TLS_RECORD = re.compile(rb"[\x14-\x17]\x03[\x00-\x04]")
 _POSTGRES_START = re.compile(rb"\0\0..(?:\0\x03\0.|\x04\xd2\x16.)", re.DOTALL)
 """The start-up message, or a request for encryption or cancellation."""
-_MYSQL_LOGIN = re.compile(rb"...\x01.{9}\0{19}", re.DOTALL)
+MYSQL_LOGIN = re.compile(rb"...\x01.{9}\0{19}", re.DOTALL)
+LAST_PREPARED = b"\xff" * 4
+"""The id by which a MariaDB client executes a statement before it knows the real id."""
 
 
 class Reader:
@@ -44,7 +46,7 @@ def reader_for(data: bytes) -> Reader:
         (_HTTP, _Http),
         (_RESP_ARRAY, _Redis),
         (_POSTGRES_START, _Postgres),
-        (_MYSQL_LOGIN, _MySql),
+        (MYSQL_LOGIN, _MySql),
     ):
         if beginning.match(data):
             return reader()
@@ -122,8 +124,6 @@ class _Postgres(_Database):
 
 
 class _MySql(_Database):
-    _LAST_PREPARED = b"\xff" * 4
-    """The id by which a MariaDB client executes a statement before it knows the real id."""
     _OTHERS = {1: "QUIT", 2: "USE", 14: "PING", 25: "DEALLOCATE", 26: "RESET", 31: "RESET"}  # noqa: RUF012
 
     def _commands(self, data: bytes) -> list[str]:
@@ -135,7 +135,7 @@ class _MySql(_Database):
             if command == 3:
                 names += _statements(body, sql_labels.MYSQL)
             elif command == 22:
-                self._prepare(self._LAST_PREPARED, _statements(body, sql_labels.MYSQL))
+                self._prepare(LAST_PREPARED, _statements(body, sql_labels.MYSQL))
                 self.awaits_reply = True
                 names.append("PREPARE")
             elif command == 23:
@@ -147,7 +147,7 @@ class _MySql(_Database):
 
     def reply(self, data: bytes) -> None:
         if self.awaits_reply and data[3:5] == b"\x01\0":
-            self._prepare(data[5:9], self._prepared[self._LAST_PREPARED])
+            self._prepare(data[5:9], self._prepared[LAST_PREPARED])
         self.awaits_reply = False
 
 

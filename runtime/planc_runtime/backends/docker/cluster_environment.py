@@ -16,8 +16,7 @@ from typing import Any
 
 from planc_runtime.backend_support.data_path import make_folder, short_data_path
 from planc_runtime.backend_support.inspection_server import InspectionServer
-from planc_runtime.backend_support.io_steps.remote_watch import RemoteStepWatch
-from planc_runtime.backend_support.io_steps.watched_world import WatchedWorld
+from planc_runtime.backend_support.io_steps.intercepted_world import InterceptedWorld
 from planc_runtime.backend_support.launch import node_coverage
 from planc_runtime.backend_support.node_inspection import InspectedNode
 from planc_runtime.backend_support.seat import require_host
@@ -69,6 +68,7 @@ from planc_runtime.interfaces.fault_rules import (
 from planc_runtime.interfaces.images import ProjectRun
 from planc_runtime.interfaces.node import Launch, Placement
 from planc_runtime.interfaces.node_commands import NODE_PROGRAMS, CommandResult, NodeCommand
+from planc_runtime.linux.host_faults import interception_needs
 from planc_runtime.linux.host_faults.fault_rule_merging import State
 from planc_runtime.linux.netns.network import TESTER
 from planc_runtime.linux.process.child_crash_evidence import confirm_crash
@@ -82,12 +82,11 @@ _STOP_TIMEOUT = 3.0
 """Seconds allowed for killing the nodes."""
 
 
-class DockerWorld(WatchedWorld):
+class DockerWorld(InterceptedWorld):
     """A `World` of containers. Create it with `open()`."""
 
     name = "docker"
     real_time = True
-    _steps: RemoteStepWatch | None = None
 
     def __init__(
         self, settings: Settings, engine: EngineClient, reaper: Reaper, options: DockerConfig
@@ -153,9 +152,10 @@ class DockerWorld(WatchedWorld):
         self.capabilities, self.missing = capabilities.detect(
             network.capabilities, network.missing, await self._engine.request(self._engine.info)
         )
-        directory, faults = self._settings.directory, self._settings.faults & self.capabilities
+        directory = self._settings.directory
+        faults = interception_needs.supported(self._settings.faults, self.capabilities)
+        self._open_watches(faults, self.now, directory)
         if AT_STEP in faults:
-            self._steps = RemoteStepWatch(self.now, directory)
             self.host(TESTER)
         self._instrumentation = Instrumentation(
             self._engine,
@@ -163,7 +163,7 @@ class DockerWorld(WatchedWorld):
             faults,
             directory,
             self._volumes.root,
-            self._steps,
+            self._interceptors(),
             coverage=self._settings.coverage,
         )
         api = ExecApi(self._engine.socket, lambda pid: network.rpc.request("kill_command", pid=pid))
@@ -462,8 +462,8 @@ class DockerWorld(WatchedWorld):
             self._reaper.disconnect()
             self._watch.close()
             self._inspections.close()
-            if self._steps is not None:
-                self._steps.close()
+            for interceptors in self._interceptors().values():
+                interceptors.close()
             if self._network is not None:
                 self._network.close()
             self._engine.close()

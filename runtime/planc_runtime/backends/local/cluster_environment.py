@@ -16,8 +16,7 @@ from random import Random
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.backend_support.data_path import make_folder, short_data_path
-from planc_runtime.backend_support.io_steps.remote_watch import RemoteStepWatch
-from planc_runtime.backend_support.io_steps.watched_world import WatchedWorld
+from planc_runtime.backend_support.io_steps.intercepted_world import InterceptedWorld
 from planc_runtime.backend_support.launch import command_line, node_coverage
 from planc_runtime.backend_support.seat import Seat, require_host
 from planc_runtime.backends.local import pause_fault
@@ -80,12 +79,11 @@ _EXIT_TIMEOUT = 0.5
 """Seconds within which killed processes must be gone, plus any time left over."""
 
 
-class LocalWorld(WatchedWorld):
+class LocalWorld(InterceptedWorld):
     """A `World` of real processes. Create it with `open()`."""
 
     name = "local"
     real_time = True
-    _steps: RemoteStepWatch | None = None
 
     def __init__(self, settings: Settings, network: Network, control: SupervisorClient) -> None:
         self.capabilities = ON_ANY_NETWORK | network.capabilities | control.capabilities
@@ -103,8 +101,9 @@ class LocalWorld(WatchedWorld):
         self._data = short_data_path(settings)
         self._loop = asyncio.get_running_loop()
         self._started_at = self._loop.time()
-        if AT_STEP in settings.faults & self.capabilities:
-            self._steps = RemoteStepWatch(self.now, settings.directory)
+        self._faults = interception_needs.supported(settings.faults, self.capabilities)
+        self._open_watches(self._faults, self.now, settings.directory)
+        if AT_STEP in self._faults:
             self.host(TESTER)
 
     @classmethod
@@ -304,13 +303,12 @@ class LocalWorld(WatchedWorld):
 
         Interception costs a few microseconds per call and must start before the first instruction.
         """
-        requested = self._settings.faults & self.capabilities
+        requested = self._faults
         seen = interception_needs.watched(requested, coverage=self._settings.coverage)
         if requested & interception_needs.FILES:
             store = str(self._store(placement.name)) if "lose_unsynced" in requested else None
             seen.update(data=str(placement.data.resolve()), store=store)
-        if self._steps is not None:
-            seen["steps"] = self._steps.settings(placement.name)
+        seen |= {key: each.settings(placement.name) for key, each in self._interceptors().items()}
         return seen or None
 
     def _store(self, node: str) -> Path:
@@ -421,8 +419,8 @@ class LocalWorld(WatchedWorld):
             # Without this, a second Ctrl-C would leave the nodes running until this process exits.
             self._control.drop()
             self._network.close()
-            if self._steps is not None:
-                self._steps.close()
+            for interceptors in self._interceptors().values():
+                interceptors.close()
             if self._sandbox is not None:
                 self._sandbox.close()
             node_coverage.tidy(self._settings.directory)

@@ -34,6 +34,7 @@ from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
 
 if TYPE_CHECKING:
     from planc_runtime.linux.host_faults.io_steps.interceptor import StepInterceptor
+    from planc_runtime.linux.host_faults.io_steps.statement_interceptor import StatementInterceptor
 
 State = dict[str, Any]
 
@@ -51,6 +52,7 @@ class HostFaultInjector:
         self._writes: WriteInterceptor | None = None
         self._free_space: FreeSpaceHandler | None = None
         self._steps: StepInterceptor | None = None
+        self._gates: list[StepInterceptor | StatementInterceptor] = []
         self._journals: list[Journal] = []
         self._rlimit_hits: RlimitHitCounter | None = None
         self._first_disk: State | None = None
@@ -68,8 +70,8 @@ class HostFaultInjector:
         directory, "store": directory or None}, and refused requests, as "exhaust_files" or
         "limit_memory". See `syscall_sets.calls_for`. A container also has "volumes", which are
         further directories with their stores, and the "mounts" of `ContainerPaths`. With
-        "steps", the node's I/O steps are reported to a `RemoteStepWatch`. For "shared", see
-        `WriteInterceptor`.
+        "steps", the node's I/O steps are reported to a `RemoteStepWatch`, and with "statements",
+        its SQL to `StatementWatches`. For "shared", see `WriteInterceptor`.
         """
         self._broker = SyscallBroker(listener)
         self._syncs = SyncHandler(self._broker, self._errors)
@@ -95,7 +97,15 @@ class HostFaultInjector:
                     self._broker, files["steps"], disks, files.get("mounts"), self._writes.refuse
                 )
                 self._errors.is_reserved = self._steps.is_holding
-                self._selector.register(self._steps, selectors.EVENT_READ)
+                self._gates.append(self._steps)
+        if files is not None and "statements" in files:
+            from planc_runtime.linux.host_faults.io_steps.statement_interceptor import (
+                StatementInterceptor,
+            )
+
+            self._gates.append(StatementInterceptor(self._broker, files["statements"]))
+        for gate in self._gates:
+            self._selector.register(gate, selectors.EVENT_READ)
         self._rlimit_hits.memory = self._memory_limited
         if self._first_disk is not None:
             self._apply_disk(self._first_disk)
@@ -132,8 +142,7 @@ class HostFaultInjector:
         waits = [self._clock.timeout(), self._throttle.timeout()]
         if self._syncs is not None:
             waits.append(self._syncs.timeout())
-        if self._steps is not None:
-            waits.append(self._steps.timeout())
+        waits += (gate.timeout() for gate in self._gates)
         return min((wait for wait in waits if wait is not None), default=None)
 
     def process_events(self, ready: Iterable[object]) -> None:
@@ -142,8 +151,8 @@ class HostFaultInjector:
             self._selector.unregister(self._broker)
         if self._syncs is not None:
             self._syncs.finish_due()
-        if self._steps is not None:
-            self._steps.process_events(is_readable=self._steps in ready)
+        for gate in self._gates:
+            gate.process_events(is_readable=gate in ready)
         self._clock.tick()
         self._throttle.tick()
 
@@ -198,11 +207,11 @@ class HostFaultInjector:
         """Finalize the counters and save the journal after the node has exited."""
         if self._syncs is not None:
             self._syncs.end()
-        if self._steps is not None:
+        for gate in self._gates:
             # A node supervisor has closed its selector by now.
             with contextlib.suppress(KeyError):
-                self._selector.unregister(self._steps)
-            self._steps.close()
+                self._selector.unregister(gate)
+            gate.close()
         for journal in self._journals:
             journal.save()
 

@@ -10,7 +10,7 @@ from __future__ import annotations
 from typing import Any
 
 from planc_vocabulary.faults import FREEZING, kinds_of
-from planc_vocabulary.io_steps import AT_STEP
+from planc_vocabulary.io_steps import AT_STEP, SQL_STATEMENTS
 
 FILES = frozenset({"fill_disk", "lose_unsynced", AT_STEP})
 """Faults that require all changes to a node's files to be intercepted."""
@@ -18,9 +18,14 @@ CLOCKS = kinds_of("clock")
 SYNCS = FILES | {"slow_disk", "fail_fsync"}
 _LIMITS = frozenset({"exhaust_files", "limit_memory"})
 """Faults whose effect is a refused request for a resource."""
-ANY = SYNCS | _LIMITS
+ANY = SYNCS | _LIMITS | {SQL_STATEMENTS}
 _NEED_SIGNALS = CLOCKS | FREEZING | {"throttle_cpu", AT_STEP}
 """Faults that stop a process, as coverage does, or that hold a read, which a signal must end."""
+
+
+def supported(faults: frozenset[str], capabilities: frozenset[str]) -> frozenset[str]:
+    """Return those of `Settings.faults` for which a world can prepare its nodes."""
+    return faults & (capabilities | {SQL_STATEMENTS} if AT_STEP in capabilities else capabilities)
 
 
 def watched(faults: frozenset[str], *, coverage: bool) -> dict[str, Any]:

@@ -104,6 +104,8 @@ class Supervisor:
         if "steps" in (message["files"] or ()):
             # Without this, each fork would import it again.
             import planc_runtime.linux.host_faults.io_steps.interceptor
+        if "statements" in (message["files"] or ()):
+            import planc_runtime.linux.host_faults.io_steps.statement_interceptor
         if message.get("seat"):
             import planc_runtime.linux.sharing.guard  # noqa: F401
         try:

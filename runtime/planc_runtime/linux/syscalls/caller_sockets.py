@@ -30,7 +30,7 @@ def duplicate_descriptor(call: Call, argument: int = 0) -> int | None:
     """Like `duplicate_socket`, for any open file. The duplicate shares its offset."""
     watched = _libc.syscall(_PIDFD_OPEN, call.thread, _PIDFD_THREAD)
     if watched < 0:
-        watched = _libc.syscall(_PIDFD_OPEN, _process_of(call.thread), 0)
+        watched = _libc.syscall(_PIDFD_OPEN, process_of(call.thread), 0)
     if watched < 0:
         return None
     try:
@@ -40,6 +40,6 @@ def duplicate_descriptor(call: Call, argument: int = 0) -> int | None:
     return None if descriptor < 0 else int(descriptor)
 
 
-def _process_of(thread: int) -> int:
+def process_of(thread: int) -> int:
     with open(f"/proc/{thread}/status", "rb") as lines:
         return next(int(line.split()[1]) for line in lines if line.startswith(b"Tgid:"))

@@ -14,8 +14,9 @@ from pathlib import Path
 
 from planc_runtime.linux.host_faults import interception_needs
 from planc_vocabulary.faults import KILLING_FAULTS
+from planc_vocabulary.io_steps import SQL_STATEMENTS
 
-_CAUSE_RECOVERY = KILLING_FAULTS | interception_needs.ANY | {"signal"}
+_CAUSE_RECOVERY = KILLING_FAULTS | (interception_needs.ANY - {SQL_STATEMENTS}) | {"signal"}
 _LARGE = 1 << 20
 _THREADS = 16
 """Concurrent syncs share the commits of the file system's journal."""

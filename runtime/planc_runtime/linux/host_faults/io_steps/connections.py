@@ -11,9 +11,9 @@ from planc_runtime.backend_support.io_steps.conversation import Conversation
 from planc_runtime.linux.syscalls.caller_sockets import duplicate_socket
 from planc_runtime.linux.syscalls.seccomp import Call
 
-_MAX_SOCKETS = 8192
+MAX_SOCKETS = 8192
 """The number of recently used sockets that are remembered. Their closing is not intercepted."""
-_INTERNET = (socket.AF_INET, socket.AF_INET6)
+INTERNET = (socket.AF_INET, socket.AF_INET6)
 
 
 @dataclass(slots=True)
@@ -35,20 +35,20 @@ class Connections:
     def listens(self, call: Call) -> None:
         """Record a call of `listen`. Connections with its local port have been accepted."""
         with require_socket(call) as listener:
-            if listener.family in _INTERNET:
+            if listener.family in INTERNET:
                 self._listening.add(listener.getsockname()[1])
 
     def of(self, name: str, call: Call, argument: int = 0) -> Socket:
         """Return what is known about the socket of a call. Raises OSError."""
         known = self._sockets.pop(name, None) or self._inspect(call, argument)
         self._sockets[name] = known
-        if len(self._sockets) > _MAX_SOCKETS:
+        if len(self._sockets) > MAX_SOCKETS:
             del self._sockets[next(iter(self._sockets))]
         return known
 
     def _inspect(self, call: Call, argument: int) -> Socket:
         with require_socket(call, argument) as found:
-            if found.family not in _INTERNET:
+            if found.family not in INTERNET:
                 return Socket()
             if found.type != socket.SOCK_STREAM:
                 return Socket(is_udp=True)

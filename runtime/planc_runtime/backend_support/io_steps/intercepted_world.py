@@ -1,0 +1,49 @@
+"""The watches of steps and of SQL statements in a world whose nodes are real processes."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from planc_runtime.backend_support.io_steps.interceptors import Interceptors
+from planc_runtime.backend_support.io_steps.remote_watch import RemoteStepWatch
+from planc_runtime.backend_support.io_steps.watched_world import WatchedWorld
+from planc_runtime.errors import NotSupported
+from planc_runtime.interfaces.backend import UNPREPARED
+from planc_vocabulary.io_steps import AT_STEP, SQL_STATEMENTS
+
+if TYPE_CHECKING:
+    from planc_runtime.backend_support.io_steps.statement_watch import StatementWatches
+    from planc_runtime.interfaces.sql_statements import StatementWatch
+
+
+class InterceptedWorld(WatchedWorld):
+    missing: dict[str, str]
+    _steps: RemoteStepWatch | None = None
+    _statements: StatementWatches | None = None
+
+    async def watch_statements(self, servers: Collection[str]) -> StatementWatch:
+        if self._statements is None:
+            reason = self.missing.get(AT_STEP, UNPREPARED)
+            raise NotSupported(self.name, "watch SQL statements", help=reason)
+        return await self._statements.watch(servers)
+
+    def _open_watches(self, faults: frozenset[str], now: Callable[[], float], folder: Path) -> None:
+        if AT_STEP in faults:
+            self._steps = RemoteStepWatch(now, folder)
+        if SQL_STATEMENTS in faults:
+            from planc_runtime.backend_support.io_steps.statement_watch import StatementWatches
+
+            self._statements = StatementWatches(now, folder)
+
+    def _interceptors(self) -> dict[str, Interceptors]:
+        """Return those of each watch, by its key for `HostFaultInjector.watch`."""
+        watches: dict[str, RemoteStepWatch | StatementWatches | None]
+        watches = {"steps": self._steps, "statements": self._statements}
+        return {key: each.interceptors for key, each in watches.items() if each is not None}
+
+    def _name_host(self, name: str, *addresses: str | None, is_node: bool = False) -> None:
+        super()._name_host(name, *addresses, is_node=is_node)
+        if self._statements is not None:
+            self._statements.add_host(name, *addresses, is_node=is_node)

@@ -1,0 +1,169 @@
+"""The watches of SQL statements in one world; see `interfaces.sql_statements`.
+
+These messages are added to those of `Interceptors`:
+
+    from it: statement          one of the statements that a call answers
+    from it: held N             that call waits for a decision
+    to it:   keep N             it will wait for a while
+    to it:   proceed N          execute it, perhaps after ending its connection
+    from it: unseen WHAT        a blind spot
+"""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Callable, Collection
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from planc_runtime.backend_support.io_steps.interceptors import Interceptor, Interceptors
+from planc_runtime.interfaces.sql_statements import SqlStatement
+
+
+@dataclass
+class _Answer:
+    """A call that waits until its last hold is released."""
+
+    interceptor: Interceptor
+    number: int
+    holds: int = 0
+    is_lost: bool = False
+
+    def leave(self, *, lose: bool) -> None:
+        self.holds -= 1
+        self.is_lost |= lose
+        if not self.holds:
+            self.interceptor.send(proceed=self.number, lose=self.is_lost)
+
+
+@dataclass(eq=False)
+class _Hold:
+    """An `AnswerHold`."""
+
+    watch: _Watch
+    is_wanted: Callable[[SqlStatement], bool]
+    statement: asyncio.Future[SqlStatement] = field(default_factory=asyncio.Future)
+    answer: _Answer | None = None
+
+    def offer(self, statement: SqlStatement, answer: _Answer) -> None:
+        try:
+            if not self.statement.done() and self.is_wanted(statement):
+                self.answer = answer
+                answer.holds += 1
+                self.statement.set_result(statement)
+        except Exception as error:
+            # The event loop would only log it, and the database would wait for good.
+            self.statement.set_exception(error)
+
+    async def reached(self) -> SqlStatement:
+        return await asyncio.shield(self.statement)
+
+    async def release(self, *, lose: bool = False) -> None:
+        if self in self.watch.holds:
+            self.watch.holds.remove(self)
+            if self.answer is not None:
+                self.answer.leave(lose=lose)
+            await self.watch.owner.interceptors.refresh()
+
+
+@dataclass(eq=False)
+class _Watch:
+    """A `StatementWatch`."""
+
+    owner: StatementWatches
+    servers: Collection[str]
+    statements: list[SqlStatement] = field(default_factory=list)
+    blind_spots: list[str] = field(default_factory=list)
+    holds: list[_Hold] = field(default_factory=list)
+
+    def clear(self) -> None:
+        self.owner.interceptors.read_all()
+        self.statements = []
+
+    async def hold(self, is_wanted: Callable[[SqlStatement], bool]) -> _Hold:
+        self.holds.append(hold := _Hold(self, is_wanted))
+        try:
+            await self.owner.interceptors.refresh()
+        except BaseException:
+            # The caller gets no handle, so nothing else could release the answer.
+            await hold.release()
+            raise
+        return hold
+
+    async def close(self) -> None:
+        self.owner.watches.discard(self)
+        for hold in list(self.holds):
+            await hold.release()
+        await self.owner.interceptors.refresh()
+
+
+class StatementWatches:
+    def __init__(self, now: Callable[[], float], directory: Path) -> None:
+        self.interceptors = Interceptors(directory / "sql.sock", self)
+        self.watches: set[_Watch] = set()
+        self._now = now
+        self._nodes: dict[str, str] = {}
+        self._other_addresses: set[str] = set()
+        self._undecided: dict[Interceptor, _Answer] = {}
+
+    def add_host(self, name: str, *addresses: str | None, is_node: bool) -> None:
+        known = set(filter(None, addresses))
+        if is_node:
+            self._nodes |= dict.fromkeys(known, name)
+        elif not known <= self._other_addresses:
+            self._other_addresses |= known
+            self.interceptors.instruct()
+
+    async def watch(self, servers: Collection[str]) -> _Watch:
+        self.watches.add(watch := _Watch(self, servers))
+        await self.interceptors.refresh()
+        return watch
+
+    def instructions(self, node: str) -> dict[str, object]:
+        holds = [hold for watch in self.watches for hold in watch.holds]
+        return {
+            "reports": bool(self.watches),
+            "stops": any(not hold.statement.done() for hold in holds),
+            "ignored": list(self._other_addresses - self._nodes.keys()),
+        }
+
+    def handle(self, interceptor: Interceptor, message: dict[str, Any]) -> None:
+        match message:
+            case {"statement": _, "call": number}:
+                if number:
+                    self._undecided.setdefault(interceptor, _Answer(interceptor, number, holds=1))
+                self._record(interceptor, message)
+            case {"held": number}:
+                answer = self._undecided.pop(interceptor)
+                answer.leave(lose=False)
+                if answer.holds:
+                    interceptor.send(keep=number)
+                    self.interceptors.instruct()
+            case {"unseen": obstacle, "address": address}:
+                self._cannot_see(interceptor.node, obstacle, address)
+
+    def _record(self, interceptor: Interceptor, message: dict[str, Any]) -> None:
+        node, is_embedded = interceptor.node, not message["address"]
+        if (sender := node if is_embedded else self._nodes.get(message["address"])) is None:
+            return
+        label, sql, changes, commits = message["statement"]
+        at = self._now() - (time.monotonic() - message["time"])
+        connection = f"{node} {message['connection']}"
+        statement = SqlStatement(sender, connection, label, sql, at, changes, commits, is_embedded)
+        for watch in self.watches:
+            if is_embedded or node in watch.servers:
+                watch.statements.append(statement)
+                for hold in watch.holds if message["call"] else ():
+                    hold.offer(statement, self._undecided[interceptor])
+
+    def _cannot_see(self, node: str, obstacle: str, address: str) -> None:
+        if address and address not in self._nodes:
+            return
+        spot = f"{self._nodes.get(address, 'a client')} reaches {node} over {obstacle}"
+        if not obstacle:
+            spot = f"a process of {node} cannot be inspected"
+        for watch in self.watches:
+            if (node in watch.servers or not obstacle) and spot not in watch.blind_spots:
+                watch.blind_spots.append(spot)

@@ -1,0 +1,24 @@
+"""A node that evaluates each request, a Python expression, in a thread of its own."""
+
+import importlib
+import socketserver
+from typing import Any
+
+NAMES: dict[str, Any] = {"load": importlib.import_module}
+
+
+class Handler(socketserver.StreamRequestHandler):
+    def handle(self) -> None:
+        try:
+            eval(self.rfile.readline(), NAMES)
+            self.wfile.write(b"done\n")
+        except Exception as error:
+            self.wfile.write(f"{type(error).__name__} {str(error)!r}\n".encode())
+
+
+class Server(socketserver.ThreadingTCPServer):
+    allow_reuse_address = True
+
+
+if __name__ == "__main__":
+    Server(("", 7101), Handler).serve_forever()

@@ -1,0 +1,226 @@
+"""The statements of real drivers are reported, and their answers held, at real databases."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import shutil
+import sys
+import tempfile
+from collections.abc import Awaitable, Callable
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from planc_runtime.engine.startup.backend_registry import find_backend
+from planc_runtime.interfaces.backend import Settings, World
+from planc_runtime.interfaces.sql_statements import StatementWatch
+from planc_runtime.testing.cluster_fixture import ClusterFixture, NoResponse
+from planc_vocabulary.io_steps import AT_STEP, SQL_STATEMENTS
+from support.docker import require_engine
+from support.stores import program
+
+pytestmark = pytest.mark.system
+
+CLIENT = (sys.executable, "-c", Path(__file__).with_name("sql_client.py").read_text())
+CERTIFICATE = """openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=db \
+    -keyout key -out cert"""
+POSTGRES = """$0 -D pg -U postgres -N -E UTF8 --no-locale
+    echo host all all all trust > pg/pg_hba.conf
+    exec $1 -D pg -F -h $2 -k '' -l --ssl_cert_file=../cert --ssl_key_file=../key"""
+MARIADB = """mkdir -p db/test
+    exec $0 --no-defaults --datadir=$PWD/db --socket=socket --bind-address=$1 --skip-grant-tables \
+    --skip-name-resolve --innodb-log-file-size=4M --ssl-cert=$PWD/cert --ssl-key=$PWD/key"""
+VARIANTS = pytest.mark.parametrize(
+    ("backend", "faults"),
+    [
+        ("local", set()),
+        pytest.param("local", {AT_STEP}, marks=pytest.mark.nightly),
+        pytest.param("docker", set(), marks=pytest.mark.nightly),
+    ],
+)
+
+
+class System(ClusterFixture):
+    """The node `web` with the cursors `a` and `b`, and perhaps the server `db`."""
+
+    watch: StatementWatch
+
+    async def serve(self, user: str, script: str, *programs: str) -> str:
+        await self.create("db")
+        node = self.node("db")
+        address = node.placement.address
+        argv = ("sh", "-ec", f"{CERTIFICATE}\n{script}", *map(program, programs), address)
+        if os.geteuid() == 0:
+            shutil.chown(self.data("db"), user)
+            argv = ("setpriv", "--reuid", user, *argv)
+        await node.start(replace(self.launch("db"), argv=argv, entry=None))
+        return address
+
+    async def connect(self, expression: str) -> None:
+        cursors = f"(a := {expression}.cursor()), (b := {expression}.cursor())"
+        while (answer := await self.request("web", cursors)) != "done":
+            assert answer.startswith("OperationalError"), answer
+            assert self.node("db").exit_status is None, self.node("db").log.read()
+            await asyncio.sleep(0.1)
+
+    async def do(self, expression: str) -> None:
+        assert await self.request("web", expression) == "done"
+
+    def send(self, sql: str, cursor: str = "a") -> asyncio.Future[str]:
+        return asyncio.ensure_future(self.request("web", f"{cursor}.execute({sql!r})"))
+
+    async def seen(self, *texts: str) -> str:
+        """Execute texts, and list all new labels, with + for a change and ! for a commit."""
+        for sql in texts:
+            await self.send(sql)
+        found = [s.label + "+" * s.changes + "!" * s.commits for s in self.watch.statements]
+        self.watch.clear()
+        return ", ".join(found)
+
+
+def run(backend: str, faults: set[str], test: Callable[[System], Awaitable[None]]) -> None:
+    async def main(world: World) -> bool:
+        if AT_STEP in world.capabilities:
+            async with asyncio.timeout(90):
+                system = System(world)
+                await system.start("web", argv=CLIENT, entry=None)
+                await test(system)
+        return AT_STEP in world.capabilities
+
+    if backend == "docker":
+        require_engine()
+    # The server's user cannot enter pytest's folders.
+    with tempfile.TemporaryDirectory() as folder:
+        os.chmod(folder, 0o755)
+        settings = Settings(1, Path(folder), faults=frozenset({SQL_STATEMENTS, *faults}))
+        if not find_backend(backend).execute(settings, main):
+            pytest.skip("this host cannot intercept statements")
+
+
+async def check_transactions(system: System) -> None:
+    seen, insert = system.seen, "/* why */ insert into jars values ({})".format
+    assert await seen("select 1", insert(1), insert(1)) == "INSERT jars+!, INSERT jars+"
+    assert await seen("begin", insert(2), "rollback") == "BEGIN, INSERT jars+, ROLLBACK"
+    assert await seen("begin", "select * from jars", "commit") == "BEGIN, SELECT jars, COMMIT"
+    assert await seen("begin", insert(2), "savepoint s", insert(2), "rollback to s", "commit") == (
+        "BEGIN, INSERT jars+, SAVEPOINT, INSERT jars+, ROLLBACK, COMMIT!"
+    )
+    await system.do("a.execute('select * from jars where md5(%s) is null', ['x' * 3000000])")
+    assert await seen("delete from jars returning repeat('x', 99999)") == (
+        "SELECT jars, DELETE jars+!"
+    )
+
+
+async def check_holds(system: System, label: str) -> None:
+    for lose in (False, True):
+        hold = await system.watch.hold(lambda statement: statement.label == label)
+        first = system.send("select repeat('x', 99999), count(*) from jars")
+        assert (await hold.reached()).sender == "web"
+        assert await system.send("select * from jars", "b") == "done"
+        assert not first.done()
+        await hold.release(lose=lose)
+        assert (await first).split()[0] == ("OperationalError" if lose else "done")
+        assert [each.label for each in system.watch.statements] == [label, label]
+        system.watch.clear()
+    await check_kill(system, label)
+
+
+async def check_kill(system: System, label: str, sql: str = "select * from jars") -> None:
+    hold = await system.watch.hold(lambda statement: statement.label == label)
+    request = system.send(sql, "b")
+    await hold.reached()
+    await system.node("web").kill()
+    await hold.release()
+    with pytest.raises(NoResponse):
+        await request
+    await system.restart("web", argv=CLIENT, entry=None)
+    system.watch.clear()
+
+
+async def check_tls(system: System, connect: str) -> None:
+    assert not system.watch.blind_spots
+    await system.connect(connect)
+    system.watch.clear()
+    await check_holds(system, "TLS")
+    assert system.watch.blind_spots == ["web reaches db over TLS"]
+
+
+@VARIANTS
+def test_postgres(backend: str, faults: set[str]) -> None:
+    async def test(system: System) -> None:
+        address = await system.serve("postgres", POSTGRES, "initdb", "postgres")
+        connect = f"load('psycopg').connect('host={address} user=postgres %s', autocommit=True)"
+        prepared = "a.execute('delete from jars where id = %s', [1], prepare=True)"
+        await system.connect(connect % "sslmode=disable")
+        await system.send("create table jars (id int primary key)")
+        await system.do(prepared)
+        system.watch = await system.world.watch_statements(["db"])
+
+        await system.do(prepared)
+        assert system.watch.statements[0].sql == "delete from jars where id = $1"
+        await system.do(prepared.replace("a.", "b."))
+        assert await system.seen() == "DELETE jars+!, DELETE jars+!"
+        await check_transactions(system)
+        assert await system.seen("with d as (delete from jars) select 2") == "DELETE jars+!"
+        assert await system.seen("begin; delete from jars; commit") == "DELETE jars+!"
+        assert "!" not in await system.seen("begin", "delete from jars", "wrong", "commit")
+        await system.send("begin")
+        await system.do("a.executemany('insert into jars values (%s)', zip(range(2000)))")
+        assert await system.seen("commit") == f"BEGIN, {'INSERT jars+, ' * 2000}COMMIT!"
+        await check_holds(system, "SELECT jars")
+        await check_tls(system, connect % "sslmode=require")
+
+    run(backend, faults, test)
+
+
+@VARIANTS
+def test_mariadb(backend: str, faults: set[str]) -> None:
+    async def test(system: System) -> None:
+        address = await system.serve("mysql", MARIADB, "mariadbd")
+        connect = f"load('pymysql').connect(host='{address}', user='u', database='test', %s)"
+        await system.connect(connect % "autocommit=True, ssl_disabled=True")
+        await system.send("create table jars (id int primary key)")
+        system.watch = await system.world.watch_statements(["db"])
+
+        await check_transactions(system)
+        # The packets of one of these results end with the number 0.
+        long = [f"select * from seq_1_to_{rows}" for rows in range(250, 256)]
+        assert (await system.seen(*long)).count("SELECT") == len(long)
+        insert = "insert into jars values (1) returning id"
+        assert await system.seen("set autocommit = 0", insert, "commit") == (
+            "SET, INSERT jars+, COMMIT!"
+        )
+        await check_holds(system, "SELECT jars")
+        await check_tls(system, connect % "ssl={'verify_mode': False}")
+
+    run(backend, faults, test)
+
+
+@VARIANTS
+@pytest.mark.parametrize("journal", ["delete", "wal"])
+def test_sqlite(backend: str, faults: set[str], journal: str) -> None:
+    async def test(system: System) -> None:
+        connect = "load('sqlite3').connect('db', timeout=60, isolation_level=None, %s)"
+        connect %= "check_same_thread=False"
+        await system.connect(connect)
+        await system.send(f"pragma journal_mode = {journal}")
+        await system.send("create table jars (id int primary key)")
+        system.watch = await system.world.watch_statements([])
+
+        hold = await system.watch.hold(lambda statement: True)
+        first = system.send("insert into jars values (1)")
+        assert (await hold.reached()).is_embedded
+        assert await system.send("insert into jars values (1)", "b") == "done"
+        assert not first.done()
+        await hold.release()
+        assert (await first).startswith("IntegrityError")
+        assert await system.seen("select * from jars where id = 0") == "BEGIN, BEGIN, COMMIT+!"
+
+        await check_kill(system, "COMMIT", "insert into jars values (2)")
+        await system.connect(connect)
+        assert await system.seen("select * from jars where id = 0") == ""
+        assert await system.seen("delete from jars where id = 2") == "BEGIN, COMMIT+!"
+
+    run(backend, faults, test)
