@@ -81,6 +81,12 @@ class Fitter:
                 )
         script.one_time = [e for e in script.one_time if any(e < w.index for w in self.writes)]
 
+    @property
+    def harmful(self) -> set[Step]:
+        """The writes that may end the session, change the account or empty the database."""
+        others = (e for e in self._script.steps if not e.is_read and e not in self.writes)
+        return {each for each in others if _is_disruptive(each) or self._changes_account(each)}
+
     def _is_needed(self, step: Step) -> bool:
         return any(step.index in each.needs for each in self._script.steps[step.index :])
 

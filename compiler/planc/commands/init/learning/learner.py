@@ -18,6 +18,7 @@ from planc.commands.init.learning.read_back_lists import (
     listing_of_change,
 )
 from planc.commands.init.learning.replay import RATE_WINDOW, Refusal, Replayer, Visit
+from planc.commands.init.learning.shared_session import SessionReplay
 from planc.commands.init.learning.steps import MadeUp, Step
 from planc.commands.init.learning.stores.system_stores import SystemStores
 from planc.commands.init.learning.value_probes import ValueProbes
@@ -131,7 +132,7 @@ class Learner:
         return found[0] & found[1]
 
     def prepare(self, stores: SystemStores, *, has_worker: bool) -> None:
-        self._has_worker = has_worker
+        self._stores, self._has_worker = stores, has_worker
         self._trials = WriteTrials(
             self._replayer, self._fitter.writes, stores, has_worker=has_worker
         )
@@ -171,6 +172,10 @@ class Learner:
             else:
                 whom = " to another client" * lesson.has_cookies
                 left_out.append((step, f"no table and no recorded read shows its effect{whom}"))
+        if self._stores.databases:
+            repeatable = list(writes.values())
+            lesson.session = SessionReplay(self._replayer, repeatable, self._fitter.harmful).session()
+            lesson.has_cookies |= lesson.session.has_cookies
         if self._concealment:
             self._conceal(self._concealment, private)
         has_update = any(self._script.subject(each.step) is not None for each in lesson.writes)
@@ -187,11 +192,12 @@ class Learner:
     def _conceal(self, concealment: Concealment, private: Sequence[str]) -> None:
         lesson = self.lesson
         probes = ValueProbes(self._replayer, concealment)
-        probes.probe_rest([e.step for e in lesson.writes], [*lesson.checked_steps, *lesson.reads])
+        sent = [*lesson.checked_steps, *lesson.reads, *lesson.session.steps]
+        probes.probe_rest([each.step for each in lesson.writes], sent)
         concealment.finish()
         self._script.credentials = concealment.secrets
         hidden = [*private, *concealment.private_values()]
-        for write in lesson.writes:
+        for write in {*lesson.writes, *lesson.session.writes}:
             write.withhold(partial(occurs_in, secrets=hidden))
 
     def _showing(self, write: Write, visit: Visit) -> Iterator[tuple[Write, ReadBack]]:

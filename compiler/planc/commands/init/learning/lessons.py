@@ -116,6 +116,44 @@ class Write:
             self.reads[at] = replace(read, states=tuple(states))
 
 
+@dataclass(frozen=True)
+class SessionCall:
+    step: Step
+    write: Write | None
+    pages: tuple[int, ...] = ()
+    """The reads that go with each attempt, because their tokens may work only once."""
+
+
+@dataclass
+class SharedSession:
+    """The recorded requests that succeed in order, on the records that they create."""
+
+    calls: list[SessionCall] = field(default_factory=list)
+    refused: list[tuple[Step, str]] = field(default_factory=list)
+    """The other writes, and the reads that failed only in the plan, each with the reason."""
+    has_cookies: bool = False
+
+    @property
+    def steps(self) -> list[int]:
+        return [each.step.index for each in self.calls]
+
+    @property
+    def writes(self) -> list[Write]:
+        return [each.write for each in self.calls if each.write]
+
+    def without(self, step: Step, reason: str) -> SharedSession:
+        """Return the session without a step, and without those that need it."""
+        gone, calls, refused = set[int](), [], [*self.refused]
+        for each in self.calls:
+            if each.step is step or each.step.needs & gone:
+                gone.add(each.step.index)
+                cause = reason if each.step is step else f"it needs {step.label}"
+                refused.append((each.step, cause))
+            else:
+                calls.append(each)
+        return replace(self, calls=calls, refused=refused)
+
+
 @dataclass
 class Lesson:
     """The result for the requests of one session."""
@@ -137,6 +175,8 @@ class Lesson:
     job_seconds: float = 0.0
     is_recorded: bool = False
     """Whether its values are a user's, and not guessed."""
+    session: SharedSession = field(default_factory=SharedSession)
+    """It is empty without a database whose contents planc can compare."""
 
     @property
     def checked_steps(self) -> list[int]:

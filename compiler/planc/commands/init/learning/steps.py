@@ -14,6 +14,8 @@ from planc.commands.init.recording.exchanges import GRPC, Answer, Door
 from planc.commands.init.recording.survey.request_templates import GRPC_READ, Place, leaves
 
 _GRAPHQL_READ = re.compile(r"(?s)\s*(query\b|fragment\b|\{)(?!.*\}\s*mutation\b)")
+_GRAPHQL_FIELD = re.compile(r"(?:\b(?:query|mutation)\b[^{(]*(?:\([^)]*\))?|^)\s*\{\s*(?:\w+\s*:\s*)?(\w+)")
+_XML_METHOD = re.compile(r"<methodName>\s*([\w.]+)|:Body\b[^>]*>\s*<(?:\w+:)?(\w+)")
 _RESERVED_ESCAPE = re.compile("(?i)%(2[14-9abcf]|3[abdf]|40)")
 
 
@@ -274,7 +276,20 @@ class Step:
 
     @property
     def label(self) -> str:
-        return f"{self.method} {self.route}"
+        return f"{self.method} {self.route} {self.operation}".rstrip()
+
+    @property
+    def operation(self) -> str:
+        """The name of what a GraphQL or RPC request selects at its path, such as `addBird`."""
+        if isinstance(self.body, Document):
+            pieces = (e if isinstance(e, str) else _word_of(e) for e in self.body.pieces)
+            found = _XML_METHOD.search("".join(pieces))
+            return found[found.lastindex or 0] if found else ""
+        if found := _GRAPHQL_FIELD.search(self.graphql):
+            return found[1]
+        fields = self.body if isinstance(self.body, dict) and self.encoding is Encoding.JSON else {}
+        is_rpc = "jsonrpc" in fields or "params" in fields
+        return _word_of(fields.get("method" if is_rpc else "operationName"))
 
 
 @dataclass
@@ -339,6 +354,11 @@ def slots_of(pieces: Iterable[object]) -> Iterator[Slot]:
             yield from slots_of(each.pieces)
         elif isinstance(each, Slot):
             yield each
+
+
+def _word_of(value: object) -> str:
+    """Return a value that is one of the application's own words, and so no secret."""
+    return str(value.recorded) if isinstance(value, Slot) and value.is_choice else ""
 
 
 def anchor_of(origin: Origin | Repeat) -> int | None:

@@ -116,7 +116,7 @@ class WriteTrials:
                 tuple(each.numbers[subject] for each in trial.done if subject is not None),
                 is_private,
             )
-            write = Write(step, _acknowledgement([each.pages[step.index] for each in trial.done]))
+            write = Write(step, acknowledgement_of([each.pages[step.index] for each in trial.done]))
             write.footprint = self._stores.footprint(replays, self._before, trial.early, settled)
             found = [each for read in trial.reads for each in read.results()]
             # An update may move its record to another key.
@@ -153,7 +153,7 @@ class WriteTrials:
         return changed - began
 
 
-def _acknowledgement(pages: Sequence[Page]) -> Acknowledgement:
+def acknowledgement_of(pages: Sequence[Page]) -> Acknowledgement:
     if not pages[0].is_ok:
         paths = [urlsplit(each.location).path.split("/") for each in pages]
         # An id may be the same in all replays, and another one in a fresh system.

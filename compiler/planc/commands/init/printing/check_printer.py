@@ -35,8 +35,8 @@ class Readers:
         self.clients: dict[Reader, Client] = {}
         """Those that the plan declares, and does not get from a library."""
 
-    def call(self, query: Query, argument: str = "") -> str:
-        """Declare a query, and return its call. `argument` is the value of its parameter `n`."""
+    def call(self, query: Query, write: str, argument: str = "") -> str:
+        """Declare a query for a write's checks, and return its call. `argument` is its `n`."""
         reader, group = query.reader, self._names.group(query.reader.service)
         if reader.use:
             self._draft.uses.append(reader.use)
@@ -47,7 +47,9 @@ class Readers:
             self.clients[reader] = Client(name, reader.protocol, group, [*reader.settings])
             self._draft.clients.append(self.clients[reader])
         client = self.clients[reader]
-        name = client.declare(query.name, f"({'n' if argument else ''}) {query.action}")
+        text = f"({'n' if argument else ''}) {query.action}"
+        known = next((name for name, each in client.texts.items() if each == text), "")
+        name = known or client.declare(query.name, text, [f"after_{write}"])
         return client.call(name, argument)
 
 
@@ -57,14 +59,16 @@ class CheckPrinter:
     ) -> None:
         self._session, self._write, self._step, self._readers = session, write, write.step, readers
         self._client = session.client(write.step.door)
-        self._operation = f"{self._client.name}.{session.operation(write.step)}"
+        self._name = session.operation(write.step)
+        self._operation = f"{self._client.name}.{self._name}"
         is_deferred = has_worker or write.is_late or write.step.answer.status == 202
         self.seconds = _BACKGROUND_BOUND if is_deferred else _BOUND
 
     def checks(self) -> Iterator[Check]:
         marks = self._write.footprint.marks
         for mark in marks:
-            by, rows = self._row(mark.row, self._number_of(mark)), self._readers.call(mark.rows)
+            by = self._row(mark.row, self._number_of(mark))
+            rows = self._readers.call(mark.rows, self._name)
             if mark.is_late and not mark.is_removed:
                 claim = f"leads to {mark.description}"
                 yield self._check(self._appears(by, "at least", rows), claim, is_wait=True)
@@ -133,7 +137,9 @@ class CheckPrinter:
         )
         noun = operation_name(session.script, step).removeprefix("get_")
         name = f"{verb}_{noun}_done" if read.is_late and read.states else f"{verb}_{noun}"
-        return self._client.request(name, [*names, "n"], session.action(step), returns=result)
+        action, after = session.action(step), [f"after_{self._name}"]
+        name += f"_{after[0]}" if read.states and not read.is_late else ""
+        return self._client.request(name, [*names, "n"], action, after, returns=result)
 
     def _read(self, read: ReadBack) -> tuple[str, str]:
         """Return the call of a read for each write, and the name of the number that it seeks."""
@@ -149,7 +155,7 @@ class CheckPrinter:
 
     def _agreement(self, read: ReadBack, mark: Mark) -> Check:
         shown, number = self._read(read)
-        stored = self._readers.call(mark.has_row, number)
+        stored = self._readers.call(mark.has_row, self._name, number)
         condition = f"{shown} agrees with {stored} for each {self._operation}"
         return self._check(condition, f"is shown by {read.step.label} as it is stored")
 
@@ -165,8 +171,8 @@ class CheckPrinter:
     def _list(self, listing: Listing, rows: n.Expr) -> str:
         """Declare the read of a list, such as `list_notes`, and return its call."""
         action = self._session.action(listing.step, listing.query)
-        name = self._client.request(f"list_{noun_of(listing.step)}s", [], action, returns=rows)
-        return self._client.call(name)
+        name, after = f"list_{noun_of(listing.step)}s", [f"after_{self._name}"]
+        return self._client.call(self._client.request(name, [], action, after, returns=rows))
 
     def _listing(self, listing: Listing) -> Iterator[Check]:
         step, place = listing.step, f"a row in {listing.step.label}"

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+import itertools
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from enum import Enum, auto
 from typing import Any
@@ -13,6 +14,12 @@ from planc.syntax import nodes as n
 from planc.syntax.printer import printed
 from planc.syntax.printer.generated_nodes import GENERATED
 from planc.syntax.printer.generated_nodes import name as name_node
+
+
+def free_name(proposal: str, qualifiers: Sequence[str], is_free: Callable[[str], bool]) -> str:
+    """Return a proposal, or else a variant that says how it differs. A number says nothing."""
+    endings = itertools.chain(qualifiers, ["again", "once_more"], itertools.count(4))
+    return next(filter(is_free, itertools.chain([proposal], (f"{proposal}_{e}" for e in endings))))
 
 
 @dataclass
@@ -27,15 +34,19 @@ class Client:
     texts: dict[str, str] = field(default_factory=dict)
     """The text of each operation after its name, by name."""
 
-    def declare(self, proposal: str, text: str) -> str:
+    def declare(self, proposal: str, text: str, qualifiers: Sequence[str] = ()) -> str:
         """Return the name that the operation got."""
-        name, count = proposal, 1
-        while self.texts.setdefault(name, text) != text:
-            name = f"{proposal}_{(count := count + 1)}"
+        name = free_name(proposal, qualifiers, lambda each: self.texts.get(each, text) == text)
+        self.texts[name] = text
         return name
 
     def request(
-        self, proposal: str, parameters: Sequence[str], action: n.Action, **clauses: Any
+        self,
+        proposal: str,
+        parameters: Sequence[str],
+        action: n.Action,
+        qualifiers: Sequence[str] = (),
+        **clauses: Any,
     ) -> str:
         """Declare a request. A parameter may have a role, as in `other n`.
 
@@ -45,7 +56,7 @@ class Client:
         names = tuple(name_node(each) for _, _, each in words)
         roles = tuple(name_node(role) if role else None for role, _, _ in words)
         node = n.Operation(GENERATED, name_node(proposal), names, action, roles, **clauses)
-        return self.declare(proposal, printed(node).removeprefix(proposal))
+        return self.declare(proposal, printed(node).removeprefix(proposal), qualifiers)
 
     def flow(
         self, name: str, numbers: Sequence[str], steps: Sequence[str], returns: str = ""
@@ -97,6 +108,16 @@ class Probe:
         return self.text
 
 
+@dataclass(frozen=True)
+class ExploredCall:
+    text: str
+    lesson: Lesson
+    step: Step
+
+    def __str__(self) -> str:
+        return self.text
+
+
 class Moment(Enum):
     START = auto()
     """One at a time before the load, while a list has room and no other write refreshes it."""
@@ -125,7 +146,7 @@ class Check:
         return self.text
 
 
-Line = str | Probe | Check
+Line = str | Probe | Check | ExploredCall
 """A line of a plan. A probe or a check keeps its type, so that a result leads back to it."""
 
 
@@ -149,6 +170,8 @@ class Draft:
     probes: list[Probe] = field(default_factory=list)
     listed: list[ListedWrite] = field(default_factory=list)
     checks: list[Check] = field(default_factory=list)
+    explored: list[Line] = field(default_factory=list)
+    """The block of `explore together`."""
     variables: dict[str, str] = field(default_factory=dict)
     """The variables of the environment that it needs, each with its recorded value."""
     recorded_steps: list[Step] = field(default_factory=list)

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-import itertools
 from collections.abc import Iterator, Mapping, Sequence
+from functools import partial
 
 from planc.commands.init.learning.lessons import Lesson, Write
 from planc.commands.init.learning.steps import (
@@ -15,8 +15,8 @@ from planc.commands.init.learning.steps import (
     anchor_of,
     slots_of,
 )
-from planc.commands.init.printing.draft import Client, Draft
-from planc.commands.init.printing.operation_names import noun_of, operation_name, value_name
+from planc.commands.init.printing.draft import Client, Draft, free_name
+from planc.commands.init.printing.operation_names import differences, noun_of, operation_name, value_name
 from planc.commands.init.printing.request_printer import RequestPrinter
 from planc.syntax import nodes as n
 from planc.syntax.printer import printed
@@ -33,8 +33,9 @@ class FlowValues:
     def __init__(self, lesson: Lesson, reads: Sequence[Step], draft: Draft) -> None:
         self.lesson, self.script, self.draft = lesson, lesson.script, draft
         script = self.script
-        self.writes = {each.step.index: each for each in lesson.writes}
+        self.writes = {each.step.index: each for each in (*lesson.session.writes, *lesson.writes)}
         ends = [*lesson.checked_steps, *(each.index for each in reads)]
+        ends += lesson.session.steps if lesson.session.writes else ()
         self.repeated = [script.steps[each] for each in script.closure(ends, without=script.once)]
         self.once = [script.steps[each] for each in script.closure(script.once) if ends]
         if lesson.is_recorded:
@@ -54,8 +55,9 @@ class FlowValues:
                 giver = self.script.steps[given.step]
                 name = value_name(slot, giver, is_in_path=slot in slots_of(step.path))
                 taken = {text for each, text in self._names.items() if each.step in related}
-                names = itertools.chain([name], (f"{name}_{n}" for n in itertools.count(2)))
-                self._names[given] = next(each for each in names if each not in taken)
+                qualifiers = [f"of_{noun_of(giver)}"] * (noun_of(giver) not in name)
+                qualifiers.append(f"for_{operation_name(self.script, step)}")
+                self._names[given] = free_name(name, qualifiers, partial(_is_outside, taken))
 
     def name(self, step: Step, value: Value) -> str:
         """Return the name of a value within the operation for a step."""
@@ -69,21 +71,25 @@ class FlowValues:
         twins = [
             e for e in self.repeated if e.index < index and e.has_number and noun_of(e) == noun
         ]
-        return f"{noun}_n{len(twins) + 1 if twins else ''}"
+        return f"{_ordinal(len(twins))}{noun}_n"
 
     def gives(self, step: Step) -> list[Given]:
         return [each for each in self._names if each.step == step.index]
 
-    def parameters(self, step: Step, *, is_check: bool = False) -> list[Value]:
-        """Return what an operation takes. A read that checks a write returns none of its values."""
+    def sent(self, step: Step, *, is_check: bool = False) -> list[Value]:
+        """Return what a request needs. A read that checks a write returns none of its values."""
         once, is_repeated = self.script.once, step in self.repeated
         found: list[Value] = [e for e in _givens_of(step) if e.step not in once or not is_repeated]
         found += (e.origin.step for e in step.slots if isinstance(e.origin, Unique))
         anchors = () if is_check else map(anchor_of, self.gives(step))
         found += (each for each in anchors if each is not None)
-        if write := self.writes.get(step.index):
+        return [each for each in found if each not in once]
+
+    def parameters(self, step: Step, *, is_check: bool = False) -> list[Value]:
+        found = self.sent(step, is_check=is_check)
+        if (write := self.writes.get(step.index)) and write in self.lesson.writes:
             found += self._for_checks(write)
-        found = [each for each in dict.fromkeys(found) if each not in once]
+        found = [each for each in dict.fromkeys(found) if each not in self.script.once]
         return sorted(found, key=lambda each: (isinstance(each, int), each == step.index))
 
     def _for_checks(self, write: Write) -> Iterator[Value]:
@@ -99,7 +105,7 @@ class FlowValues:
     def in_result(self, given: Given, result: str = "") -> n.Expr:
         """Return a value of a response, as in `result.note_id`, by default within a flow."""
         giver = self.script.steps[given.step]
-        return self._part(result or self._result(giver), given, self.gives(giver))
+        return self._part(result or self.result_name(giver), given, self.gives(giver))
 
     def _part(self, result: str, given: Given, returned: Sequence[Given]) -> n.Expr:
         return member(name_node(result), [self._names[given]] if returned[1:] else [])
@@ -115,29 +121,33 @@ class FlowValues:
             return "n" if value == last.index else self._number_name(value)
         return printed(self.in_result(value))
 
-    def _result(self, step: Step) -> str:
+    def result_name(self, step: Step) -> str:
         if not (gives := self.gives(step))[1:]:
             return self._names[gives[0]]
         steps = (*self.once, *self.repeated)
         names = {e: operation_name(self.script, e) for e in steps if self.gives(e)[1:]}
         twins = [e for e, name in names.items() if name == names[step] and e.index < step.index]
-        return f"{names[step].removeprefix('get_')}_answer{len(twins) + 1 if twins else ''}"
+        return f"{_ordinal(len(twins))}{names[step].removeprefix('get_')}_answer"
 
     def call_step(self, step: Step, operation: str, last: Step, *, keeps: bool = True) -> str:
         """Return the step of a flow that calls an operation, and that names its result."""
         arguments = ", ".join(self.in_flow(each, last) for each in self.parameters(step))
-        let = f"let {self._result(step)} = " if keeps and self.gives(step) else ""
+        let = f"let {self.result_name(step)} = " if keeps and self.gives(step) else ""
         return f"{let}call {operation}({arguments})"
 
     def declare(
-        self, client: Client, step: Step, action: n.Action, suffix: str = "", **clauses: object
+        self, client: Client, step: Step, action: n.Action, **clauses: object
     ) -> str:
         """Declare the operation for a step, and return its name, such as `create_note`."""
         names = {each: self.name(step, each) for each in self.parameters(step)}
         parameters = [f"other {name}" if e == step.index else name for e, name in names.items()]
         values = {e: self.printer(step).extraction(step, e.source) for e in self.gives(step)}
-        name = operation_name(self.script, step) + suffix
-        return client.request(name, parameters, action, returns=self.returned(values), **clauses)
+        name = operation_name(self.script, step)
+        earlier = (e for e in self.repeated if e.index < step.index)
+        qualifiers = differences(step, [e for e in earlier if operation_name(self.script, e) == name])
+        qualifiers += (f"for_{self._names[each]}" for each in values)
+        returns = self.returned(values)
+        return client.request(name, parameters, action, qualifiers, returns=returns, **clauses)
 
     def printer(self, step: Step, *, is_account: bool = False) -> RequestPrinter:
         def number(index: int) -> str | None:
@@ -155,6 +165,15 @@ class FlowValues:
     def _secret(self, credential: Credential) -> n.Expr:
         self.draft.variables[credential.variable] = credential.recorded
         return member(name_node("env"), [credential.variable])
+
+
+def _ordinal(earlier: int) -> str:
+    words = ("", "second_", "third_", "fourth_")
+    return words[earlier] if earlier < len(words) else f"no{earlier + 1}_"
+
+
+def _is_outside(taken: set[str], name: str) -> bool:
+    return name not in taken
 
 
 def _givens_of(step: Step) -> list[Given]:

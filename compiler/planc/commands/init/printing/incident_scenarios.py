@@ -54,6 +54,8 @@ class Exercise:
     listed: Sequence[ListedWrite] = ()
     transactional: frozenset[str] = frozenset()
     """The SQL databases with a footprint. Other stores may lose a write in a crash by default."""
+    explored: frozenset[str] = frozenset()
+    """Those whose answers `explore together` loses for each checked write."""
 
 
 class IncidentScenarios:
@@ -93,7 +95,8 @@ class IncidentScenarios:
         self.use = f'use "{library.PATH}"' + (f" as {alias}" if alias else "")
         self._prefix = alias and f"{alias}."
         self._patience, self._set_up = names.unique("patience"), names.unique("set_up")
-        self._recovery, self._checks = names.unique("recovery"), names.unique("final_checks")
+        self._recovery = names.unique("everything_works")
+        self._checks = names.unique("no_write_is_lost")
         self._service, self._incident = names.unique("target"), names.unique("incident")
         self._callers_name = names.unique("callers")
         self._load = ", ".join(exercise.workloads)
@@ -165,11 +168,12 @@ class IncidentScenarios:
 
     def lines(self) -> Iterator[Line]:
         exercise = self._exercise
-        yield from self._patience_lines()
+        yield from (*self._dependency_scenario(), *self._service_scenario(), "")
+        yield from self.patience_lines()
         if self._set_up_steps()[1:]:
-            yield from (f"fault {self._set_up} {{", *self._set_up_steps(), "}", "")
+            yield from (f"steps {self._set_up} {{", *self._set_up_steps(), "}", "")
         yield "# What works before an incident must work after it. `ready` runs the healthcheck."
-        yield from (f"fault {self._recovery} {{", *self._probes())
+        yield from (f"steps {self._recovery} {{", *self._probes())
         if self._own:
             services = self._names.groups(self._own)
             yield f"{self._prefix}{library.REPAIR}([{services}], {self._patience})"
@@ -177,7 +181,7 @@ class IncidentScenarios:
         if self._has_checks:
             yield "# Nothing that was acknowledged is lost, repeated or undone."
             yield from (
-                f"fault {self._checks} {{",
+                f"steps {self._checks} {{",
                 *_together(exercise.waits),
                 *_together(exercise.checks),
             )
@@ -187,13 +191,11 @@ class IncidentScenarios:
             yield from (*exercise.gaps, "}", "")
         for each in self._own_faults.values():
             yield from (*each.lines(self._service, self._callers_name), "")
-        yield from self._dependency_scenario()
-        yield from self._service_scenario()
 
     def trial_lines(self) -> Iterator[Line]:
         """Yield a scenario without faults, in which no failure hides another."""
         exercise = self._exercise
-        yield from self._patience_lines()
+        yield from self.patience_lines()
         yield from ('scenario "the plan passes without faults" {', "stress off")
         yield from (*self._set_up_steps(), *self._probes())
         yield from [f"run {self._load} for {_TRIAL_LOAD}"] if self._load else ()
@@ -203,13 +205,15 @@ class IncidentScenarios:
     def _has_checks(self) -> bool:
         return any((self._exercise.waits, self._exercise.checks, self._exercise.gaps))
 
-    def _patience_lines(self) -> Iterator[str]:
+    def patience_lines(self) -> Iterator[str]:
         yield "# The time in which the stack must recover from an incident."
         yield from (f"let {self._patience} = {self._patience_seconds()}s", "")
 
+    def set_up_lines(self) -> list[str]:
+        return [f"wait until {each} within {self._patience}" for each in self._exercise.set_up]
+
     def _set_up_steps(self) -> list[Line]:
-        steps = [f"wait until {each} within {self._patience}" for each in self._exercise.set_up]
-        return [*steps, *map(self._eventually, self._exercise.first)]
+        return [*self.set_up_lines(), *map(self._eventually, self._exercise.first)]
 
     def _eventually(self, condition: Line) -> Line:
         text = f"eventually within {self._patience} {condition}"

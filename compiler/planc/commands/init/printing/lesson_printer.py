@@ -9,6 +9,7 @@ from planc.commands.init.learning.lessons import Lesson
 from planc.commands.init.learning.steps import Script, Step
 from planc.commands.init.printing.check_printer import CheckPrinter, Readers
 from planc.commands.init.printing.draft import Check, Draft, Probe, Workload
+from planc.commands.init.printing.overlap_printer import OverlapPrinter
 from planc.commands.init.printing.probe_printer import ProbePrinter
 from planc.commands.init.printing.session_printer import SessionPrinter
 from planc.commands.init.printing.stack_names import StackNames
@@ -55,6 +56,8 @@ def add_lesson(
         loads.setdefault((step.door, False), []).append(_Share(name, 1, _CLIENTS))
         rows = " has count(json) > 0" if step.index in lesson.filled else ""
         draft.probes.append(Probe(session.client(step.door).call(name) + rows, lesson, step.index))
+    if lesson.session.writes:
+        draft.explored += OverlapPrinter(session, names).lines()
     for (door, is_slow), shares in loads.items():
         clients, think = max(each.clients for each in shares), THINK_SECONDS
         if is_slow:

@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-import re
+from collections.abc import Sequence
 
 from planc.commands.init.learning.nouns import ID, VERBS, path_noun, path_words, snake_case
 from planc.commands.init.learning.steps import Script, Slot, Step, slots_of
 from planc.commands.init.learning.stores.tables import singular
 from planc.commands.init.recording.exchanges import GRPC
-from planc.commands.init.recording.survey.request_templates import LOGIN
+from planc.commands.init.recording.survey.request_templates import LOGIN, leaves
 
 _METHODS = {"POST": "create", "PUT": "update", "PATCH": "update", "DELETE": "delete"}
-_GRAPHQL_FIELD = re.compile(r"\{\s*(\w+)")
 _MAX_LENGTH = 32
 
 
@@ -30,7 +29,7 @@ def operation_name(script: Script, step: Step) -> str:
         return "log_in" if is_login else f"post_{noun_of(step)}"
     if "_" in (own := _own_name(step)):
         return own
-    if own and step.graphql:
+    if own and step.operation:
         return f"{'get' if step.is_read else 'send'}_{own}"
     words, noun = path_words(step.path), noun_of(step)
     last = words[-1] if words else ""
@@ -53,6 +52,20 @@ def operation_name(script: Script, step: Step) -> str:
     return f"{'set' if is_new_key else _METHODS.get(step.method, 'send')}_{noun}"
 
 
+def differences(step: Step, others: Sequence[Step]) -> list[str]:
+    """Return the words of a request that others with its name lack, such as a field's name."""
+    shared = {word for each in others for word in _words(each)}
+    return [each for each in _words(step) if each not in shared and 0 < len(each) <= _MAX_LENGTH]
+
+
+def _words(step: Step) -> list[str]:
+    slots = [*(each for _, each in step.query), *step.body_slots]
+    choices = (str(each.recorded) for each in slots if each.is_choice)
+    fields = (key for place, _ in leaves(step.body) for key in place if isinstance(key, str))
+    others = (*choices, *fields, *(each.name for each in slots), step.method)
+    return [*path_words(step.path), *map(snake_case, others)]
+
+
 def value_name(slot: Slot, giver: Step, *, is_in_path: bool) -> str:
     """Return a name of at least two words, which cannot hide a keyword or a response's field."""
     name = snake_case(slot.name)[:_MAX_LENGTH].rstrip("_")
@@ -62,10 +75,9 @@ def value_name(slot: Slot, giver: Step, *, is_in_path: bool) -> str:
 
 
 def _own_name(step: Step) -> str:
-    field = _GRAPHQL_FIELD.search(step.graphql)
     method = str(step.path[0]).rpartition(".")[2] if step.method == GRPC else ""
-    name = snake_case(step.name or method or (field[1] if field else ""))
-    return name if len(name) <= _MAX_LENGTH else ""
+    name = snake_case(step.name or method or step.operation)
+    return name if len(name) <= _MAX_LENGTH or step.operation else ""
 
 
 def _ends_with_id(step: Step) -> bool:

@@ -62,6 +62,8 @@ def _exercised(plan: StackPlan) -> Iterator[str]:
     for lesson in facts.lessons:
         if once := [lesson.script.steps[each].label for each in lesson.script.once]:
             yield f"once in each scenario: {_some(once)}"
+    if writes := [each.step.label for e in facts.lessons for each in e.session.writes]:
+        yield f"requests that overlap or stop half-way, in the first scenario: {_some(writes)}"
     for api in facts.assumed:
         labels = _some(each.label for each, _ in api.requests)
         yield f"on {plan_name(api.door.service)}:{api.door.port}, from {api.source}: {labels}"
@@ -78,6 +80,12 @@ def _unchecked(plan: StackPlan) -> Iterator[str]:
     for label, reason in (each for lesson in facts.lessons for each in lesson.left_out):
         reasons[reason].append(f"another {label}" if label in checked else label)
     yield from (f"{_some(labels)}: {reason}" for reason, labels in reasons.items())
+    for lesson in facts.lessons:
+        for step, reason in lesson.session.refused:
+            if step.label not in dict(lesson.left_out):
+                yield f"overlaps with {step.label}: on the shared records, {reason}"
+    if facts.writes and not any(e.session.calls or e.session.refused for e in facts.lessons):
+        yield "requests that overlap: that needs an SQL database or MongoDB that planc can read"
     for lesson, write in ((e, write) for e in facts.lessons for write in e.writes):
         label, marks, listing = write.step.label, write.footprint.marks, write.listing
         yield from (f"{label}: {each}" for each in write.footprint.left_out)
@@ -138,7 +146,8 @@ def _gaps(plan: StackPlan) -> Iterator[str]:
             yield f"  {each.write.step.label} {each.claim}: {each.failure}"
     was_recorded = not plan.facts.entries and any(e.left_out for e in plan.facts.lessons)
     if any(each.failure for each in plan.draft.checks):
-        yield "  that happened without any fault, so suspect a bug, such as a race between writers"
+        yield "  these checks failed without any fault, and are comments in the plan"
+        yield "  either the application has a bug, or the check does not fit it"
     if not plan.draft.checks and was_recorded:
         yield "  the recorded writes could not be replayed, for the reasons above"
     if not plan.draft.checks:

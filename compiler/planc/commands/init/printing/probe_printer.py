@@ -182,7 +182,8 @@ class ProbePrinter:
         if listing.column is not None:
             column = call("str", optional_field(step, listing.column))
             times = call("count", call("captures", column, text(N)))
-        return self._client.request(f"times_listed_{noun_of(step)}", ["n"], action, returns=times)
+        name, write = f"times_listed_{noun_of(step)}", self._session.operation(self._step)
+        return self._client.request(name, ["n"], action, [f"after_{write}"], returns=times)
 
     def _count(self, listing: Listing, number_of: int, wanted: int, name: str) -> str:
         sent = f"call {self._counter(listing)}({self._session.in_flow(number_of, self._step)})"

@@ -65,11 +65,11 @@ class SessionPrinter(FlowValues):
     def action(self, step: Step, query: str = "", *end: n.Expr) -> n.Action:
         return self.printer(step).action(step, self._shared_headers(step.door), query, *end)
 
-    def operation(self, step: Step, suffix: str = "") -> str:
+    def operation(self, step: Step) -> str:
         """Declare the operation for a step, and return its name."""
         write, action = self.writes.get(step.index), self.action(step)
         unknown = doubt(step, write.acknowledgement) if write else None
-        return self.declare(self.client(step.door), step, action, suffix, unknown_when=unknown)
+        return self.declare(self.client(step.door), step, action, unknown_when=unknown)
 
     def flow(
         self,
@@ -91,9 +91,11 @@ class SessionPrinter(FlowValues):
         numbers = sorted(each for each in values if isinstance(each, int))
         if not steps and not after:
             return self.operation(last), len(numbers)
-        # The checks of a write must not see the records that a flow goes on to change.
-        operations = [self.operation(e, "_first" if e.index in self.writes else "") for e in steps]
-        lines = [self.call_step(*each, last) for each in zip(steps, operations, strict=True)]
+        lines = []
+        for step in steps:
+            # The checks of a write must not see the records that a flow goes on to change.
+            role = " as setup" if self.writes.get(step.index) in self.lesson.writes else ""
+            lines.append(self.call_step(step, self.operation(step), last) + role)
         pause = _BEFORE_FORM if all(each.is_read for each in steps) else _BEFORE_CHANGE
         lines += [*before, f"wait {pause}"] if steps and pauses else before
         lines += [self.call_step(last, self.operation(last), last, keeps=keeps), *after]

@@ -27,6 +27,9 @@ class StackNames:
     def groups(self, services: Iterable[str]) -> str:
         return ", ".join(map(self.group, services))
 
+    def is_free(self, name: str) -> bool:
+        return name not in self._taken
+
     def unique(self, name: str) -> str:
         while name in self._taken:
             name += "_"

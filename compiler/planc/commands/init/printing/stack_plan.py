@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator
 
 from planc.commands.init.printable_text import printable
 from planc.commands.init.printing.assumed_printer import add_assumed_api
@@ -10,6 +10,7 @@ from planc.commands.init.printing.check_printer import Readers
 from planc.commands.init.printing.draft import Check, Draft, Line, Moment
 from planc.commands.init.printing.incident_scenarios import Exercise, IncidentScenarios
 from planc.commands.init.printing.lesson_printer import add_lesson
+from planc.commands.init.printing.overlap_printer import overlap_scenario
 from planc.commands.init.printing.stack_names import StackNames
 from planc.commands.init.starting.stack_facts import StackFacts, long_running
 from planc.commands.init.trying.verdict_gaps import verdict_gaps
@@ -31,6 +32,10 @@ class StackPlan:
             add_assumed_api(draft, api, names)
         self.checks = [each for each in draft.checks if not each.failure]
         self.gaps = verdict_gaps(facts, draft)
+        transactional = frozenset(each.service for each in readers.clients)
+        is_explored = all({*each.writes} <= {*each.session.writes} for each in facts.lessons)
+        # SQLite is part of the service that gets the requests.
+        servers = transactional - {each.step.door.service for each in facts.writes}
         exercise = Exercise(
             set_up=draft.set_up,
             workloads=[each.name for each in draft.workloads],
@@ -43,7 +48,8 @@ class StackPlan:
             reached=frozenset(facts.reached),
             first=self._checks_at(Moment.START),
             listed=draft.listed,
-            transactional=frozenset(each.service for each in readers.clients),
+            transactional=transactional,
+            explored=servers if is_explored else frozenset(),
         )
         self.scenarios = IncidentScenarios(stack, facts, names, exercise)
 
@@ -58,27 +64,35 @@ class StackPlan:
         failed = [each for each in self.draft.checks if each.failure]
         comments = ["# These checks failed without any fault. After a fix, add them to the others:"]
         comments += (comment(f"  {each.text}") for each in failed)
-        lines = self._lines(use, [*comments, ""] if failed else [], self.scenarios.lines())
-        return "\n".join(map(str, lines))
+        scenarios = [*self._overlaps(), *self.scenarios.lines(), *[*comments, ""] * bool(failed)]
+        return "\n".join(map(str, self._lines(use, scenarios)))
+
+    def _overlaps(self, limit: str = "") -> list[Line]:
+        calls = self.draft.explored
+        return overlap_scenario(self.scenarios.set_up_lines(), calls, limit) if calls else []
 
     def trial_lines(self, use: str) -> list[Line]:
-        """Return the plan without its faults, with exactly one item for each line."""
-        found: list[Line] = []
-        for each in self._lines(use, (), self.scenarios.trial_lines()):
-            found += each.split("\n") if isinstance(each, str) else [each]
-        return found
+        """Return the plan without its faults."""
+        return list(self._lines(use, self.scenarios.trial_lines()))
 
-    def _lines(
-        self, use: str, comments: Sequence[str], scenarios: Iterable[Line]
-    ) -> Iterator[Line]:
+    def session_lines(self, use: str) -> list[Line]:
+        """Return a plan that only sends the calls of `explore together` in order."""
+        return list(self._lines(use, [*self._overlaps("for 0s"), *self.scenarios.patience_lines()]))
+
+    def _lines(self, use: str, scenarios: Iterable[Line]) -> Iterator[Line]:
+        """Yield exactly one item for each line, so that a result leads back to its item."""
+        for each in self._parts(use, scenarios):
+            yield from each.split("\n") if isinstance(each, str) else [each]
+
+    def _parts(self, use: str, scenarios: Iterable[Line]) -> Iterator[Line]:
         draft = self.draft
         yield from ('plan "The stack recovers from incidents and keeps its writes"', "")
         yield from (self._names.aliased(use), self.scenarios.use, *dict.fromkeys(draft.uses), "")
+        yield from scenarios
         for name in self.facts.jobs:
             yield comment(f"Delete this if {name} is not meant to exit.")
             yield from (f"extend {self._names.group(name)} {{", "job", "}", "")
+        yield from (line for each in draft.workloads for line in each.lines())
         if draft.variables:
             yield f"# A run takes {' and '.join(draft.variables)} from the environment."
         yield from (line for each in draft.clients for line in each.lines())
-        yield from (line for each in draft.workloads for line in each.lines())
-        yield from (*comments, *scenarios)

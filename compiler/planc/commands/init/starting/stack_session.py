@@ -21,7 +21,7 @@ from planc.pipeline.build import Build
 from planc.pipeline.lint_driver import EditedInputs
 from planc.syntax.printer import literal
 from planc_formats.compose.stack import Stack, plan_name
-from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
+from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.products import PRODUCTS
 
 
@@ -45,6 +45,10 @@ class SessionResult:
     @property
     def has_passed(self) -> bool:
         return self.summary is not None and self.summary.verdict is ScenarioVerdict.PASSED
+
+    @property
+    def results(self) -> list[ExpectationSummary]:
+        return self.summary.expectations if self.summary else []
 
     def error(self, stack: Stack) -> NotObserved:
         exits = dict(exits_of(self.summary, stack)) if self.summary else {}

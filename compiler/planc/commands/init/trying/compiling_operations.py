@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
+from planc.commands.init.learning.lessons import SharedSession
 from planc.commands.init.learning.steps import Step
 from planc.commands.init.recording.survey.request_templates import Request
 from planc.commands.init.starting.stack_facts import StackFacts
@@ -28,10 +29,11 @@ def without_broken_operations(
         return facts
     operations: list[_Operation] = [each.step for each in facts.writes]
     operations += (lesson.script.steps[each] for lesson in facts.lessons for each in lesson.reads)
+    operations += (each.step for lesson in facts.lessons for each in lesson.session.calls)
     operations += (request for each in facts.assumed for request, _ in each.requests)
     kept: list[_Operation] = []
     broken = []
-    for each in operations:
+    for each in dict.fromkeys(operations):
         if error := error_of(_with_only(facts, [*kept, each])):
             broken.append((each, f"a plan cannot express it: {error}"))
         else:
@@ -45,11 +47,18 @@ def without_broken_operations(
     return found
 
 
+def _session_with_only(session: SharedSession, kept: Sequence[_Operation]) -> SharedSession:
+    for step in [each.step for each in session.calls if each.step not in kept]:
+        session = session.without(step, "a plan cannot express it")
+    return session
+
+
 def _with_only(facts: StackFacts, kept: Sequence[_Operation]) -> StackFacts:
     lessons = [
         replace(
             lesson,
             writes=[each for each in lesson.writes if each.step in kept],
+            session=_session_with_only(lesson.session, kept),
             reads={
                 at: each for at, each in lesson.reads.items() if lesson.script.steps[at] in kept
             },

@@ -5,35 +5,73 @@ from __future__ import annotations
 import os
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
+from typing import TypeVar
 
 from planc.commands.init.learning.lessons import Lesson
-from planc.commands.init.printing.draft import Check, Line, Moment, Probe
+from planc.commands.init.printing.draft import Check, ExploredCall, Line, Moment, Probe
 from planc.commands.init.printing.stack_plan import StackPlan
 from planc.commands.init.starting.stack_facts import StackFacts
-from planc.commands.init.starting.stack_session import StackSessions
+from planc.commands.init.starting.stack_session import SessionResult, StackSessions
 from planc_runtime.results.summary import ExpectationSummary
 from planc_runtime.results.verdict_rule import Result
 
 _ROUNDS = 2
+_PlanOf = Callable[[StackFacts], StackPlan]
+_Line = TypeVar("_Line")
 
 
 def try_plan(
-    sessions: StackSessions, use: str, plan: StackPlan, plan_of: Callable[[StackFacts], StackPlan]
+    sessions: StackSessions, use: str, plan: StackPlan, plan_of: _PlanOf
 ) -> None:
     """Remove from a plan's facts what does not pass, and give them to `plan_of` after each change.
 
     Raises NotObserved.
     """
+    _try_checks(sessions, use, _try_session(sessions, use, plan, plan_of), plan_of)
+
+
+def _try_session(sessions: StackSessions, use: str, plan: StackPlan, plan_of: _PlanOf) -> StackPlan:
+    """Leave out the calls of `explore together` that fail in order. A run stops at the first."""
+    while plan.draft.explored:
+        lines = plan.session_lines(use)
+        result = run_lines(sessions, lines, plan.draft.variables)
+        calls = [(e, r) for e, r in failures_of(lines, result.results) if isinstance(e, ExploredCall)]
+        if not calls:
+            if not result.has_passed:
+                plan.facts.warnings.append(f"`explore together` did not pass: {result.reason}")
+            break
+        call, found = calls[0]
+        reason = f"it failed on a fresh system: {measured(found)}"
+        call.lesson.session = call.lesson.session.without(call.step, reason)
+        plan = plan_of(plan.facts)
+    return plan
+
+
+def run_lines(
+    sessions: StackSessions, lines: Sequence[object], variables: Mapping[str, str]
+) -> SessionResult:
+    with _environment(variables):
+        return sessions.run(lambda _: "\n".join(map(str, lines)))
+
+
+def failures_of(
+    lines: Sequence[_Line], results: Sequence[ExpectationSummary]
+) -> list[tuple[_Line | None, ExpectationSummary]]:
+    """Return the results that did not pass, each after its line."""
+    by_location = {f"survey.plan:{number}": each for number, each in enumerate(lines, 1)}
+    return [(by_location.get(e.line), e) for e in results if e.result is not Result.PASSED]
+
+
+def _try_checks(sessions: StackSessions, use: str, plan: StackPlan, plan_of: _PlanOf) -> None:
     for left in reversed(range(_ROUNDS)):
         if not (plan.draft.probes or plan.checks):
             return
         lines = plan.trial_lines(use)
-        with _environment(plan.draft.variables):
-            result = sessions.run(lambda _, lines=lines: "\n".join(map(str, lines)))  # type: ignore[misc]
+        result = run_lines(sessions, lines, plan.draft.variables)
         if result.has_passed:
             sessions.forget()
             return
-        results = result.summary.expectations if result.summary else []
+        results = result.results
         # A scenario that ended early has not tried the rest.
         count = len(plan.draft.probes) + len(plan.checks)
         is_settled = prune(lines, results) and len(results) >= count
@@ -47,25 +85,24 @@ def try_plan(
 
 def prune(lines: Sequence[Line], results: Sequence[ExpectationSummary]) -> bool:
     """Remove the operations and the checks that did not pass. Return whether there were any."""
-    by_location = {f"survey.plan:{number}": each for number, each in enumerate(lines, 1)}
-    failures = [(by_location.get(e.line), e) for e in results if e.result is not Result.PASSED]
+    failures = failures_of(lines, results)
     probes = [(line, found) for line, found in failures if isinstance(line, Probe)]
     checks = [(line, found) for line, found in failures if isinstance(line, Check)]
     for probe, found in probes:
         if probe.lesson:
-            _leave_out(probe.lesson, probe.step, f"it failed on a fresh system: {_measured(found)}")
+            _leave_out(probe.lesson, probe.step, f"it failed on a fresh system: {measured(found)}")
     # If a write itself fails, its probes fail too, and its final checks have no verdict.
     final = [(e, found) for e, found in checks if e.moment in (Moment.WAIT, Moment.END)]
     for check, found in checks:
         if found.result is Result.FAILED:
-            check.write.failed[check.claim] = _measured(found)
+            check.write.failed[check.claim] = measured(found)
         elif not any(e.write is check.write and f.result is Result.FAILED for e, f in final):
-            reason = f"its check had no verdict on a fresh system: {_measured(found)}"
+            reason = f"its check had no verdict on a fresh system: {measured(found)}"
             _leave_out(check.lesson, check.write.step.index, reason)
     return bool(probes or checks)
 
 
-def _measured(found: ExpectationSummary) -> str:
+def measured(found: ExpectationSummary) -> str:
     return (found.measured or "".join(found.evidence[:1]) or "no result").partition("\n")[0]
 
 

@@ -25,9 +25,8 @@ def _gaps(facts: StackFacts, draft: Draft) -> Iterator[str]:
     yield from facts.doubts
     yield from (each for entry in facts.entries for each in entry.doubts)
     yield from (each for lesson in facts.lessons for each in lesson.doubts)
-    failed = {each.write.step.label: each.failure for each in draft.checks if each.failure}
-    for label, failure in failed.items():
-        yield f"the checks of {label} passing without faults, instead of {failure}"
+    for check in (each for each in draft.checks if each.failure):
+        yield f"a run without faults in which {check.write.step.label} passes its checks"
 
 
 def _is_valid(request: Request) -> bool:

@@ -63,6 +63,11 @@ class SystemStores:
         """Whether a database has been found. A later snapshot may find the first one."""
         return bool(self._stores)
 
+    @property
+    def databases(self) -> set[str]:
+        """The services with SQL tables or with collections of MongoDB."""
+        return {each.service for each in self._stores.values() if not each.is_secondary}
+
     def snapshot(self, numbers: Collection[int]) -> Snapshot:
         """Return the rows with some numbers, and those that may be linked to them."""
         found = self._snapshot(numbers)
