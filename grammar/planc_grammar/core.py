@@ -15,12 +15,12 @@ def _words(text: str) -> frozenset[str]:
 
 
 CORE = _words("""
-    acknowledged agrees alias allow and appears as at auth build by call cases catches client
+    acknowledged agrees alias allow and appears as at auth build by call catches client
     clients cluster command connect cookies crash depends each else env eventually every exactly
-    expect extend false fault flow for form from has header history if in is job json keys least
+    expect explore extend false flow for form from has header history if in is job json keys least
     let library lose lost mix most no nodes none of ok on once or over pause plan plant port ports
     python query rate reached ready restart returns run sandbox scenario service set setup start
-    stop stress tcp then think timeout together true unknown unsynced until use wait when with
+    steps stop stress tcp then think timeout together true unknown unsynced until use wait when with
     within without workload write writes
 """)
 
@@ -43,7 +43,7 @@ EXTENSIONS = (
     _extension(
         "scenario settings",
         "README",
-        "about covers mortal only owner seed severity simulator skip tags",
+        "about cases covers mortal only owner seed severity simulator skip tags",
     ),
     _extension("known bugs", "README", "xfail"),
     _extension(
@@ -60,7 +60,7 @@ EXTENSIONS = (
     _extension(
         "client and workload settings",
         "clients",
-        "absent operations route size steps unique",
+        "absent operations route size unique",
     ),
     _extension(
         "control flow",
@@ -70,9 +70,9 @@ EXTENSIONS = (
     ),
     _extension("generated values", "statements", "like unlike values"),
     _extension("upgrades", "statements", "back roll upgrade"),
-    _extension("state machines", "statements", "explore initial machine state"),
+    _extension("state machines", "statements", "initial machine state"),
     _extension("SQL schedules", "statements", "given play schedule showing"),
-    _extension("node faults", "faults", "all any child heal others resume send"),
+    _extension("node faults", "faults", "all any child fault heal others resume send"),
     _extension(
         "network faults",
         "faults",

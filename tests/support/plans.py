@@ -102,6 +102,7 @@ _DECLARATIONS = (
     "client",
     "workload",
     "fault_declaration",
+    "steps_declaration",
     "mock",
     "machine",
 )

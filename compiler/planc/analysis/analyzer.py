@@ -225,7 +225,8 @@ class Analyzer:
         return m.Let(span=node.span, key=symbol.key, name=symbol.name, value=value)
 
     def fault(self, symbol: Symbol, node: n.FaultDeclaration) -> m.FaultDeclaration:
-        body = SettingsBlock(self.resolver, f"the fault `{symbol.name}`", ())
+        noun = "fault" if node.is_fault else "block"
+        body = SettingsBlock(self.resolver, f"the {noun} `{symbol.name}`", ())
         body.unique(node.parameters, f"{body.what} declares the parameter")
         names = {each.id: Local("parameter", "any", each.span) for each in node.parameters}
         scope = Scope(symbol.file, dict(names))

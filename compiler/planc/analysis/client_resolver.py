@@ -17,7 +17,7 @@ from planc.analysis.auth_token_resolver import (
 from planc.analysis.call_resolver import CallResolver, with_words
 from planc.analysis.dialogue_resolver import dialogue
 from planc.analysis.expression_resolver import ExpressionResolver
-from planc.analysis.flow_resolver import flow
+from planc.analysis.flow_resolver import flow, with_setup_copies
 from planc.analysis.http_status_resolver import declared_statuses
 from planc.analysis.operation_checks import check_verbs_and_roles
 from planc.analysis.operation_role_inference import infer_semantics, shape, unique_parameters
@@ -78,7 +78,7 @@ class _ClientResolver:
         cookies = cookies or (self.logs_in_once and shares_cookies(token, self.calls))
         self.has_jar = cookies and node.protocol == "http"
         sent_token = None if token and self.calls.returns_nothing(token) and cookies else token
-        operations = self.operations()
+        operations = with_setup_copies(self.operations())
         headers = (*self.headers(sent_token), *self.basic())
         return m.Client(
             span=node.span,

@@ -11,6 +11,8 @@ from planc.analysis.settings_reader import SettingsBlock
 from planc.syntax import nodes as n
 from planc_vocabulary.protocols import Protocol
 
+_AS_SETUP = " as setup"
+
 
 def flow(
     client: SettingsBlock, protocol: Protocol, node: n.Flow, outer: Scope
@@ -34,6 +36,13 @@ def flow(
     return m.Flow(span=node.span, steps=tuple(steps)), scope
 
 
+def with_setup_copies(operations: tuple[m.Operation, ...]) -> tuple[m.Operation, ...]:
+    """Add the operations that flows call `as setup`, under names that no check can select."""
+    called = {name for each in operations for name in each.calls}
+    copies = (each.changed(name=each.name + _AS_SETUP) for each in operations)
+    return (*operations, *(each for each in copies if each.name in called))
+
+
 def _call(client: SettingsBlock, protocol: Protocol, node: n.FlowCall, scope: Scope) -> m.FlowCall:
     resolver = client.resolver
     arguments = tuple(resolver.analyse(each, scope) for each in node.arguments)
@@ -54,7 +63,7 @@ def _call(client: SettingsBlock, protocol: Protocol, node: n.FlowCall, scope: Sc
         until = condition(resolver, node.until, inner, "the condition after `until`")
     return m.FlowCall(
         span=node.span,
-        operation=node.operation.id,
+        operation=node.operation.id + _AS_SETUP * node.is_setup,
         arguments=arguments,
         name=node.name.id if node.name else None,
         until=until,

@@ -805,6 +805,7 @@ class FlowCall(Node):
     until: Expr | None = None
     every: Expr | None = None
     within: Expr | None = None
+    is_setup: bool = False
 
 
 class FlowExpect(Node):
@@ -998,6 +999,8 @@ class FaultDeclaration(Node):
     name: Name
     parameters: tuple[Name, ...]
     body: tuple[Statement, ...]
+    is_fault: bool = True
+    """False if it is declared with `steps`."""
 
 
 class Mock(Node):

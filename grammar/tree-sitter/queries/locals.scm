@@ -1,4 +1,4 @@
-[(file) (fault_declaration) (scenario) (block) (operation)] @local.scope
+[(file) (fault_declaration) (steps_declaration) (scenario) (block) (operation)] @local.scope
 
 (let . (name) @local.definition.var)
 (parameters (name) @local.definition.parameter)
@@ -9,6 +9,7 @@
 (machine . (name) @local.definition.type)
 (workload . (name) @local.definition.type)
 (fault_declaration . (name) @local.definition.function)
+(steps_declaration . (name) @local.definition.function)
 (operation . (name) @local.definition.method)
 (use (name) @local.definition.import)
 

@@ -148,7 +148,7 @@ def test_the_plan_passes(project: Path, capfd: pytest.CaptureFixture[str]) -> No
     status = main(["run", "--on", "local"])
 
     out = capfd.readouterr().out
-    assert (status, "3 passed" in out) == (0, True), out
+    assert (status, "2 passed" in out) == (0, True), out
 
 
 def test_every_keyword_has_a_meaning_and_an_example(monkeypatch: pytest.MonkeyPatch) -> None:

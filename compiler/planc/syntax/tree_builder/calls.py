@@ -126,6 +126,10 @@ class Calls(Expressions):
         name, operation, arguments, *poll = children
         return n.FlowCall(span, name, operation, arguments or (), *poll)
 
+    def flow_setup_call(self, span: Span, children: Children) -> n.FlowCall:
+        name, operation, arguments = children
+        return n.FlowCall(span, name, operation, arguments or (), is_setup=True)
+
     def flow_expect(self, span: Span, children: Children) -> n.FlowExpect:
         return n.FlowExpect(span, *children)
 

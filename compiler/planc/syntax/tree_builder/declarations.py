@@ -338,6 +338,9 @@ class Declarations(Statements):
 
     # --- faults, mocks, state machines, scenarios ---
 
+    def steps_declaration(self, span: Span, children: Children) -> n.FaultDeclaration:
+        return n.FaultDeclaration(span, children[0], children[1] or (), children[2], is_fault=False)
+
     def fault_declaration(self, span: Span, children: Children) -> n.FaultDeclaration:
         return n.FaultDeclaration(span, children[0], children[1] or (), children[2])
 

@@ -174,7 +174,9 @@ class Learner:
                 left_out.append((step, f"no table and no recorded read shows its effect{whom}"))
         if self._stores.databases:
             repeatable = list(writes.values())
-            lesson.session = SessionReplay(self._replayer, repeatable, self._fitter.harmful).session()
+            lesson.session = SessionReplay(
+                self._replayer, repeatable, self._fitter.harmful
+            ).session()
             lesson.has_cookies |= lesson.session.has_cookies
         if self._concealment:
             self._conceal(self._concealment, private)

@@ -14,7 +14,9 @@ from planc.commands.init.recording.exchanges import GRPC, Answer, Door
 from planc.commands.init.recording.survey.request_templates import GRPC_READ, Place, leaves
 
 _GRAPHQL_READ = re.compile(r"(?s)\s*(query\b|fragment\b|\{)(?!.*\}\s*mutation\b)")
-_GRAPHQL_FIELD = re.compile(r"(?:\b(?:query|mutation)\b[^{(]*(?:\([^)]*\))?|^)\s*\{\s*(?:\w+\s*:\s*)?(\w+)")
+_GRAPHQL_FIELD = re.compile(
+    r"(?:\b(?:query|mutation)\b[^{(]*(?:\([^)]*\))?|^)\s*\{\s*(?:\w+\s*:\s*)?(\w+)"
+)
 _XML_METHOD = re.compile(r"<methodName>\s*([\w.]+)|:Body\b[^>]*>\s*<(?:\w+:)?(\w+)")
 _RESERVED_ESCAPE = re.compile("(?i)%(2[14-9abcf]|3[abdf]|40)")
 

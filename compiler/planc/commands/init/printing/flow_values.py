@@ -16,7 +16,12 @@ from planc.commands.init.learning.steps import (
     slots_of,
 )
 from planc.commands.init.printing.draft import Client, Draft, free_name
-from planc.commands.init.printing.operation_names import differences, noun_of, operation_name, value_name
+from planc.commands.init.printing.operation_names import (
+    differences,
+    noun_of,
+    operation_name,
+    value_name,
+)
 from planc.commands.init.printing.request_printer import RequestPrinter
 from planc.syntax import nodes as n
 from planc.syntax.printer import printed
@@ -135,16 +140,16 @@ class FlowValues:
         let = f"let {self.result_name(step)} = " if keeps and self.gives(step) else ""
         return f"{let}call {operation}({arguments})"
 
-    def declare(
-        self, client: Client, step: Step, action: n.Action, **clauses: object
-    ) -> str:
+    def declare(self, client: Client, step: Step, action: n.Action, **clauses: object) -> str:
         """Declare the operation for a step, and return its name, such as `create_note`."""
         names = {each: self.name(step, each) for each in self.parameters(step)}
         parameters = [f"other {name}" if e == step.index else name for e, name in names.items()]
         values = {e: self.printer(step).extraction(step, e.source) for e in self.gives(step)}
         name = operation_name(self.script, step)
         earlier = (e for e in self.repeated if e.index < step.index)
-        qualifiers = differences(step, [e for e in earlier if operation_name(self.script, e) == name])
+        qualifiers = differences(
+            step, [e for e in earlier if operation_name(self.script, e) == name]
+        )
         qualifiers += (f"for_{self._names[each]}" for each in values)
         returns = self.returned(values)
         return client.request(name, parameters, action, qualifiers, returns=returns, **clauses)

@@ -20,9 +20,7 @@ _PlanOf = Callable[[StackFacts], StackPlan]
 _Line = TypeVar("_Line")
 
 
-def try_plan(
-    sessions: StackSessions, use: str, plan: StackPlan, plan_of: _PlanOf
-) -> None:
+def try_plan(sessions: StackSessions, use: str, plan: StackPlan, plan_of: _PlanOf) -> None:
     """Remove from a plan's facts what does not pass, and give them to `plan_of` after each change.
 
     Raises NotObserved.
@@ -35,7 +33,9 @@ def _try_session(sessions: StackSessions, use: str, plan: StackPlan, plan_of: _P
     while plan.draft.explored:
         lines = plan.session_lines(use)
         result = run_lines(sessions, lines, plan.draft.variables)
-        calls = [(e, r) for e, r in failures_of(lines, result.results) if isinstance(e, ExploredCall)]
+        calls = [
+            (e, r) for e, r in failures_of(lines, result.results) if isinstance(e, ExploredCall)
+        ]
         if not calls:
             if not result.has_passed:
                 plan.facts.warnings.append(f"`explore together` did not pass: {result.reason}")
