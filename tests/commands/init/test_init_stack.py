@@ -130,7 +130,7 @@ def test_services_and_dependencies_get_faults_and_jobs_do_not(
     assert "secret" not in text
 
 
-@pytest.mark.parametrize("name", ["client", "zone", "recovery", "target", "result"])
+@pytest.mark.parametrize("name", ["client", "zone", "everything_works", "target", "result"])
 def test_a_service_can_be_named_like_a_keyword(
     name: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -219,7 +219,7 @@ def test_a_plan_without_a_request_cannot_pass(capsys: pytest.CaptureFixture[str]
     Path("compose.yaml").write_text("services: {db: {image: x}, worker: {image: y}}")
     text = plan(capsys)
     assert 'expect reached "a checked write' in text
-    assert text.count("final_checks()") == text.count("scenario ")
+    assert text.count("no_write_is_lost()") == text.count("scenario ")
     output = capsys.readouterr().out
     assert "no dependency to or from db, worker" in output
     assert "planc init --har FILE" in output

@@ -143,7 +143,7 @@ CASES = {
     "bearer": (bearer, False, CARDS, {}),
     "bearer-sanitized": (bearer, True, CARDS, {}),
     "basic": (basic, False, CARDS, {"RECORDED_USER": "admin", "APP_PASSWORD": ADMIN_PASSWORD}),
-    "graphql": (graphql, False, ["POST /api/graphql"], {"APP_TOKEN": API_KEY}),
+    "graphql": (graphql, False, ["POST /api/graphql addShirt"], {"APP_TOKEN": API_KEY}),
 }
 
 

@@ -20,7 +20,7 @@ from planc_formats.compose.stack import plan_name
 
 _MIN_TIMEOUT, _MAX_TIMEOUT = STALL.faults[0].length // 1000 + 2, 15
 """A client that gives up during a stall would keep a proxy from timing out and retrying."""
-_BEFORE_CHANGE, _BEFORE_FORM = "1s", "300ms"
+_AFTER_JOB, _PAUSE = "1s", "200ms"
 """The pause before a flow's write, so that its prerequisites can precede a fault that it meets."""
 
 
@@ -96,7 +96,8 @@ class SessionPrinter(FlowValues):
             # The checks of a write must not see the records that a flow goes on to change.
             role = " as setup" if self.writes.get(step.index) in self.lesson.writes else ""
             lines.append(self.call_step(step, self.operation(step), last) + role)
-        pause = _BEFORE_FORM if all(each.is_read for each in steps) else _BEFORE_CHANGE
+        is_late = any(self.writes[e.index].is_late for e in steps if e.index in self.writes)
+        pause = _AFTER_JOB if is_late else _PAUSE
         lines += [*before, f"wait {pause}"] if steps and pauses else before
         lines += [self.call_step(last, self.operation(last), last, keeps=keeps), *after]
         names = [self.in_flow(each, last) for each in numbers]

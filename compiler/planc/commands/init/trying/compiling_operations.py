@@ -29,11 +29,12 @@ def without_broken_operations(
         return facts
     operations: list[_Operation] = [each.step for each in facts.writes]
     operations += (lesson.script.steps[each] for lesson in facts.lessons for each in lesson.reads)
-    operations += (each.step for lesson in facts.lessons for each in lesson.session.calls)
+    explored = (each.step for lesson in facts.lessons for each in lesson.session.calls)
+    operations += [each for each in explored if each not in operations]
     operations += (request for each in facts.assumed for request, _ in each.requests)
     kept: list[_Operation] = []
     broken = []
-    for each in dict.fromkeys(operations):
+    for each in operations:
         if error := error_of(_with_only(facts, [*kept, each])):
             broken.append((each, f"a plan cannot express it: {error}"))
         else:
