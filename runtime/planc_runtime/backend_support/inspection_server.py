@@ -1,4 +1,4 @@
-"""Server for `NodeInspector`. It offers only the reading operations, for this scenario's nodes."""
+"""Server for `NodeInspector`. It offers only its operations, for this scenario's nodes."""
 
 from __future__ import annotations
 

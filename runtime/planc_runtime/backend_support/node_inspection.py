@@ -1,9 +1,10 @@
-"""Read-only inspection of a node's processes and files, by the paths that the node itself uses.
+"""Inspection of a node's processes and files, by the paths that the node itself uses.
 
 The functions need the privileges of the node's user. A worker process reaches them through
 `node_inspector`. They use only the standard library, because they may run in the netns server.
 
 An SQLite file is copied with its log or journal, until the file is the same before and after.
+Only `write_database` changes anything, and only a file that ends with the scenario.
 """
 
 from __future__ import annotations
@@ -13,6 +14,8 @@ import os
 import posixpath
 import re
 import stat
+import subprocess
+import sys
 import time
 from collections import deque
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
@@ -145,9 +148,70 @@ def copy_database(node: InspectedNode, path: str, known: object) -> DatabaseCopy
             raise OSError(errno.EBUSY, "it changed during each attempt to copy it", path)
 
 
+def foreign_path(node: InspectedNode, path: str, own: Sequence[str]) -> str | None:
+    """Return a path, at or below the given one, that is not proven to end with the scenario.
+
+    `own` are the folders that planc has made: that of the scenario, or each tmpfs of a container.
+    """
+    mounts = _mounts(node if node.volumes is not None else InspectedNode(os.getpid()))
+    if node.volumes is None or node.changes is not None:
+        layers, folders = [*(node.changes or ())], [os.path.realpath(each) for each in own]
+    else:
+        layers, folders = ["/"], [_resolved(node, each) for each in (*own, *node.volumes)]
+    if node.pid and not mounts:
+        return path
+    pending, seen = [_resolved(node, path)], set()
+    while pending:
+        if (each := pending.pop()) in seen:
+            continue
+        seen.add(each)
+        point = _innermost(each, [*mounts, *layers, *folders])
+        if (file := _outside(node, each)) is None or point not in (*layers, *folders):
+            return each
+        with suppress(FileNotFoundError):
+            status = file.lstat()
+            if stat.S_ISLNK(status.st_mode):
+                pending.append(_resolved(node, each))
+            elif stat.S_ISDIR(status.st_mode):
+                pending += (posixpath.join(each, name) for name in os.listdir(file))
+            elif status.st_nlink > 1 and point not in layers:
+                # Its other name may be the user's. A layer would copy it before a write.
+                return each
+    return None
+
+
+def write_database(node: InspectedNode, path: str, own: Sequence[str], changes: str) -> None:
+    """Change the rows of an SQLite database; see `sqlite_writer`."""
+    if foreign_path(node, path, own) is not None:
+        raise OSError(errno.EPERM, "planc has not created it", path)
+    file, writer = _host_path(node, path), Path(__file__).with_name("sqlite_writer.py")
+    folder = os.open(file.parent, os.O_RDONLY | os.O_DIRECTORY)
+    try:
+        view = "host" if node.volumes is None else "node"
+        done = subprocess.run(
+            [sys.executable, "-I", "-S", writer, str(folder), file.name, view],
+            input=bytes.fromhex(changes),
+            capture_output=True,
+            pass_fds=[folder],
+            check=False,
+        )
+    finally:
+        os.close(folder)
+    if done.returncode:
+        raise OSError(errno.EIO, done.stderr.decode(errors="replace").strip(), path)
+
+
 OPERATIONS: dict[str, Callable[..., Any]] = {
     each.__name__: each
-    for each in (processes, sqlite_files, files_with, mount_points, copy_database)
+    for each in (
+        processes,
+        sqlite_files,
+        files_with,
+        mount_points,
+        copy_database,
+        foreign_path,
+        write_database,
+    )
 }
 
 

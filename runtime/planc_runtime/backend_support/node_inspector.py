@@ -52,6 +52,12 @@ class NodeInspector:
     def copy_database(self, path: str, known: object) -> DatabaseCopy:
         return cast("DatabaseCopy", self._ask("copy_database", path, known))
 
+    def foreign_path(self, path: str, own: Sequence[str]) -> str | None:
+        return cast("str | None", self._ask("foreign_path", path, own))
+
+    def write_database(self, path: str, own: Sequence[str], changes: bytes) -> None:
+        self._ask("write_database", path, own, changes.hex())
+
     def _ask(self, operation: str, *arguments: object) -> Any:
         if not self.address:
             return OPERATIONS[operation](InspectedNode(self.pid), *arguments)

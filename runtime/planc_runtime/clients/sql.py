@@ -6,7 +6,7 @@ An operation is one query, a fixed transaction, or a transaction of steps.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import asdict, replace
 from functools import partial
@@ -63,6 +63,24 @@ def is_syntax_error(reply: Reply) -> bool:
     """Return whether a query had a syntax error. A missing privilege or table does not count."""
     fields = reply.fields
     return _SYNTAX.match(f"{fields.get('status')} {fields.get('text')}") is not None
+
+
+def connect_arguments(spec: ClientSpec, endpoint: Endpoint) -> Mapping[str, Any]:
+    """Evaluate a client's `connect` for a node. Raises CannotRun."""
+    assert spec.connect is not None
+    node = endpoint.names["node"] | asdict(of_driver(spec.driver or "", endpoint.env))
+    node |= {"env": endpoint.env, "files": endpoint.inspector}
+    node["passwords"] = passwords_of(endpoint.logins)
+    try:
+        return spec.connect({"node": node, "tls": endpoint.names["tls"]})
+    except LookupError as missing:
+        raise CannotRun(
+            f"`connect` of client {spec.name!r}: {missing}",
+            help="`node.env` has the variables that the plan or the Compose file sets; "
+            "`node.passwords` has those of the services in the scenario; "
+            "`tls.ca` needs `tls` after the port; `tls.cert` and `tls.key` need `tls "
+            'mutual` or `tls as "NAME"` in the client',
+        ) from None
 
 
 def driver_of(spec: ClientSpec) -> ClientSpec:
@@ -152,20 +170,7 @@ class SqlTransport:
         """
         if endpoint.node in self._open:
             return
-        assert self._spec.connect is not None
-        node = endpoint.names["node"] | asdict(of_driver(self._spec.driver or "", endpoint.env))
-        node |= {"env": endpoint.env, "files": endpoint.inspector}
-        node["passwords"] = passwords_of(endpoint.logins)
-        try:
-            given = self._spec.connect({"node": node, "tls": endpoint.names["tls"]})
-        except LookupError as missing:
-            raise CannotRun(
-                f"`connect` of client {self._spec.name!r}: {missing}",
-                help="`node.env` has the variables that the plan or the Compose file sets; "
-                "`node.passwords` has those of the services in the scenario; "
-                "`tls.ca` needs `tls` after the port; `tls.cert` and `tls.key` need `tls "
-                'mutual` or `tls as "NAME"` in the client',
-            ) from None
+        given = connect_arguments(self._spec, endpoint)
         error = await self._call(endpoint, "open", self._spec.driver, given, self._spec.isolation)
         if error is None:
             self._open.add(endpoint.node)

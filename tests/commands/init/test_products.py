@@ -96,7 +96,7 @@ TOY_FILES = {
     "libraries/toybase.plan": 'library "toybase"\n',
     "libraries/starters/toybase.plan": 'plan "Toys are kept"\n',
     "stores/toybase_store.py": """
-from planc.commands.init.learning.stores.store import RefusedLogin
+from planc_runtime.databases.servers import RefusedLogin
 
 def stores_of(server, login):
     server.host.node.tried.append([server.port, login.user, login.password])

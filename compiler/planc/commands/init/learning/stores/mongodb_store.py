@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection
-from contextlib import closing, suppress
+from contextlib import suppress
 
 from pymongo import DESCENDING
 from pymongo.errors import OperationFailure, PyMongoError
@@ -11,32 +11,19 @@ from pymongo.errors import OperationFailure, PyMongoError
 from planc.commands.init.learning.stores.footprints import Query
 from planc.commands.init.learning.stores.library_queries import library_queries
 from planc.commands.init.learning.stores.selections import Selection
-from planc.commands.init.learning.stores.servers import Login, Server
-from planc.commands.init.learning.stores.store import RefusedLogin, Store, Unreadable
+from planc.commands.init.learning.stores.store import Store
 from planc.commands.init.learning.stores.tables import LARGE, SMALL, Row, Table
 from planc.commands.init.recording.survey.request_templates import NUMBER
 from planc_libraries.mongodb_reader import Connection, connect, plain
+from planc_runtime.databases import mongodb
+from planc_runtime.databases.servers import Login, Server, Unreadable
 from planc_vocabulary.products import MONGODB
-
-_OWN_DATABASES = ("admin", "config", "local")
 
 
 def stores_of(server: Server, login: Login) -> dict[str, Store]:
-    logins, errors = [(login.user, login.password)], []
-    # A user that is defined in the application's database can log in only there.
-    for database in dict.fromkeys(("", *server.mentioned_databases())):
-        try:
-            with closing(connect(server.address, server.port, logins, database)) as connection:
-                hello = connection.admin.command("isMaster")
-                names = [database] if database else connection.list_database_names()
-        except OperationFailure as error:
-            errors.append(str(error))
-        except PyMongoError as error:
-            raise Unreadable(str(error)) from None
-        else:
-            wanted = (e for e in names if e not in _OWN_DATABASES and not hello.get("secondary"))
-            return {each: MongodbStore(server, login, each) for each in wanted}
-    raise RefusedLogin(errors[0].partition(", full error")[0])
+    return {
+        each: MongodbStore(server, login, each) for each in mongodb.database_names(server, login)
+    }
 
 
 class MongodbStore(Store):

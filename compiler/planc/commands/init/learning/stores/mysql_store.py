@@ -4,20 +4,17 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Collection
-from contextlib import closing
 from typing import Any
 
 import pymysql
 
 from planc.commands.init.learning.stores.footprints import Reader
-from planc.commands.init.learning.stores.servers import Login, Server
-from planc.commands.init.learning.stores.sql_store import SqlStore, json_path
-from planc.commands.init.learning.stores.store import TIMEOUT, RefusedLogin, Store, Unreadable
+from planc.commands.init.learning.stores.sql_store import SqlStore, connect_setting, json_path
+from planc.commands.init.learning.stores.store import Store
 from planc.commands.init.learning.stores.tables import Column, ForeignKey, Kind, Place, Table
-from planc.syntax.printer import literal
+from planc_runtime.databases import mysql
+from planc_runtime.databases.servers import Login, Server
 
-_DATABASES = """select schema_name from information_schema.schemata where not @@read_only
-and schema_name not in ('mysql', 'sys', 'information_schema', 'performance_schema')"""
 _TABLES = """select table_name, engine from information_schema.tables
 where table_schema = database() and table_type in ('BASE TABLE', 'SYSTEM VERSIONED') order by 1"""
 _COLUMNS = """select table_name, column_name, data_type, column_default, extra
@@ -27,34 +24,13 @@ _KEYS = """select table_name, constraint_name, column_name, referenced_table_nam
 referenced_column_name from information_schema.key_column_usage where table_schema = database()
 and (constraint_name = 'PRIMARY' or referenced_table_schema = database())
 order by ordinal_position"""
-_ACCESS_DENIED = (1044, 1045, 1130, 1698)
 _KINDS = {"int": Kind.INTEGER, "char": Kind.TEXT, "text": Kind.TEXT, "json": Kind.JSON}
 _KINDS |= {"binary": Kind.BINARY, "blob": Kind.BINARY, "point": Kind.OTHER}
 """By the end of a type's name. The last match counts."""
 
 
 def stores_of(server: Server, login: Login) -> dict[str, Store]:
-    try:
-        with closing(_connect(server, login, None)) as connection, connection.cursor() as cursor:
-            cursor.execute(_DATABASES)
-            names = [name for (name,) in cursor.fetchall()]
-    except (pymysql.Error, RuntimeError) as error:
-        is_refusal = bool(error.args) and error.args[0] in _ACCESS_DENIED
-        raise (RefusedLogin if is_refusal else Unreadable)(str(error)) from None
-    return {each: MysqlStore(server, login, each) for each in names}
-
-
-def _connect(server: Server, login: Login, database: str | None) -> Any:
-    return pymysql.connect(
-        host=server.address,
-        port=server.port,
-        user=login.user,
-        password=login.password,
-        database=database,
-        connect_timeout=3,
-        read_timeout=TIMEOUT,
-        autocommit=True,
-    )
+    return {each: MysqlStore(server, login, each) for each in mysql.database_names(server, login)}
 
 
 class MysqlStore(SqlStore):
@@ -63,8 +39,7 @@ class MysqlStore(SqlStore):
     text_type = "char"
 
     def __init__(self, server: Server, login: Login, database: str) -> None:
-        name = "node.database" if database == server.own.database else literal(database)
-        setting = f"connect host node.ip, port node.port, {login.arguments}, database {name}"
+        setting = connect_setting(server, login, "database", database)
         protocol = f'sql "pymysql" on port {server.port}'
         super().__init__(Reader(server.service, "tables", protocol, (setting,)))
         self._target = server, login, database
@@ -73,7 +48,7 @@ class MysqlStore(SqlStore):
         self._is_mariadb = False
 
     def _connect(self) -> Any:
-        return _connect(*self._target)
+        return mysql.connect(*self._target)
 
     def _begin(self) -> object:
         # At the level `serializable`, a read would lock the application's rows.

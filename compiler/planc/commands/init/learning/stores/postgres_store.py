@@ -5,15 +5,13 @@ from __future__ import annotations
 import json
 from collections import defaultdict
 from collections.abc import Mapping
-from contextlib import closing
 from typing import Any
 
 import psycopg
 
 from planc.commands.init.learning.stores.footprints import Reader
-from planc.commands.init.learning.stores.servers import Login, Server
-from planc.commands.init.learning.stores.sql_store import SqlStore, binary_value
-from planc.commands.init.learning.stores.store import TIMEOUT, RefusedLogin, Store, Unreadable
+from planc.commands.init.learning.stores.sql_store import SqlStore, binary_value, connect_setting
+from planc.commands.init.learning.stores.store import Store
 from planc.commands.init.learning.stores.tables import (
     Column,
     ForeignKey,
@@ -23,7 +21,8 @@ from planc.commands.init.learning.stores.tables import (
     Row,
     Table,
 )
-from planc.syntax.printer import literal
+from planc_runtime.databases import postgres
+from planc_runtime.databases.servers import TIMEOUT, Login, RefusedLogin, Server
 
 _TABLES = """from pg_class t join pg_namespace s on s.oid = t.relnamespace
 join pg_attribute a on a.attrelid = t.oid and a.attnum > 0 and not a.attisdropped
@@ -43,56 +42,29 @@ join pg_attribute on attrelid = {} and attnum = number order by place)"""
 _KEYS = f"""select conrelid, confrelid, {_NAMES.format("conkey", "conrelid")},
 {_NAMES.format("confkey", "confrelid")}
 from pg_constraint where contype in ('p', 'f') order by oid"""
-_DATABASES = """select datname from pg_database where datallowconn and not datistemplate
-and has_database_privilege(oid, 'connect') and not pg_is_in_recovery() order by oid"""
 _KINDS = {"json": Kind.JSON, "jsonb": Kind.JSON, "bytea": Kind.BINARY, "bool": Kind.BOOLEAN}
 _KINDS |= dict.fromkeys(("int2", "int4", "int8"), Kind.INTEGER)
 _DERIVED_TYPES = ("tsvector", "vector")
-_REFUSALS = ("password", "authenticat", "does not exist", "pg_hba", "not permitted", "denied")
-"""The driver has no code for an error of a new connection."""
 
 
 def stores_of(server: Server, login: Login) -> dict[str, Store]:
-    errors = []
-    for database in dict.fromkeys((server.own.database, *server.mentioned_databases(), "postgres")):
-        try:
-            with closing(_connect(server, login, database)) as connection:
-                names = [name for (name,) in connection.execute(_DATABASES)]
-            return {each: PostgresStore(server, login, each) for each in names}
-        except psycopg.Error as error:
-            if not any(each in str(error) for each in _REFUSALS):
-                raise Unreadable(str(error)) from None
-            errors.append(str(error).rpartition("FATAL:")[2].strip())
-    raise RefusedLogin(errors[0])
-
-
-def _connect(server: Server, login: Login, database: str) -> psycopg.Connection[Any]:
-    return psycopg.connect(
-        host=server.address,
-        port=server.port,
-        user=login.user,
-        password=login.password,
-        dbname=database,
-        connect_timeout=3,
-        autocommit=True,
-        prepare_threshold=None,
-        client_encoding="utf8",
-    )
+    return {
+        each: PostgresStore(server, login, each) for each in postgres.database_names(server, login)
+    }
 
 
 class PostgresStore(SqlStore):
     error = psycopg.Error
 
     def __init__(self, server: Server, login: Login, database: str) -> None:
-        name = "node.database" if database == server.own.database else literal(database)
-        setting = f"connect host node.ip, port node.port, {login.arguments}, dbname {name}"
+        setting = connect_setting(server, login, "dbname", database)
         protocol = f'sql "psycopg" on port {server.port}'
         super().__init__(Reader(server.service, "tables", protocol, (setting,)))
         self._target = server, login, database
         self._visible: set[tuple[str, str]] = set()
 
     def _connect(self) -> Any:
-        return _connect(*self._target)
+        return postgres.connect(*self._target)
 
     def _begin(self) -> object:
         settings = f"set local statement_timeout = '{TIMEOUT}s'; set local jit = off"

@@ -10,10 +10,10 @@ from planc.commands.init.learning.stores.footprints import Query
 from planc.commands.init.learning.stores.library_queries import library_queries
 from planc.commands.init.learning.stores.passing_rows import QUEUE
 from planc.commands.init.learning.stores.selections import Selection
-from planc.commands.init.learning.stores.servers import Login, Server
-from planc.commands.init.learning.stores.store import RefusedLogin, Store, Unreadable
+from planc.commands.init.learning.stores.store import Store
 from planc.commands.init.learning.stores.tables import SMALL, ForeignKey, Row, Table, words_of
 from planc_libraries.redis_reader import Connection, Key, Refusal, match, records_of
+from planc_runtime.databases.servers import Login, RefusedLogin, Server, Unreadable
 from planc_vocabulary.products import REDIS
 
 _ID = re.compile(r"([a-z]{3,}[_.-])?(?:.*[\d*].*|(?=.*[A-Z].*[A-Z])(?=.*[a-z]).{5,}|[A-Za-z]{20,})")

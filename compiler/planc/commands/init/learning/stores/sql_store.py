@@ -15,7 +15,7 @@ from typing import Any
 from planc.commands.init.learning.stores.footprints import Query, Reader
 from planc.commands.init.learning.stores.selections import Condition, Selection
 from planc.commands.init.learning.stores.snapshots import MAX_HOPS
-from planc.commands.init.learning.stores.store import LOGIN_FIX, Store, Unreadable
+from planc.commands.init.learning.stores.store import Store
 from planc.commands.init.learning.stores.tables import (
     LARGE,
     SMALL,
@@ -34,6 +34,7 @@ from planc.syntax.printer.generated_nodes import call, member
 from planc.syntax.printer.generated_nodes import name as name_node
 from planc.syntax.printer.generated_nodes import text as text_node
 from planc_libraries.record_queries import decoded
+from planc_runtime.databases.servers import LOGIN_FIX, Login, Server, Unreadable
 
 _PLAIN = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
 _PRINTABLE_KEY = re.compile(r"[\w @$.-]+")
@@ -278,6 +279,21 @@ class SqlStore(Store):
                 ]:
                     self._names[name] = name
         return self._names[name]
+
+
+def connect_setting(server: Server, login: Login, keyword: str, database: str) -> str:
+    """Return the line with which a plan's client logs in, without spelling out a password."""
+    own, origin = server.own, login.origin
+    if origin is not None:
+        user = "node.user" if login.user == own.user else literal(login.user)
+        password = member(name_node("node"), ["passwords", origin.service, origin.variable])
+        account = f"user {user}, password {printed(password)}"
+    elif login == Login(own.user, own.password):
+        account = "user node.user, password node.password"
+    else:
+        account = f"user {literal(login.user)}"
+    name = "node.database" if database == own.database else literal(database)
+    return f"connect host node.ip, port node.port, {account}, {keyword} {name}"
 
 
 def json_path(place: Place) -> str:

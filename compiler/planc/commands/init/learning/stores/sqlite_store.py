@@ -12,12 +12,12 @@ from typing import Any
 
 from planc.commands.init.learning.stores.footprints import Reader
 from planc.commands.init.learning.stores.passing_rows import SEARCH_INDEX
-from planc.commands.init.learning.stores.servers import Host
 from planc.commands.init.learning.stores.sql_store import SqlStore, json_path
 from planc.commands.init.learning.stores.tables import Column, ForeignKey, Kind, Place, Row, Table
 from planc.syntax.printer import literal, printed
 from planc.syntax.printer.generated_nodes import text, verbatim
 from planc_libraries import sqlite_copy
+from planc_runtime.databases.servers import Host
 
 _TABLES = "select name, sql from sqlite_master where type = 'table' and name not like 'sqlite_%'"
 

@@ -10,23 +10,7 @@ from planc.commands.init.learning.stores.footprints import Query
 from planc.commands.init.learning.stores.selections import Selection
 from planc.commands.init.learning.stores.tables import Row
 
-TIMEOUT = 10
-"""Seconds for one request to a database."""
-LOGIN_FIX = "give a service a variable such as DATABASE_URL with a login that may read it"
 _SERIALS = itertools.count()
-
-
-class Unreadable(Exception):
-    """A database did not answer, or refused a request."""
-
-    def __init__(self, reason: str, fix: str = "let it accept connections without TLS") -> None:
-        super().__init__(reason)
-        self.fix = fix
-
-
-class RefusedLogin(Unreadable):
-    def __init__(self, reason: str) -> None:
-        super().__init__(reason, LOGIN_FIX)
 
 
 class Store(ABC):

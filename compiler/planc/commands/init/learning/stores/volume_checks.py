@@ -8,9 +8,9 @@ from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 from difflib import get_close_matches
 
-from planc.commands.init.learning.stores.servers import Host
 from planc.commands.init.printable_text import printable
 from planc_formats.compose.stack import Stack
+from planc_runtime.databases.servers import Host
 
 _NOT_DATA = re.compile(r"(?i)(^|[/._-])(logs?|cache|out|err|sessions?)([/._-]|$)")
 

@@ -2,29 +2,48 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
 
-from planc.syntax.printer import literal, printed
-from planc.syntax.printer.generated_nodes import member
-from planc.syntax.printer.generated_nodes import name as name_node
 from planc_runtime.backend_support.node_inspector import NodeInspector, Process
 from planc_runtime.clients import credentials
 from planc_runtime.clients.credentials import ServiceLogin
 from planc_vocabulary.products import MYSQL, PRODUCTS, Credentials, Product
 
+TIMEOUT = 10
+"""Seconds for one request to a database."""
+LOGIN_FIX = "give a service a variable such as DATABASE_URL with a login that may read it"
+
+
+class Unreadable(Exception):
+    """A database did not answer, or refused a request."""
+
+    def __init__(self, reason: str, fix: str = "let it accept connections without TLS") -> None:
+        super().__init__(reason)
+        self.fix = fix
+
+
+class RefusedLogin(Unreadable):
+    def __init__(self, reason: str) -> None:
+        super().__init__(reason, LOGIN_FIX)
+
 
 class Host:
-    """The first node of a service."""
+    """A node that may have a database."""
 
     def __init__(self, service: str, node: Any) -> None:
         self.service = service
         self.node = node
         self.data = str(node.placement.data)
-        self.inspector = NodeInspector(node.placement.inspector, node.pid)
+        self.named_files: list[str] = []
+        """The SQLite files that the plan's clients open."""
+
+    @property
+    def inspector(self) -> NodeInspector:
+        return NodeInspector(self.node.placement.inspector, self.node.pid)
 
     @cached_property
     def processes(self) -> list[Process]:
@@ -39,6 +58,8 @@ class Host:
     @property
     def folders(self) -> list[str]:
         """The folders below which its files may be."""
+        if self.node.launch is None:
+            return []
         own = (self.data, self.node.launch.cwd, *(each.folder for each in self.processes))
         return ["/"] if self.is_container else [str(e) for e in own if e and str(e) != "/"]
 
@@ -47,8 +68,10 @@ class Host:
 class Login:
     user: str
     password: str = field(repr=False)
-    arguments: str = field(compare=False)
-    """The arguments of `connect` that give a plan the same two values."""
+    origin: ServiceLogin | None = field(default=None, compare=False)
+    """The variable that holds it, if one does."""
+    settings: Mapping[str, Any] = field(default_factory=dict, repr=False)
+    """The arguments of the driver's `connect`, if it is the login of a plan's client."""
 
 
 @dataclass(frozen=True)
@@ -59,6 +82,8 @@ class Server:
     service_logins: Sequence[ServiceLogin]
     process: Process | None = None
     """None if only the port suggests the product, as with a proxy or a compatible server."""
+    is_declared: bool = False
+    """Whether only a client of the plan leads to it. Only that client's database is then read."""
 
     @property
     def service(self) -> str:
@@ -87,18 +112,20 @@ class Server:
 
     def logins(self) -> list[Login]:
         own = self.own
-        found = [Login(own.user, own.password, "user node.user, password node.password")]
+        found = [Login(own.user, own.password)]
         for each in credentials.logins_to(self.product, self.service_logins):
-            user = each.user or own.user
-            name = "node.user" if user == own.user else literal(user)
-            password = printed(
-                member(name_node("node"), ["passwords", each.service, each.variable])
-            )
-            found.append(Login(user, each.password, f"user {name}, password {password}"))
+            found.append(Login(each.user or own.user, each.password, each))
         if self.product is MYSQL:
             # `node.user` may be limited to one database, while root has no password.
-            found.append(Login("root", "", 'user "root"'))
-        return list(dict.fromkeys(found))
+            found.append(Login("root", ""))
+        return [each for index, each in enumerate(found) if each not in found[:index]]
+
+    def settings(self, login: Login) -> dict[str, Any]:
+        """Return the arguments of an SQL driver's `connect`."""
+        if self.is_declared:
+            return dict(login.settings)
+        account = login.settings or {"user": login.user, "password": login.password}
+        return {**account, "host": self.address, "port": self.port}
 
 
 def candidates(hosts: Sequence[Host], logins: Sequence[ServiceLogin]) -> Iterator[list[Server]]:

@@ -1,0 +1,1 @@
+from support.sandboxes import folder, user  # noqa: F401

@@ -1,0 +1,46 @@
+"""A service that runs the statements it is sent, on named connections that stay open."""
+
+import importlib
+import json
+import socket
+import socketserver
+
+CONNECTIONS = {}
+
+
+def execute(session, driver, settings, statement):
+    module = importlib.import_module(driver)
+    if session not in CONNECTIONS:
+        connect = module.MongoClient if driver == "pymongo" else module.connect
+        CONNECTIONS[session] = connect(**settings)
+    connection = CONNECTIONS[session]
+    if driver == "pymongo":
+        from bson import json_util
+
+        reply = connection.shop.command(json_util.loads(statement))
+        return reply.get("cursor", {}).get("firstBatch", [])
+    cursor = connection.cursor()
+    cursor.execute(statement)
+    return cursor.fetchall() if cursor.description else []
+
+
+class Handler(socketserver.StreamRequestHandler):
+    def handle(self):
+        for line in self.rfile:
+            *target, statements = json.loads(line)
+            try:
+                answer = [sorted(map(repr, execute(*target, each))) for each in statements]
+            except Exception as error:
+                answer = repr(error)
+            self.wfile.write(json.dumps(answer).encode() + b"\n")
+
+
+def send(node, *request):
+    with socket.create_connection((node.host, 7000)) as connection:
+        connection.sendall(json.dumps(request).encode() + b"\n")
+        return json.loads(connection.makefile().readline())
+
+
+if __name__ == "__main__":
+    socketserver.TCPServer.allow_reuse_address = True
+    socketserver.ThreadingTCPServer(("", 7000), Handler).serve_forever()

@@ -1,0 +1,156 @@
+"""Program that runs `checks.plan`, whose steps from this module run inside the engine."""
+
+import asyncio
+import runpy
+import sys
+from pathlib import Path
+
+from schemas import JAR_QUERIES, JAR_WRITES, JARS, SCHEMAS
+
+from planc_runtime.databases.contents import DatabaseError
+
+
+class System:
+    def __init__(self, clients):
+        self.clients = clients
+
+    async def open(self):
+        from planc_runtime.engine.overlaps.database_access import open_databases
+
+        self.databases = await open_databases(self.clients)
+        return self.databases
+
+    async def run(self, script, session="main"):
+        statements = script.strip().replace("\n  ", " ").split("\n")
+        request = self.app, f"{session} {self.settings}", self.driver, self.settings, statements
+        answer = await self.clients.user_code.call("application:send", request)
+        assert isinstance(answer, list), answer
+        return answer
+
+    async def refusal(self, contents):
+        try:
+            await self.databases.restore(contents)
+        except DatabaseError as error:
+            return str(error)
+        raise AssertionError("it was restored")
+
+
+async def connect(system, apps, driver, settings):
+    (system.app,), system.driver, system.settings = apps, driver, dict(settings)
+    if driver == "sqlite3":
+        system.settings |= {"isolation_level": None, "check_same_thread": False}
+        system.settings["database"] = settings["database"].replace(
+            "DATA", str(system.app.placement.data)
+        )
+    else:
+        system.settings["host"] = system.clients.topology.nodes_of("db")[0].host
+        system.settings["directConnection" if driver == "pymongo" else "autocommit"] = True
+
+
+async def run(system, script):
+    await system.run(script)
+
+
+async def restores_exactly(system):
+    schema, databases = SCHEMAS[system.driver], await system.open()
+    await system.run(schema.create)
+    await databases.discover()
+    shown, first = await system.run(schema.show), await databases.read()
+    assert (databases.restore_obstacle, databases.unread) == (None, []), databases._overview
+    assert {each for each in first if not each.startswith("planc_")} == schema.names, [*first]
+    row = first["o'd%s \"t"].rows[0]
+    assert (row["twice"], row["b"], row["w"][:11]) == (2, "00ff", "2030-01-02T"), row
+
+    await system.run(schema.write)
+    written, second = await system.run(schema.show), await databases.read()
+    assert second["still"] is first["still"]
+    assert second["jars"] != first["jars"]
+    for contents, expected in ((first, shown), (second, written), (first, shown)):
+        await databases.restore(contents)
+        assert (now := await system.run(schema.show)) == expected, (now, expected)
+        assert await databases.read() == contents
+    system.first = first
+
+
+async def follows_the_schema(system):
+    databases = system.databases
+    await system.run("create table later (a int)\ninsert into later values (1)")
+    assert (later := await databases.read())["later"].rows == [{"a": 1}]
+    await databases.restore(system.first)
+    assert await system.run("select * from later") == [[]]
+    await system.run("alter table later add b int")
+    assert "later was altered" in await system.refusal(later)
+    await system.run("drop table later")
+
+
+async def meets_locks(system):
+    databases, update = system.databases, "update jars set label = '{}' where id = 1"
+    await system.run(update.format("committed"))
+    committed = await databases.read()
+    begin = "begin exclusive" if system.driver == "sqlite3" else "begin"
+    await system.run(f"{begin}\n{update.format('held')}", "holder")
+    assert await databases.read() == committed
+    assert not await databases.has_lock_wait()
+    assert "lock" in (await system.refusal(system.first)).lower()
+    waiter = asyncio.create_task(system.run(update.format("waiting")))
+    while databases.servers and not await databases.has_lock_wait():
+        pass
+    await system.run("commit", "holder")
+    await waiter
+
+
+async def restores_again(system):
+    assert await system.databases.read() != system.first
+    await system.databases.restore(system.first)
+    assert await system.databases.read() == system.first
+
+
+async def leaves_out(system, phrase, is_obstacle):
+    await system.databases.read()
+    assert phrase in " ".join(system.databases.unread), system.databases.unread
+    assert bool(system.databases.restore_obstacle) == is_obstacle
+
+
+async def only_reads(system, reason):
+    await system.run(JARS)
+    databases = await system.open()
+    first = await databases.read()
+    await system.run(JAR_WRITES)
+    written = await system.run(JAR_QUERIES)
+    assert reason in (refusal := await system.refusal(first)), refusal
+    assert await databases.read() != first, databases.unread
+    assert reason in databases.restore_obstacle
+    assert await system.run(JAR_QUERIES) == written
+    await databases.close()
+
+
+def main(backend):
+    from planc.cli.main import main as planc
+    from planc_runtime.engine.options import Options, Test
+    from planc_runtime.engine.run import run_scenario
+    from planc_runtime.engine.usercode.dispatcher import UserCode
+    from planc_runtime.engine.wiring import requests
+
+    systems, factory, call = [], requests.ClientFactory, UserCode.call
+
+    def kept_factory(*parts):
+        systems.append(System(factory(*parts)))
+        return systems[-1].clients
+
+    async def call_here(self, reference, arguments, *others, **named):
+        if not reference.startswith("checks:"):
+            return await call(self, reference, arguments, *others, **named)
+        await globals()[reference.removeprefix("checks:")](systems[-1], *arguments)
+        return True
+
+    requests.ClientFactory, UserCode.call = kept_factory, call_here
+    assert planc(["compile", "checks.plan"]) == 0
+    options = Options(backend=backend, reports=Path("reports").absolute())
+    for name, test in runpy.run_path(str(Path("generated/test_checks.py").absolute())).items():
+        if name.startswith("test_"):
+            summary, _ = run_scenario(test.planc_scenario, {}, options, Test(name))
+            print(summary.verdict, summary.because, summary.stacks, summary.skip)
+
+
+if __name__ == "__main__":
+    main(sys.argv[1])

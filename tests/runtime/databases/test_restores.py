@@ -1,0 +1,137 @@
+"""Reading and restoring real databases under a running service, and refusing those of the user."""
+
+from __future__ import annotations
+
+import json
+import shutil
+import sqlite3
+import subprocess
+import sys
+from contextlib import closing
+from pathlib import Path
+
+import pytest
+
+from support.docker import require_engine
+from support.sandboxes import as_user
+
+pytestmark = [pytest.mark.system, pytest.mark.deterministic]
+nightly = pytest.mark.nightly
+
+LOGINS = {
+    "postgres": ("psycopg", '{user: "postgres"}'),
+    "mariadb": ("pymysql", '{user: "root", database: "planc"}'),
+    "mysql": ("pymysql", '{user: "root", database: "planc"}'),
+    "mongodb": ("pymongo", "{port: 27017}"),
+}
+
+
+def application(settings: str = "") -> str:
+    command = f'command "{sys.executable} {{project}}/application.py"'
+    return f"service application {{\n{command}\nports main 7000\n{settings}\n}}\n" + (
+        "cluster app { nodes 1 of application }\n"
+    )
+
+
+def server(product: str) -> str:
+    return f'use "planc/{product}"\ncluster db {{ nodes 1 of {product} }}\n'
+
+
+def step(name: str, *arguments: object) -> str:
+    return f'python "checks:{name}"({", ".join(map(json.dumps, arguments))})'
+
+
+def connect(driver: str, settings: str) -> str:
+    return f'python "checks:connect"(nodes(app), "{driver}", {settings})'
+
+
+def sqlite(path: object) -> str:
+    return connect("sqlite3", f'{{database: "{path}"}}')
+
+
+def check(project: Path, system: str, *scenarios: list[str], backend="local", uid=None) -> None:
+    shutil.copytree(Path(__file__).with_name("project"), project, dirs_exist_ok=True)
+    head = ["timeout 3min", *["expect ready(db)"] * ("cluster db" in system)]
+    blocks = ("\n".join((f'scenario "s{n}" {{', *head, *e, "}")) for n, e in enumerate(scenarios))
+    (project / "checks.plan").write_text("\n".join(('plan "Checks"', system, *blocks)))
+    (project / "planc.yaml").touch()
+    project.chmod(0o755)
+    command = [sys.executable, "checks.py", backend]
+    done = subprocess.run(command, cwd=project, capture_output=True, **as_user(uid, project))
+    if "\nskipped" in done.stdout:
+        pytest.skip(done.stdout)
+    if done.stdout.count("\npassed") != len(scenarios):
+        pytest.fail(done.stdout + done.stderr)
+
+
+@pytest.mark.parametrize(
+    ("product", "backend"),
+    [
+        ("postgres", "local"),
+        ("mariadb", "local"),
+        *(pytest.param(each, "local", marks=nightly) for each in ("mysql", "mongodb")),
+        pytest.param("postgres", "docker", marks=nightly),
+    ],
+)
+def test_a_server_is_restored_exactly(folder, product, backend):
+    if backend == "docker":
+        require_engine()
+    steps = [connect(*LOGINS[product]), step("restores_exactly")]
+    if product != "mongodb":
+        steps += [step("follows_the_schema"), step("meets_locks"), "crash db", "start db"]
+        steps += ["wait until ready(db) within 60s", step("restores_again")]
+    check(folder, server(product) + application(), steps, backend=backend)
+
+
+def test_a_login_that_is_no_superuser_restores_its_tables(folder):
+    setup = (
+        "create role shop login; create extension file_fdw; alter database postgres owner to shop",
+        "grant all on schema public to shop; grant all on all tables in schema public to shop",
+        "alter role postgres nologin",
+    )
+    foreign = "create server s foreign data wrapper file_fdw; create foreign table far (a int) "
+    client = 'client own over sql "psycopg" on port sql {\n'
+    client += 'connect host node.ip, user "shop", dbname "postgres"\none() query "select 1"\n}\n'
+    steps = [
+        connect(*LOGINS["postgres"]),
+        step("run", "\n".join(setup)),
+        connect("psycopg", '{user: "shop", dbname: "postgres"}'),
+        step("restores_exactly"),
+        connect(*LOGINS["postgres"]),
+        step("run", foreign + "server s options (filename 'missing')"),
+        step("leaves_out", "far (the rows are stored elsewhere)", False),
+        step("run", "alter table jars enable row level security, force row level security"),
+        step("leaves_out", "jars (the login may not read all rows)", True),
+    ]
+    check(folder, server("postgres") + application() + client, steps)
+
+
+@pytest.mark.parametrize("journal", ["wal", pytest.param("delete", marks=nightly)])
+def test_an_sqlite_file_is_restored_exactly(folder, journal):
+    numbers = "with n (i) as (select 0 union all select i + 1 from n where i < 200000)"
+    steps = [
+        sqlite("DATA/app.db"),
+        step("run", f"pragma journal_mode = {journal}"),
+        *map(step, ("restores_exactly", "follows_the_schema", "meets_locks")),
+        *("crash app", "start app", "wait until ready(app) within 30s", step("restores_again")),
+        step("run", f"create table huge as {numbers} select i from n"),
+        step("leaves_out", "huge (the database exceeds 200,000 rows", True),
+    ]
+    check(folder, application(), steps)
+
+
+def test_a_sandbox_restores_its_own_copy_of_the_users_file(folder, user):
+    with closing(sqlite3.connect(file := folder / "app.db")) as connection:
+        connection.execute("pragma journal_mode = wal")
+    before = file.read_bytes()
+    check(folder, application("sandbox"), [sqlite(file), step("restores_exactly")], uid=user)
+    assert [each.read_bytes() for each in folder.glob("app.db*")] == [before]
+
+
+def test_the_users_sqlite_file_is_only_read(folder):
+    for name in ("soft", "hard"):
+        (folder / name).touch()
+    links = 'setup once "ln -s {project}/soft soft"\nsetup once "ln {project}/hard hard"'
+    paths = (folder / "app.db", "DATA/soft", "DATA/hard")
+    refused = step("only_reads", "may outlast the scenario")
+    check(folder, application(links), *([sqlite(each), refused] for each in paths))
