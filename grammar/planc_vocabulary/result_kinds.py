@@ -30,6 +30,8 @@ class ResultKind(StrEnum):
     """A call that had to fail did not succeed, but the service did not reject it either."""
     RACE_ERRORS = "race_errors"
     """A stress run exceeded a limit on errors with server errors that two requests can cause."""
+    RACE = "race"
+    """A finding of `explore together`. Its symptom is the name of the harm."""
     STEP = "step"
     """A statement could not be executed, or a wait or the scenario ran out of time."""
     USER_CODE = "user_code"

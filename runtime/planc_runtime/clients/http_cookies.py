@@ -76,6 +76,16 @@ class CookieJar:
         jar._refresh()
         return jar
 
+    def checkpoint(self) -> Callable[[], None]:
+        """Return a function that brings back the present cookies."""
+        login, cookies = self._login, dict(self._cookies)
+
+        def restore() -> None:
+            self._login, self._cookies = login, dict(cookies)
+            self._refresh()
+
+        return restore
+
     def names(self) -> list[str]:
         return [name for _, _, name in self._cookies]
 

@@ -83,6 +83,15 @@ class SharedLogin:
                 raise LoginFailed(failure, lasting=True)
         return self.session
 
+    def checkpoint(self) -> Callable[[], None]:
+        """Return a function that brings back the present session."""
+        session = self.session
+
+        def restore() -> None:
+            self.session = session
+
+        return restore
+
     async def release(self, owner: object) -> None:
         if self._attempt is not None and self._owner is owner and self._attempt.cancel():
             await asyncio.wait([self._attempt])

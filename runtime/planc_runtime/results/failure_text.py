@@ -40,6 +40,10 @@ class Row(NamedTuple):
         return self.label + self.text.replace("\n", "\n" + " " * len(self.label))
 
 
+class CommandRow(Row):
+    """A row that is never wrapped, so that it can be copied."""
+
+
 def failures_of(summary: ScenarioSummary) -> list[ExpectationSummary]:
     """Return the failed expectations, and then the inconclusive ones.
 
@@ -72,11 +76,18 @@ def failure_rows(summary: ScenarioSummary, separator: str = "  ") -> list[Row]:
         context = ""
     rounds: dict[tuple[str, str, Result], list[ExpectationSummary]] = {}
     for each in failures:
-        rounds.setdefault((each.line, each.text, each.result), []).append(each)
+        # One call can be the cause of several races.
+        text = each.measured if each.kind is ResultKind.RACE else each.text
+        rounds.setdefault((each.line, text, each.result), []).append(each)
     if not failures:
         account.causes(summary.logged, examples_for(summary))
     for place, (first, *others) in enumerate(list(rounds.values())[:_LISTED]):
         account.statement(first, others)
+        if first.kind is ResultKind.RACE:
+            account.rows += [Row("    ", line) for line in first.evidence]
+            if (replay := first.data["replay"]) != summary.replay:
+                account.rows.append(CommandRow("    replay: ", replay))
+            continue
         if place == 0:
             account.causes(summary.logged, examples_for(summary))
         else:

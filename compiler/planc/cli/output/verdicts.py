@@ -16,7 +16,7 @@ from planc.cli.output.progress import STYLE
 from planc.execution.runner.determinism_check import Difference
 from planc.execution.runner.flake_rates import by_scenario, flake_rates
 from planc_host.text_sanitizer import sanitize
-from planc_runtime.results.failure_text import Row, failure_rows, failures_of
+from planc_runtime.results.failure_text import CommandRow, Row, failure_rows, failures_of
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.summary import ScenarioSummary
 
@@ -141,6 +141,9 @@ def show_failures(console: Console, outcomes: Sequence[ScenarioResult], reports:
             known = {"verdict": outcome.verdict, "because": outcome.because}
             rows = failure_rows(summary.model_copy(update=known))
         for row in rows:
+            if isinstance(row, CommandRow):
+                console.print(sanitize(f"  {row}"), style="cyan", soft_wrap=True)
+                continue
             style = None if row.label else STYLE.get(outcome.verdict)
             indent = len(row.label) + (2 if row.label.strip() else 6)
             _print(console, textwrap.indent(str(row), "  "), indent, style)

@@ -5,7 +5,7 @@ scenario.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Coroutine, Mapping, Sequence
+from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Mapping, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import replace
 from functools import partial
@@ -24,7 +24,7 @@ from planc_runtime.clients.flow_steps import flow_steps
 from planc_runtime.clients.http_cookies import CookieJar
 from planc_runtime.clients.http_encoder import InvalidRequest
 from planc_runtime.clients.http_step_client import send
-from planc_runtime.clients.spec import Command
+from planc_runtime.clients.spec import Command, OperationSpec
 from planc_runtime.clients.status_classes import class_of_status
 from planc_runtime.clients.tcp_connection import host_port
 from planc_runtime.clients.tls.errors import failure_text
@@ -114,7 +114,7 @@ class CallExecutor:
         self._callers = callers
         self._idle: dict[tuple[Client, str, tuple[tuple[str, int], ...]], list[Connection]] = {}
         """The idle connections. A connection carries one operation at a time."""
-        self._jars: dict[tuple[Client, str], CookieJar] = {}
+        self.jars: dict[tuple[Client, str], CookieJar] = {}
         """The cookies of each client on each caller host, which outlast its connections."""
 
     def now(self) -> float:
@@ -199,7 +199,7 @@ class CallExecutor:
     ) -> Reply:
         """Call an operation for a check, without recording it."""
         values = await self._values(args)
-        nodes, host = await self._nodes(client, on), await self._host(origin)
+        nodes, host = await self.route(client, on, origin)
         async with self._connection(client, nodes, host) as connection:
             return await self._send(connection, nodes, operation, values, host)
 
@@ -231,10 +231,12 @@ class CallExecutor:
     async def _invoke(
         self, client: Client, operation: str, values: Sequence[Any], on: Any, origin: Any
     ) -> Reply:
-        nodes, host = await self._nodes(client, on), await self._host(origin)
+        nodes, host = await self.route(client, on, origin)
         declared = client.operations.get(operation)
         if declared and isinstance(declared.action, Flow) and declared.meaning.verb not in VERBS:
-            flow = self._flow(client, operation, values, on, origin)
+            spec = self._client_factory.client_spec(client).operations[operation]
+            invoke = partial(self._invoke, client, on=on, origin=origin)
+            flow = run_flow(spec, values, self._context.now, invoke)
             return _unless_violated(
                 await log_call(self._topology.world, self._oplog, client, operation, values, flow)
             )
@@ -267,27 +269,6 @@ class CallExecutor:
             reply.cluster_tag = nodes[0].cluster_tag
         return reply
 
-    async def _flow(
-        self, client: Client, name: str, values: Sequence[Any], on: Any, origin: Any
-    ) -> Reply:
-        """Run a flow as separate calls, so that the checkers know the effect of each."""
-        operation = self._client_factory.client_spec(client).operations[name]
-        assert operation.flow is not None
-        steps, reply = flow_steps(operation, operation.flow, tuple(values), self._context.now), None
-        while True:
-            try:
-                action = steps.send(reply)
-            except StopIteration as end:
-                ended = cast("Reply", end.value)
-                ended.last_step = reply
-                if reply is not None:
-                    ended.cluster_tag = reply.cluster_tag
-                return ended
-            if isinstance(action, tuple):
-                reply = await self._invoke(client, action[0].operation, action[1], on, origin)
-            else:
-                await asyncio.sleep(action)
-
     @asynccontextmanager
     async def _connection(
         self, client: Client, nodes: Sequence[ClusterNode], host: str
@@ -297,7 +278,7 @@ class CallExecutor:
         idle = self._idle.setdefault(
             (client, host, tuple((node.machine, node.starts) for node in nodes)), []
         )
-        connection = idle.pop() if idle else self._connected(client, nodes, host)
+        connection = idle.pop() if idle else self.connect(client, nodes, host)
         try:
             yield connection
         except BaseException:
@@ -434,10 +415,20 @@ class CallExecutor:
     async def _host(self, origin: Any) -> str:
         return TESTER if origin is None else await self._callers.host_of(origin)
 
-    def _connected(self, client: Client, nodes: Sequence[ClusterNode], host: str) -> Connection:
+    async def route(
+        self, client: Client, on: Any, origin: Any
+    ) -> tuple[Sequence[ClusterNode], str]:
+        """Return the nodes that a call may go to, and the host that it comes from."""
+        return await self._nodes(client, on), await self._host(origin)
+
+    def connect(
+        self, client: Client, nodes: Sequence[ClusterNode], host: str, min_timeout: float = 0.0
+    ) -> Connection:
         spec = self._client_factory.client_spec(client, host=host)
+        if spec.timeout < min_timeout:
+            spec = replace(spec, timeout=min_timeout)
         if client.cookies:
-            spec = replace(spec, jar=self._jars.setdefault((client, host), CookieJar()))
+            spec = replace(spec, jar=self.jars.setdefault((client, host), CookieJar()))
         rng = self._context.rng("step", client.name)
         destination = self._client_factory.entrances(client, nodes)
         return connect(spec, destination, clock=self._context.now, rng=rng)
@@ -459,6 +450,30 @@ class CallExecutor:
     def _node(self, target: Any) -> ClusterNode:
         assert isinstance(target, ClusterNode)
         return target
+
+
+async def run_flow(
+    operation: OperationSpec,
+    values: Sequence[Any],
+    clock: Callable[[], float],
+    invoke: Callable[[str, Sequence[Any]], Awaitable[Reply]],
+) -> Reply:
+    """Run a flow as separate calls, so that the effect and the response of each are known."""
+    assert operation.flow is not None
+    steps, reply = flow_steps(operation, operation.flow, tuple(values), clock), None
+    while True:
+        try:
+            action = steps.send(reply)
+        except StopIteration as end:
+            ended = cast("Reply", end.value)
+            ended.last_step = reply
+            if reply is not None:
+                ended.cluster_tag = reply.cluster_tag
+            return ended
+        if isinstance(action, tuple):
+            reply = await invoke(action[0].operation, action[1])
+        else:
+            await asyncio.sleep(action)
 
 
 def _ending(error: NotSent | NoAnswer) -> ReplyClass:

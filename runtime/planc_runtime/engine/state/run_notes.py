@@ -72,5 +72,7 @@ class RunNotes:
     """The workloads whose outage a stress run has left undecided, to see the declared run first."""
     awaited: set[str] = field(default_factory=set)
     """The workloads whose load ended in an outage, which then got the whole patience."""
+    explorations: list[tuple[float, float]] = field(default_factory=list)
+    """The periods of `explore together`, whose trials break connections as faults do."""
     began_with_data: bool = False
     is_running_system: bool = False

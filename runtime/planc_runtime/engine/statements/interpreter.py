@@ -6,7 +6,7 @@ See `plan.scenario.Scenario`.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Callable, Iterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
 from typing import Any
 
@@ -48,11 +48,13 @@ from planc_runtime.plan.expr import Expr, NamedValue, describe, evaluate, value_
 from planc_runtime.plan.lifecycle_settings import Dependency
 from planc_runtime.plan.location import SourceLocation, caller_location, marked
 from planc_runtime.plan.nodeset import NodeSet
+from planc_runtime.plan.overlaps import ExploredStep, ExploreTogether, KnownHarm
 from planc_runtime.plan.requests import NOTHING
 from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_runtime.results.progress_messages import Phase
 from planc_vocabulary import limits
+from planc_vocabulary.scenario_facts import Feature
 
 NODES_START = "the nodes start after the fault"
 
@@ -75,6 +77,7 @@ class Interpreter:
         blocks: BlockRunner,
         searches: Searches,
         aborts: AbortMonitor,
+        overlaps: Callable[[ExploreTogether, Sequence[tuple[Expr, Any]]], Awaitable[None]],
     ) -> None:
         self._config = config
         self._context = context
@@ -89,6 +92,9 @@ class Interpreter:
         self._blocks = blocks
         self._searches = searches
         self._aborts = aborts
+        self._overlaps = overlaps
+        self._definitions: list[tuple[Expr, Any]] = []
+        """The results of calls and `let`s with their sources, which can make fresh records."""
         self._monitors: list[tuple[InvariantMonitor, asyncio.Task[None]]] = []
         self._injector = self._injectors()
         self._has_run_first_statement = False
@@ -172,7 +178,13 @@ class Interpreter:
         location = caller_location()
         self._recorder.emit_step(location, f"call {client.name}.{op}")
         step = Step("call", (client, op, *args), {"on": on, "origin": origin}, location)
-        return await self._steps.request(step, must=self._config.declaration.must_succeed(may_fail))
+        must = self._config.declaration.must_succeed(may_fail)
+        return self._defined(await self._steps.request(step, must=must), step)
+
+    def _defined(self, result: Expr, source: Any) -> Expr:
+        if Feature.OVERLAPS in self._config.declaration.facts.features:
+            self._definitions.append((result, source))
+        return result
 
     async def http(
         self,
@@ -255,7 +267,7 @@ class Interpreter:
         scope = self._context.scope(self._context.rng("let", name))
         quotes = quotes_in(value, scope)
         try:
-            return NamedValue(value_of(value, scope), name, quotes=quotes)
+            return self._defined(NamedValue(value_of(value, scope), name, quotes=quotes), value)
         except Missing as missing:
             raise RequestFailed(f"{describe(value)} has no value: {missing}", *quotes) from None
 
@@ -264,7 +276,7 @@ class Interpreter:
             found = await evaluate(value, self._context.scope(self._context.rng("let", name)))
         except Missing as missing:
             raise StepFailed(f"{describe(value)} has no value: {missing}") from None
-        return NamedValue(found, name)
+        return self._defined(NamedValue(found, name), value)
 
     async def each(self, values: Any) -> Sequence[Expr]:
         location = caller_location()
@@ -346,6 +358,13 @@ class Interpreter:
         self._recorder.record_expectation(
             location, f"explore {machine.name} for {count} steps", found.verdict()
         )
+
+    async def explore_together(
+        self, *entries: ExploredStep | KnownHarm, seconds: float | None = None
+    ) -> None:
+        block = ExploreTogether.of(entries, seconds, caller_location())
+        self._recorder.show_phase(Phase.CHECK, block.location)
+        await self._overlaps(block, self._definitions)
 
     async def play(
         self,

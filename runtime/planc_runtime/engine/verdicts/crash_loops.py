@@ -100,6 +100,8 @@ class CrashLoops:
         unprobed = self.topology.has_unprobed(besides=node)
         if at <= self.topology.ready_at.get(node.cluster, math.inf) + UNPROBED_START * unprobed:
             return True
+        if any(start <= at <= end + RECOVERY for start, end in self.recorder.notes.explorations):
+            return True
         return any(
             each.record.hold is not InjectionStatus.SKIPPED
             and each.record.start <= at

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import partial
 from typing import Any
 
@@ -13,6 +13,8 @@ from planc_runtime.engine.wiring.monitoring import Monitoring
 from planc_runtime.engine.wiring.requests import Requests
 from planc_runtime.engine.wiring.state import RunState
 from planc_runtime.engine.wiring.statements import Statements
+from planc_runtime.plan.expr import Expr
+from planc_runtime.plan.overlaps import ExploreTogether
 
 
 def build_interpreter(
@@ -38,7 +40,21 @@ def build_interpreter(
         statements.blocks,
         statements.searches,
         statements.aborts,
+        partial(_explore_together, run, requests, statements),
     )
+
+
+async def _explore_together(
+    run: RunState,
+    requests: Requests,
+    statements: Statements,
+    block: ExploreTogether,
+    earlier: Sequence[tuple[Expr, Any]],
+) -> None:
+    # Imported late, because few scenarios have such a block.
+    from planc_runtime.engine.wiring.overlaps import explore_together
+
+    await explore_together(run, requests, statements.waiter, block, earlier)
 
 
 def _variant(

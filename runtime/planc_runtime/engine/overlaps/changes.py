@@ -1,0 +1,159 @@
+"""The change between two contents of the databases, in a form that other runs can be compared with.
+
+For example, a call that takes 30 grams from a jar and adds a vote has these facts:
+
+    CELL    jars   (7,)  grams   -30
+    ADDED   votes                1
+    VALUES  votes        voter   ("guest",)
+"""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Hashable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from decimal import Decimal
+from enum import IntEnum
+from typing import Any, NamedTuple
+
+from planc_runtime.databases.contents import Contents, Row, TableRows
+from planc_runtime.engine.overlaps.cell_values import cells_of, is_generated, without_ids
+
+
+class Aspect(IntEnum):
+    """A finding is shown by the first of these that it has."""
+
+    CELL = 1
+    """A cell of an earlier row. Its fact is the new value, or the difference of two numbers."""
+    REMOVED = 2
+    ADDED = 3
+    """The number of new rows. They have no identity, because their ids depend on the order."""
+    VALUES = 4
+    """The values of one column in all new rows."""
+
+
+class Place(NamedTuple):
+    aspect: Aspect
+    table: str
+    row: str = ""
+    column: str = ""
+
+
+Facts = Mapping[Place, Hashable]
+RowNames = Mapping[tuple[str, str], str]
+"""Names for fresh records by table and key, which are the same in each set of such records."""
+_EMPTY = TableRows((), ())
+
+
+@dataclass(slots=True)
+class Change:
+    facts: dict[Place, Hashable] = field(default_factory=dict)
+    rows: dict[tuple[str, str], tuple[Row, Row | None]] = field(default_factory=dict)
+    """The cells of each earlier row that has changed, before and after, by table and name."""
+    added: dict[str, list[Row]] = field(default_factory=dict)
+    new_ids: set[Any] = field(default_factory=set)
+    shared: set[Place] = field(default_factory=set)
+    """The places outside the fresh records, which begin each run with another value."""
+
+    def value_at(self, place: Place) -> Any:
+        _, after = self.rows.get((place.table, place.row), (None, None))
+        return after.get(place.column) if after else None
+
+
+def change_between(before: Contents, after: Contents, fresh: RowNames | None = None) -> Change:
+    change = Change()
+    for table, rows in after.items():
+        if rows is not (earlier := before.get(table, _EMPTY)):
+            _compare(table, earlier, rows, fresh, change)
+    return change
+
+
+def names_of_new_rows(before: Contents, after: Contents) -> RowNames:
+    """Number the rows that have been added to each table, in the order of their creation."""
+    names = {}
+    for table, rows in after.items():
+        if rows is not (earlier := before.get(table, _EMPTY)):
+            known = _by_key(earlier)
+            new = {key: row for key, row in _by_key(rows).items() if key not in known}
+            order = sorted(new, key=lambda key: _serial_number(new[key], rows.key))
+            names |= {(table, key): f"fresh record {at + 1}" for at, key in enumerate(order)}
+    return names
+
+
+def _serial_number(row: Row, key: Sequence[str]) -> list[int]:
+    return [row[each] for each in key if isinstance(row[each], int)]
+
+
+def _by_key(table: TableRows) -> dict[str, Row]:
+    if table.key:
+        return {", ".join(f"{each} = {row[each]}" for each in table.key): row for row in table.rows}
+    seen, found = Counter[str](), {}
+    for row in table.rows:
+        text = ", ".join(f"{column} = {value}" for column, value in row.items())
+        seen[text] += 1
+        found[text if seen[text] == 1 else f"{text}, copy {seen[text]}"] = row
+    return found
+
+
+def _compare(
+    table: str, before: TableRows, after: TableRows, fresh: RowNames | None, change: Change
+) -> None:
+    old, new = _by_key(before), _by_key(after)
+    went = {key: _cells(row, before) for key, row in old.items() if new.get(key) != row}
+    came = {key: _cells(row, after) for key, row in new.items() if old.get(key) != row}
+    if len(after.key) == 1:
+        change.new_ids.update(str(new[key][after.key[0]]) for key in came if key not in old)
+    _drop_rewritten(went, came, old, new)
+    if not after.key:
+        _match_keyless(went, came)
+    for key, cells in went.items():
+        name, now = (fresh or {}).get((table, key), key), came.pop(key, None)
+        facts = dict(_row_facts(table, name, cells, now))
+        change.rows[table, name] = cells, now
+        change.facts |= facts
+        if fresh is not None and (table, key) not in fresh:
+            change.shared.update(facts)
+    if added := list(came.values()):
+        change.added[table] = added
+        change.facts[Place(Aspect.ADDED, table)] = len(added)
+        for column in dict.fromkeys(column for row in added for column in row):
+            values = sorted(str(without_ids(row.get(column))) for row in added)
+            change.facts[Place(Aspect.VALUES, table, "", column)] = tuple(values)
+
+
+def _cells(row: Row, table: TableRows) -> Row:
+    if len(table.key) == 1 and len(row) > 1 and is_generated(row[table.key[0]]):
+        return cells_of({name: value for name, value in row.items() if name != table.key[0]})
+    return cells_of(row)
+
+
+def _drop_rewritten(
+    went: dict[str, Row], came: dict[str, Row], old: Mapping[str, Row], new: Mapping[str, Row]
+) -> None:
+    """Forget the rows that were deleted and inserted again, as many services save a list."""
+    inserted = defaultdict(list)
+    for key in (each for each in came if each not in old):
+        inserted[frozenset(came[key].items())].append(key)
+    for key in [each for each in went if each not in new]:
+        if copies := inserted[frozenset(went[key].items())]:
+            del went[key], came[copies.pop()]
+
+
+def _match_keyless(went: Mapping[str, Row], came: dict[str, Row]) -> None:
+    """Take one row that replaces another in a table without a key for an update."""
+    if len(went) == len(came) == 1:
+        came[next(iter(went))] = came.popitem()[1]
+
+
+def _row_facts(
+    table: str, name: str, before: Row, after: Row | None
+) -> Iterator[tuple[Place, Hashable]]:
+    if after is None:
+        yield Place(Aspect.REMOVED, table, name), True
+        return
+    for column in {**before, **after}:
+        old, new = before.get(column), after.get(column)
+        if old != new:
+            are_numbers = isinstance(old, Decimal) and isinstance(new, Decimal)
+            fact = after[column] - before[column] if are_numbers else repr(without_ids(new))
+            yield Place(Aspect.CELL, table, name, column), fact

@@ -1,0 +1,169 @@
+"""The results of an `explore together`: one for each finding, and one for what it has tried."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+from planc_runtime.checkers.operation_formatting import plural
+from planc_runtime.engine import replay_command
+from planc_runtime.engine.overlaps import finding_text
+from planc_runtime.engine.overlaps.search import Search
+from planc_runtime.engine.overlaps.trials import Advisory, Alarm, Method
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.history.verdict import Result, Verdict
+from planc_runtime.plan.overlaps import ExploreTogether, KnownHarm
+from planc_vocabulary.overlaps import Harm
+from planc_vocabulary.result_kinds import ResultKind
+
+TEXT = "explore together"
+_METHODS = {
+    Method.HOLD: "with one call held",
+    Method.NO_HOLD: "without a hold",
+    Method.LOST_ANSWER: "with a lost answer",
+    Method.CRASH: "between two commits",
+}
+_LISTED = 6
+
+
+@dataclass(frozen=True, slots=True)
+class Conclusion:
+    config: ScenarioConfig
+    recorder: Recorder
+    block: ExploreTogether
+    search: Search
+
+    def record_findings(self) -> None:
+        findings = self._findings()
+        for alarm, known in findings:
+            location = known.location if known else alarm.culprit.location
+            self.recorder.record_expectation(location, TEXT, self._verdict(alarm, known))
+        if new := next((alarm for alarm, known in findings if known is None), None):
+            self.recorder.summary.replay = self._replay(new)
+
+    def record(self, *, is_dry: bool) -> None:
+        self.record_findings()
+        findings = self._findings()
+        has_failed = any(known is None for _, known in findings)
+        tally, gaps = self.search.tally, list(self._gaps())
+        remarks = [*self._advisories([alarm for alarm, _ in findings]), *self._omissions()]
+        for known in self.block.known:
+            if self.search.selection or any(known is each for _, each in findings):
+                continue
+            if gaps or tally.left_out or tally.void or not tally.done[Method.HOLD]:
+                remarks.append(f"the known {known.harm} by {known.call} did not show in this run")
+            else:
+                verdict = Verdict(Result.PASSED, "no trial has shown it")
+                self.recorder.record_expectation(known.location, TEXT, verdict)
+        kinds = (f"{tally.done[e]:,} {text}" for e, text in _METHODS.items() if tally.done[e])
+        measured = f"{plural(tally.done.total(), 'trial')}: {', '.join(kinds)}".removesuffix(": ")
+        is_allowed = self.config.declaration.idle_faults and (is_dry or tally.done)
+        data = {"trials": tally.done.total(), "trials_left": tally.left_out}
+        if gaps and not (is_allowed or has_failed):
+            verdict = Verdict(Result.INCONCLUSIVE, "; ".join(gaps), data=data, remarks=remarks)
+        else:
+            remarks = [f"`{TEXT}` ran {measured}", *gaps, *remarks]
+            verdict = Verdict(Result.PASSED, measured, data=data, remarks=remarks)
+        self.recorder.record_expectation(self.block.location, TEXT, verdict)
+
+    def _findings(self) -> list[tuple[Alarm, KnownHarm | None]]:
+        """Return one alarm for each cause, with the line that accepts it."""
+        alarms = [each for each in self.search.alarms if isinstance(each.kind, Harm)]
+        pairs = [(each, self._acceptance(each)) for each in alarms]
+        found: list[tuple[Alarm, KnownHarm | None]] = []
+        for alarm, known in sorted(pairs, key=lambda each: each[1] is None):
+            if known or not any(alarm.has_cause_of(each) for each, _ in found):
+                found.append((alarm, known))
+        return found
+
+    def _acceptance(self, alarm: Alarm) -> KnownHarm | None:
+        for known in self.block.known:
+            is_alike = known.harm is alarm.kind and known.call == alarm.culprit.call.name
+            if is_alike and known.table in (None, *alarm.tables):
+                return known
+        return None
+
+    def _replay(self, alarm: Alarm) -> str:
+        options, summary = self.config.options, self.recorder.summary
+        return replay_command.command(summary, options.stretch, options.allow_hosts, alarm.calls)
+
+    def _verdict(self, alarm: Alarm, known: KnownHarm | None) -> Verdict:
+        calls = finding_text.columns(finding_text.side_by_side(alarm, is_whole=False))
+        rows = list(finding_text.rows(alarm))
+        if known is None:
+            table = f" in {json.dumps(alarm.tables[0], ensure_ascii=False)}" if alarm.tables else ""
+            line = f'xfail {alarm.kind} by {alarm.culprit.call.name}{table} "REASON"'
+            rows += ["to accept it, add this line to the block:", f"  {line}"]
+        data = {
+            "calls": alarm.calls,
+            "tables": alarm.tables,
+            "replay": self._replay(alarm),
+            "side_by_side": finding_text.side_by_side(alarm, is_whole=True),
+            "rows": rows,
+        }
+        return Verdict(
+            Result.FAILED,
+            finding_text.headline(alarm),
+            evidence=[*calls, *rows],
+            data=data,
+            kind=ResultKind.RACE,
+            symptom=str(alarm.kind),
+        )
+
+    def _advisories(self, findings: Sequence[Alarm]) -> Iterator[str]:
+        told = list(findings)
+        for alarm in sorted(self.search.alarms, key=lambda each: each.kind is Advisory.REMAINDER):
+            if isinstance(alarm.kind, Advisory) and not any(map(alarm.has_cause_of, told)):
+                told.append(alarm)
+                text = finding_text.headline(alarm)
+                yield text if alarm.kind is Advisory.REMAINDER else f"advisory: {text}"
+
+    def _gaps(self) -> Iterator[str]:
+        """Yield the reasons why a pass would claim more than the trials have shown."""
+        tally, session = self.search.tally, self.search.runner.session
+        for cluster in sorted(tally.single_workers):
+            yield (
+                f"requests to {cluster} could not overlap, because it answered nothing while one "
+                "was held, so no race is ruled out: start it with several workers or threads"
+            )
+        if names := [each.call.name for each in tally.unrepeatable]:
+            yield (
+                f"not tried, because they work neither after a restore nor on fresh records: "
+                f"{_listed(names)}; create their records with `unique_number()` in the scenario"
+            )
+        if not session.writes:
+            yield "no call of the block has changed a table that planc can read"
+        elif not tally.done and not (names or tally.single_workers):
+            selected = " and ".join(self.search.selection)
+            yield f"no trial has run for {selected}" if selected else "no trial has run"
+        elif tally.void > tally.done.total():
+            yield "most trials tested nothing: if the service has a rate limit, turn it off"
+
+    def _omissions(self) -> Iterator[str]:
+        tally, session = self.search.tally, self.search.runner.session
+        observer = self.search.runner.observer
+        if tally.left_out:
+            yield f"left out for lack of time: {plural(tally.left_out, 'trial')}; `planc hunt` runs them"
+        if tally.void:
+            yield f"{plural(tally.void, 'trial')} tested nothing, because no call was held or accepted"
+        if unseen := [each.call.name for each in session.writes if not each.statements]:
+            yield f"not held or stopped half-way, because planc saw no SQL: {_listed(unseen)}"
+        if fresh := [each.call.name for each in session.writes if each.needs_fresh_records]:
+            cause = observer.databases.restore_obstacle or "they behave differently after a restore"
+            yield f"tried on fresh records ({cause}): {_listed(fresh)}"
+        if idle := [each.call.name for each in session.reads if not each.call.is_declared_read]:
+            yield f"taken for reads, because they changed no table: {_listed(idle)}"
+        if tally.apart:
+            yield f"not paired, because they work in no common state: {_listed(tally.apart)}"
+        if omitted := sorted(observer.relevance.omitted):
+            yield f"not compared, as logs, sessions or counters of reads: {_listed(omitted)}"
+        yield from observer.databases.unread
+        yield from observer.watch.blind_spots if observer.watch else ()
+
+
+def _listed(names: Sequence[str]) -> str:
+    names = list(dict.fromkeys(names))
+    more = f" and {len(names) - _LISTED} more" if len(names) > _LISTED else ""
+    return ", ".join(names[:_LISTED]) + more

@@ -1,0 +1,194 @@
+"""The words for an alarm: the calls side by side, the rows, and the usual remedy."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from decimal import Decimal
+from typing import Any
+
+from planc_runtime.checkers.operation_formatting import plural
+from planc_runtime.clients.exchange_text import exchange_of
+from planc_runtime.engine.overlaps.changes import Aspect, Place
+from planc_runtime.engine.overlaps.points import mentions
+from planc_runtime.engine.overlaps.runs import Run
+from planc_runtime.engine.overlaps.trials import Advisory, Alarm, Method
+from planc_runtime.interfaces.sql_statements import SqlStatement
+from planc_runtime.plan.excerpts import excerpt
+from planc_vocabulary.overlaps import Harm
+
+_WIDTH = 74
+"""What a terminal of 80 columns leaves for evidence."""
+_SHOWN_STATEMENTS, _STORED_STATEMENTS, _SHOWN_COLUMNS = 10, 200, 4
+_COLUMN_LIST = re.compile(r"(?is)(?<=^select ).{24,}?(?= from )")
+_REMEDIES = {
+    Harm.LOST_UPDATE: "read the row with FOR UPDATE, or change only its own columns in one UPDATE",
+    Harm.DUPLICATE: "add a unique index, or lock the row that the check reads with FOR UPDATE",
+    Harm.BROKEN_READ: "add a unique index or a foreign key, or lock the parent with FOR UPDATE",
+    Harm.BROKEN_REMAINDER: "make the whole write one transaction",
+    Harm.LOST_DATA: "make the whole write one transaction",
+    Harm.PARTIAL_WRITE: "make the write one transaction, and answer with an error if that fails",
+    Harm.DOUBLE_WRITE: "retry only with a unique key, because a lost COMMIT may have succeeded",
+}
+_EVENTS = {
+    Method.HOLD: "(held here)",
+    Method.LOST_ANSWER: "(the connection is lost before the answer)",
+    Method.CRASH: "(the service crashes here, and starts again)",
+}
+
+Line = tuple[str, ...]
+"""One text for each call."""
+
+
+def headline(alarm: Alarm) -> str:
+    return f"{_occasion(alarm)}, {_consequence(alarm)}"
+
+
+def _occasion(alarm: Alarm) -> str:
+    name = alarm.culprit.call.name
+    if alarm.trial.method is Method.CRASH:
+        return f"when the service crashes between two commits of {name}"
+    if alarm.trial.method is Method.LOST_ANSWER:
+        return f"when {name} loses an answer of its database"
+    other = next((each for each in alarm.calls if each != name), None)
+    calls = f"{name} overlaps {other}" if other else f"two calls of {name} overlap"
+    return f"when {calls}" if alarm.held else f"when {calls} (without a hold)"
+
+
+def _consequence(alarm: Alarm) -> str:
+    place = _name_of(alarm.places[0]) if alarm.places else "the tables"
+    match alarm.kind:
+        case Harm.LOST_UPDATE if _outlives_deletion(alarm):
+            return f"a row of {alarm.tables[0]} outlives its deletion"
+        case Harm.LOST_UPDATE:
+            return f"an acknowledged change of {place} is lost"
+        case Harm.DUPLICATE:
+            return f"both are stored in {place}, although in series only the first is"
+        case Harm.BROKEN_READ | Harm.BROKEN_REMAINDER:
+            return f"{next(iter(alarm.broken)).call.name} fails from then on"
+        case Harm.LOST_DATA:
+            return f"data in {place} is gone that exists both before and after the whole write"
+        case Harm.PARTIAL_WRITE:
+            return f"it is acknowledged, but its change of {place} is missing"
+        case Harm.DOUBLE_WRITE:
+            return f"it is acknowledged once, and stored twice in {place}"
+        case Advisory.NOT_SERIAL:
+            return f"{place} is as after neither serial order"
+        case Advisory.NOT_RECURRING:
+            return f"{place} was wrong once, but not when the trial was repeated"
+        case Advisory.UNFINISHED_BY_RETRY:
+            assert alarm.retry is not None
+            response = _cut(exchange_of(alarm.retry).response, _WIDTH)
+            return f"{place} stays incomplete, and a retry cannot finish it: it gets {response}"
+        case Advisory.DOUBTFUL_ACKNOWLEDGEMENT:
+            return f"its response looks as usual, but its change of {place} is missing"
+        case Advisory.NEEDS_RESTART:
+            return "it keeps failing for 3 s, so planc restarted the service"
+        case Advisory.REMAINDER:
+            return "it leaves a part of its rows, which breaks no read of the block"
+
+
+def _name_of(place: Place) -> str:
+    return f"{place.table}.{place.column}" if place.column else place.table
+
+
+def _outlives_deletion(alarm: Alarm) -> bool:
+    place, serial = alarm.places[0], [each.change.facts for each in alarm.references.values()]
+    if place.aspect is Aspect.ADDED:
+        deletes = any(each.aspect is Aspect.REMOVED for each in serial[0])
+        return deletes and all(place not in each for each in serial)
+    return place.aspect is Aspect.REMOVED and place not in alarm.run.change.facts
+
+
+def side_by_side(alarm: Alarm, *, is_whole: bool) -> list[Line]:
+    """Return the requests, their statements in order, and their responses."""
+    exchanges = [exchange_of(each) for each in alarm.run.replies]
+    letters = ("A: ", "B: ") if len(exchanges) > 1 else ("",)
+    lines = [tuple(a + b.request for a, b in zip(letters, exchanges, strict=True))]
+    for index, statement in alarm.order[:_STORED_STATEMENTS] if is_whole else _telling(alarm):
+        texts = [_sql(statement, is_whole=is_whole)]
+        if statement is alarm.held:
+            # SQLite is held before it has begun.
+            texts.insert(0 if statement.is_embedded else 1, _EVENTS[alarm.trial.method])
+        lines += [tuple(e if at == index else "" for at in range(len(letters))) for e in texts]
+    return [*lines, tuple(f"-> {each.response}" for each in exchanges)]
+
+
+def _telling(alarm: Alarm) -> list[tuple[int, SqlStatement]]:
+    """Return the statements that concern the harm, or those of them that are nearest to the hold."""
+    held = next((at for at, (_, each) in enumerate(alarm.order) if each is alarm.held), 0)
+
+    def rank(at: int) -> tuple[bool, bool, bool, int]:
+        each = alarm.order[at][1]
+        return at != held, not mentions(each, alarm.tables), not each.changes, abs(at - held)
+
+    chosen = (
+        at
+        for at, (_, each) in enumerate(alarm.order)
+        if at == held or each.changes or each.commits or mentions(each, alarm.tables)
+    )
+    return [alarm.order[at] for at in sorted(sorted(chosen, key=rank)[:_SHOWN_STATEMENTS])]
+
+
+def _sql(statement: SqlStatement, *, is_whole: bool) -> str:
+    text = _COLUMN_LIST.sub("…", " ".join((statement.sql or statement.label).split()))
+    return excerpt(text if is_whole else re.sub(r'(["`]\w+["`]\.)|["`]', "", text))
+
+
+def columns(lines: Sequence[Line]) -> list[str]:
+    width = _WIDTH // len(lines[0]) - 2
+    return [" | ".join(_cut(e, width).ljust(width) for e in line).rstrip() for line in lines]
+
+
+def rows(alarm: Alarm) -> Iterator[str]:
+    """Yield the damaged row after each serial order and now, the broken read, and the remedy."""
+    if alarm.places:
+        place = alarm.places[0]
+        runs = {**alarm.references, "now": alarm.run}
+        # The damaged columns come first, and then the others that the calls change.
+        changed = (*alarm.places, *(e for run in runs.values() for e in run.change.facts))
+        own = (e.column for e in changed if e.column and (e.table, e.row) == place[1:3])
+        names = list(dict.fromkeys(own))[:_SHOWN_COLUMNS]
+        yield excerpt(f"{place.table} where {place.row}" if place.row else place.table)
+        for caption, run in runs.items():
+            yield f"  {caption + ':':<11}{excerpt(_row_after(run, place, names, alarm))}"
+    for reply in list(alarm.broken.values())[:1]:
+        exchange = exchange_of(reply)
+        yield f"from then on, {exchange.request} gets {_cut(exchange.response, _WIDTH)}"
+    yield f"usual remedy: {_remedy(alarm)}"
+
+
+def _remedy(alarm: Alarm) -> str:
+    assert isinstance(alarm.kind, Harm)
+    remedy = _REMEDIES[alarm.kind]
+    if alarm.kind is Harm.LOST_UPDATE and _outlives_deletion(alarm):
+        remedy = "add a foreign key, or read the record with FOR UPDATE before the write"
+    if any(each.is_embedded for each in alarm.culprit.statements):
+        return remedy.replace("with FOR UPDATE", "after BEGIN IMMEDIATE")
+    return remedy
+
+
+def _row_after(run: Run, place: Place, names: Sequence[str], alarm: Alarm) -> str:
+    if not place.row:
+        added = run.change.added.get(place.table, [])
+        shown = "; ".join(_cells(each, names) for each in added[:2])
+        return f"{plural(len(added), 'new row')}: {shown}" if added else "no new row"
+    key = place.table, place.row
+    changes = (each.change for each in (alarm.run, *alarm.references.values()))
+    before = next((each.rows[key][0] for each in changes if key in each.rows), {})
+    _, after = run.change.rows.get(key, (before, before))
+    return "deleted" if after is None else _cells(after, names or list(after)[:_SHOWN_COLUMNS])
+
+
+def _cells(row: Any, names: Sequence[str]) -> str:
+    return ", ".join(f"{each} = {_value(row.get(each))}" for each in names)
+
+
+def _value(cell: Any) -> str:
+    if cell is None:
+        return "NULL"
+    return str(cell) if isinstance(cell, Decimal | bool) else f"'{_cut(excerpt(cell), 40)}'"
+
+
+def _cut(text: str, width: int) -> str:
+    return text if len(text) <= width else f"{text[: width - 1]}…"

@@ -1,0 +1,180 @@
+"""The rules that compare a trial with the same calls in series. They need no specification."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, replace
+from decimal import Decimal
+from typing import NamedTuple
+
+from planc_runtime.engine.overlaps.cell_values import NOW
+from planc_runtime.engine.overlaps.changes import Aspect, Change, Facts, Place
+from planc_vocabulary.overlaps import Harm
+
+_MIN_TEXT = 8
+"""A shorter text may be a status or a type, which does not identify a row."""
+
+
+@dataclass(frozen=True, slots=True)
+class Outcome:
+    facts: Facts
+    acknowledged: tuple[bool, ...]
+    """Whether each call was acknowledged: A and then B, whichever was sent first."""
+    change: Change
+
+
+class Serial(NamedTuple):
+    a: Outcome
+    b: Outcome
+    ab: Outcome
+    ba: Outcome
+
+
+@dataclass(frozen=True, slots=True)
+class Difference:
+    harm: Harm | None
+    """None for a difference that proves no harm."""
+    places: Sequence[Place]
+    culprit: int | None = None
+    """The call that has overwritten the other's effect, if the tables show that."""
+
+
+def judge_overlap(trial: Outcome, serial: Serial) -> Difference | None:
+    """Return how two overlapping calls differ from both serial orders, if they do."""
+    trial, serial = _comparable(trial, serial)
+    now, (a, b, ab, ba) = trial.facts, (each.facts for each in serial)
+    stores_one = all(trial.acknowledged) and ab == a and ba == b
+    is_refused = stores_one and not (serial.ab.acknowledged[1] or serial.ba.acknowledged[0])
+    if is_refused and (contested := _contested(a, b)) and now in (a, b):
+        # Two users have claimed one seat, and both were told that they have it.
+        return Difference(Harm.LOST_UPDATE, contested, (a, b).index(now))
+    # A call that has failed may leave nothing, as after a deadlock.
+    allowed = [ab, ba, *(e for e, ok in zip((b, a), trial.acknowledged, strict=True) if not ok)]
+    if not any(trial.acknowledged):
+        allowed.append({})
+    if not (places := min((differing(now, each) for each in allowed), key=len)):
+        return None
+    unexplained = [e for e in differing(now, ab) if now.get(e) != ba.get(e)]
+    if stores_one and (twice := _repeated(unexplained, now, a, b, is_refused=is_refused)):
+        return Difference(Harm.DUPLICATE, twice)
+    if lost := [each for each in unexplained if _is_lost(each, trial, serial)]:
+        winners = [at for at, own in enumerate((a, b)) if own.get(lost[0]) == now.get(lost[0])]
+        return Difference(Harm.LOST_UPDATE, lost, winners[0] if len(winners) == 1 else None)
+    return Difference(None, places)
+
+
+def judge_interruption(trial: Outcome, whole: Outcome) -> Difference | None:
+    """Return how a write that was interrupted differs from none of it and from all of it."""
+    now, wanted = trial.facts, whole.facts
+    shared = trial.change.shared | whole.change.shared
+    places = [each for each in differing(now, wanted) if each not in shared]
+    if not places or not (now or trial.acknowledged[0]):
+        return None
+    if gone := [each for each in sorted(now) if _is_gone(each, trial, whole)]:
+        return Difference(Harm.LOST_DATA, gone)
+    if trial.acknowledged[0]:
+        if twice := [each for each in places if each in wanted and _exceeds(each, now, wanted)]:
+            return Difference(Harm.DOUBLE_WRITE, twice)
+        if missing := [each for each in places if _is_missing(each, now, wanted)]:
+            return Difference(Harm.PARTIAL_WRITE, missing)
+    return Difference(None, places)
+
+
+def differing(first: Facts, second: Facts) -> list[Place]:
+    return sorted(each for each in {*first, *second} if first.get(each) != second.get(each))
+
+
+def _comparable(trial: Outcome, serial: Serial) -> tuple[Outcome, Serial]:
+    """Of the places that each run finds with another value, keep only the counters."""
+    shared = {place for each in (trial, *serial) for place in each.change.shared}
+    omitted = {each for each in shared if not _is_counter(each, serial)}
+    first, *others = (
+        replace(each, facts={k: v for k, v in each.facts.items() if k not in omitted})
+        for each in (trial, *serial)
+    )
+    return first, Serial(*others)
+
+
+def _is_counter(place: Place, serial: Serial) -> bool:
+    a, b, ab, ba = (_amount(place, each.facts) for each in serial)
+    return a + b == ab == ba != 0
+
+
+def _amount(place: Place, facts: Facts) -> Decimal:
+    """Return the number of new rows or the difference of a number, and 0 for any other fact."""
+    fact = facts.get(place)
+    is_amount = place.aspect is not Aspect.REMOVED
+    return Decimal(fact) if is_amount and isinstance(fact, int | Decimal) else Decimal(0)
+
+
+def _contested(a: Facts, b: Facts) -> list[Place]:
+    return [e for e in differing(a, b) if e.aspect is Aspect.CELL and e in a and e in b]
+
+
+def _repeated(
+    places: Iterable[Place], now: Facts, a: Facts, b: Facts, *, is_refused: bool
+) -> list[Place]:
+    """Return where both calls are stored, although the second stores nothing in series."""
+    # Two equal edits may each send a notification. Only a refusal promises that they do not.
+    is_edit = any(each.aspect is Aspect.CELL and not _amount(each, a) for each in a)
+    if is_edit and not is_refused:
+        return []
+    # Two deletions of one record may both succeed, and each may leave a note of that.
+    only_deletes = any(each.aspect is Aspect.REMOVED for each in a) and not is_refused
+    return [
+        each
+        for each in places
+        if each in a and each in b and _exceeds(each, now, a) and _exceeds(each, now, b)
+        if each.aspect is Aspect.CELL or not only_deletes
+    ]
+
+
+def _exceeds(place: Place, now: Facts, once: Facts) -> bool:
+    single = _amount(place, once)
+    return bool(single) and _amount(place, now) / single > 1
+
+
+def _is_lost(place: Place, trial: Outcome, serial: Serial) -> bool:
+    """Return whether a place that matches no serial order has the effect of one call, or none."""
+    found, alone = trial.facts.get(place), (serial.a.facts, serial.b.facts)
+    if place.aspect is Aspect.CELL:
+        removal = Place(Aspect.REMOVED, place.table, place.row)
+        if removal in serial.ab.facts and removal in serial.ba.facts:
+            return False  # The removal says it better.
+    if all(trial.acknowledged):
+        return found is None or any(found == each.get(place) for each in alone)
+    wanted = (e for e, ok in zip(alone, trial.acknowledged, strict=True) if ok)
+    return found is None and any(place in each for each in wanted)
+
+
+def _is_missing(place: Place, now: Facts, wanted: Facts) -> bool:
+    if place.aspect is Aspect.ADDED:
+        return _amount(place, now) < _amount(place, wanted)
+    if place.aspect is Aspect.VALUES:
+        # The row was inserted, and the statement that fills this column was lost.
+        return now.get(place) in (("None",), ("",)) and place in wanted
+    return place not in now
+
+
+def _is_gone(place: Place, trial: Outcome, whole: Outcome) -> bool:
+    if place.aspect is Aspect.CELL:
+        is_kept = {place, Place(Aspect.REMOVED, place.table, place.row)}.isdisjoint(whole.facts)
+        return is_kept and trial.change.value_at(place) in (None, "", "[]")
+    if place.aspect is not Aspect.REMOVED or place in trial.change.shared:
+        return False
+    row, _ = trial.change.rows[place.table, place.row]
+    # The whole write may move the row to another table, or insert it again with a change.
+    is_moved = bool(_texts(row.values()) & (_added_texts(whole) - _added_texts(trial)))
+    return place not in whole.facts or is_moved
+
+
+def _added_texts(outcome: Outcome) -> set[str]:
+    added = outcome.change.added
+    tables = (each for each in added if Place(Aspect.ADDED, each) in outcome.facts)
+    return _texts(cell for table in tables for row in added[table] for cell in row.values())
+
+
+def _texts(cells: Iterable[object]) -> set[str]:
+    """Return the cells that a person may have typed. An id or a type has no space."""
+    texts = (each for each in cells if isinstance(each, str) and NOW not in each)
+    return {each for each in texts if len(each) >= _MIN_TEXT and " " in each}

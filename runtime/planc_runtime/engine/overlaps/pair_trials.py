@@ -1,0 +1,248 @@
+"""The trials of two calls that overlap: one is held at a statement while the other one runs."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from planc_runtime.engine.overlaps.answers import is_broken, is_throttled
+from planc_runtime.engine.overlaps.broken_reads import BrokenReads
+from planc_runtime.engine.overlaps.observer import TICK
+from planc_runtime.engine.overlaps.oracle import Difference, Serial, judge_overlap
+from planc_runtime.engine.overlaps.points import holds
+from planc_runtime.engine.overlaps.runs import LATE_WAIT, Run, Runner, Write
+from planc_runtime.engine.overlaps.services import Services
+from planc_runtime.engine.overlaps.session import Stage, Start
+from planc_runtime.engine.overlaps.trials import (
+    Advisory,
+    Alarm,
+    Method,
+    Tally,
+    Trial,
+    Void,
+    await_hold,
+)
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.sql_statements import SqlStatement
+from planc_vocabulary.overlaps import Harm
+
+_HEAD_STARTS = (0.0, 0.0, 0.25, 0.5, 0.1, 0.0)
+_MIN_STALL, _MAX_STALL = 0.3, 4.0
+"""The bounds of the silence after which a call counts as waiting for the held one."""
+
+Order = list[tuple[int, SqlStatement]]
+
+
+class Pair:
+    """A `Subject`. `choices` are the calls and the positions of the states to try, in order."""
+
+    def __init__(
+        self,
+        runner: Runner,
+        services: Services,
+        tally: Tally,
+        choices: Sequence[tuple[Write, Write, int]],
+        distance: int,
+        rounds: int,
+    ) -> None:
+        self._runner = runner
+        self._observer = runner.observer
+        self._services = services
+        self._reads = BrokenReads(runner, services)
+        self._tally = tally
+        self._choices = choices
+        self._distance = distance
+        self._rounds = rounds
+        self._writes = choices[0][:2]
+        self._start = Start(choices[0][2], is_fresh=False)
+        self._serial: Sequence[Run] = ()
+        self.pending = self._plan([each.entry.statements for each in self._writes])
+
+    async def study(self) -> bool:
+        earlier = self._serial
+        for a, b, position in self._choices:
+            start = Start(position, a.entry.needs_fresh_records or b.entry.needs_fresh_records)
+            if serial := await self._in_series(start, a, b):
+                self._choices = [(a, b, position)]
+                self._writes, self._start, self._serial = (a, b), start, serial
+                for old, new in zip(earlier, serial, strict=False):
+                    self._observer.relevance.learn_repetition(old.change, new.change)
+                if not earlier:
+                    self.pending = self._plan([each.statements for each in serial[:2]])
+                await self._reads.prepare(start, self._orders(has_refusal=True))
+                return True
+        one, other = (each.entry for each in self._writes)
+        # A call that needs the other's result is not expected to work beside it.
+        if one is not other and not earlier and one.home >= other.earliest:
+            self._tally.apart.append(f"{one.call.name} with {other.call.name}")
+        return False
+
+    async def _in_series(self, start: Start, a: Write, b: Write) -> Sequence[Run]:
+        runner = self._runner
+        if not runner.has_worked(only_b := await runner.alone(start, b)):
+            return ()
+        ab = ba = await runner.then(only_b, a)
+        only_a = only_b
+        if a != b:
+            if not runner.has_worked(only_a := await runner.alone(start, a)):
+                return ()
+            ab = await runner.then(only_a, b)
+        # A limiter's refusal says nothing about what the service may store.
+        if any(map(is_throttled, (*ab.replies, *ba.replies))):
+            self._tally.void += len(self.pending)
+            return ()
+        return only_a, only_b, ab, replace(ba, writes=(a, b), replies=ba.replies[::-1])
+
+    def _plan(self, traces: Sequence[Sequence[SqlStatement]]) -> list[Trial]:
+        trials = []
+        for first in self._directions():
+            own, other = self._writes[first].entry, self._writes[1 - first].entry
+            turns = Counter[int]()
+            for tier, point in holds(traces[first], own, other):
+                rank = tier, self._distance + turns[tier]
+                trials.append(Trial(Method.HOLD, rank, point, first))
+                turns[tier] += 1
+        if not all(traces):
+            trials += self._without_hold(self._rounds)
+        elif all(each.rank[0] for each in trials):
+            # The calls may still race in the service's memory, or inside one statement.
+            trials += self._without_hold(self._rounds // 4)
+        return sorted(trials, key=lambda each: each.rank)
+
+    def _directions(self) -> range:
+        return range(1 if self._writes[0].entry is self._writes[1].entry else 2)
+
+    def _without_hold(self, rounds: int) -> Iterator[Trial]:
+        for turn in range(rounds):
+            head_start = _HEAD_STARTS[turn // 2 % len(_HEAD_STARTS)]
+            yield Trial(Method.NO_HOLD, (0, self._distance + turn), None, turn % 2, head_start)
+
+    def _give_up_holds(self) -> None:
+        if not any(each.method is Method.NO_HOLD for each in self.pending):
+            self.pending += self._without_hold(self._rounds // 2)
+            self.pending.sort(key=lambda each: each.rank)
+
+    async def attempt(self, trial: Trial) -> Alarm | None:
+        runner, order = self._runner, Order()
+        stage = await runner.session.stage(self._start)
+        calls: dict[int, asyncio.Task[Reply]] = {}
+        held, has_waited = None, False
+        try:
+            if trial.method is Method.HOLD:
+                held, has_waited = await self._hold(stage, trial, calls, order)
+            else:
+                calls[trial.first] = self._send(stage, trial.first)
+                await asyncio.sleep(trial.head_start * self._duration(trial.first))
+                calls[1 - trial.first] = self._send(stage, 1 - trial.first)
+        except Void:
+            replies = await asyncio.gather(*calls.values())
+            await runner.conclude(stage, [self._writes[each] for each in calls], replies)
+            raise
+        run = await runner.conclude(stage, self._writes, await asyncio.gather(calls[0], calls[1]))
+        # A call that has waited for the held one writes last.
+        alarm = await self._judge(trial, run, 1 - trial.first if has_waited else trial.first)
+        if alarm is None or held is None:
+            return alarm
+        for each in run.statements[len(order) :]:
+            is_second = has_waited and each.connection != held.connection
+            order.append((1 - trial.first if is_second else trial.first, each))
+        return replace(alarm, order=order, held=held)
+
+    def _send(self, stage: Stage, index: int) -> asyncio.Task[Reply]:
+        return asyncio.create_task(self._runner.send(stage, self._writes[index], index))
+
+    def _duration(self, index: int) -> float:
+        return self._serial[index].answered - self._serial[index].began
+
+    async def _hold(
+        self, stage: Stage, trial: Trial, calls: dict[int, asyncio.Task[Reply]], order: Order
+    ) -> tuple[SqlStatement, bool]:
+        """Return the held statement, and whether the second call had to wait for the first."""
+        watch, first, second = self._observer.watch, trial.first, 1 - trial.first
+        assert watch is not None and trial.point is not None
+        call = self._writes[second].entry.call
+        is_late = trial.point.statement.time > self._serial[first].answered
+
+        def is_unheard() -> bool:
+            senders = {each.sender for each in watch.statements[len(order) :]}
+            return not calls[second].done() and held.sender not in senders
+
+        parked, hold = None, await watch.hold(trial.point.matcher())
+        try:
+            calls[first] = self._send(stage, first)
+            held = await await_hold(hold, calls[first], LATE_WAIT if is_late else 0.0)
+            order += [(first, each) for each in watch.statements]
+            calls[second] = self._send(stage, second)
+            waits_for_lock = await self._await_end_or_lock(calls[second], second)
+            is_stalled = not waits_for_lock and is_unheard()
+            if is_stalled and not await self._services.has_free_worker(call) and is_unheard():
+                self._tally.single_workers.add(call.nodes[0].cluster)
+                self.pending = [each for each in self.pending if each.method is not Method.HOLD]
+                self._give_up_holds()
+                raise Void
+            if calls[first].done() and not is_late:
+                # It has not waited for its answer, as SQLite does not without a busy timeout.
+                self._give_up_holds()
+                raise Void
+            order += [(second, each) for each in watch.statements[len(order) :]]
+            has_waited = not calls[second].done()
+            if waits_for_lock and not held.is_embedded:
+                # Only one call runs at a time, or the two would race again after the commit.
+                parked = await watch.hold(lambda each: each.connection != held.connection)
+                await hold.release()
+                await self._await_end_or_lock(calls[first], first, parked_on=held.connection)
+            return held, has_waited
+        finally:
+            await hold.release()
+            if parked is not None:
+                await parked.release()
+
+    async def _await_end_or_lock(
+        self, call: asyncio.Task[Reply], index: int, parked_on: str | None = None
+    ) -> bool:
+        """Wait until a call ends or stalls, and return whether it waits for a database's lock."""
+        observer = self._observer
+        stall = min(_MAX_STALL, _MIN_STALL + 3 * self._duration(index))
+        began = last = observer.now()
+        count = start = len(observer.statements)
+        while observer.now() < min(last, began + _MAX_STALL) + stall:
+            await asyncio.wait([call], timeout=TICK + (observer.now() - began) / 4)
+            if call.done():
+                break
+            # Until the other call is parked, it is the one that waits.
+            others = (each.connection != parked_on for each in observer.statements[start:])
+            if len(observer.statements) > count:
+                count, last = len(observer.statements), observer.now()
+            elif (parked_on is None or any(others)) and await observer.databases.has_lock_wait():
+                return True
+        return False
+
+    async def _judge(self, trial: Trial, run: Run, suspect: int) -> Alarm | None:
+        runner = self._runner
+        if runner.is_patient and self._difference(run) is not None:
+            run = await runner.later(run)
+        outcome, difference = runner.outcome(run), self._difference(run)
+        has_error = any(map(is_broken, run.replies))
+        if difference is None and not has_error:
+            if any(map(is_throttled, run.replies)) or not any(outcome.acknowledged):
+                raise Void
+            return None
+        orders = self._orders(has_refusal=not all(outcome.acknowledged))
+        broken, _ = await self._reads.after(run.stage, self._start, orders)
+        if difference is None and not broken:
+            return None
+        difference = difference or Difference(None, ())
+        kind = difference.harm or (Harm.BROKEN_READ if broken else Advisory.NOT_SERIAL)
+        culprit = self._writes[suspect if difference.culprit is None else difference.culprit].entry
+        references = {"A, then B": self._serial[2], "B, then A": self._serial[3]}
+        return Alarm(kind, culprit, trial, run, difference.places, references, broken=broken)
+
+    def _difference(self, run: Run) -> Difference | None:
+        outcome = self._runner.outcome
+        return judge_overlap(outcome(run), Serial(*map(outcome, self._serial)))
+
+    def _orders(self, *, has_refusal: bool) -> list[tuple[Write, ...]]:
+        a, b = self._writes
+        return [(a, b), (b, a), (), (a,), (b,)] if has_refusal else [(a, b), (b, a)]

@@ -1,0 +1,161 @@
+"""The loop that goes round the pairs and the writes of a block, and confirms each alarm."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from itertools import combinations_with_replacement
+
+from planc_runtime.engine.overlaps.changes import Aspect
+from planc_runtime.engine.overlaps.interruption_trials import Interruptions
+from planc_runtime.engine.overlaps.pair_trials import Pair
+from planc_runtime.engine.overlaps.points import distance
+from planc_runtime.engine.overlaps.runs import Run, Runner, Write
+from planc_runtime.engine.overlaps.services import Services
+from planc_runtime.engine.overlaps.session import Entry, NoFreshRecords, Start
+from planc_runtime.engine.overlaps.trials import (
+    Advisory,
+    Alarm,
+    Method,
+    Subject,
+    Tally,
+    Trial,
+    Void,
+)
+from planc_vocabulary.overlaps import Harm
+
+_ROUNDS, _REPLAY_ROUNDS = 12, 120
+"""The trials of a pair in which no call can be held, so that only chance makes them overlap."""
+_REPETITIONS, _REPETITIONS_WITHOUT_HOLD = 3, 40
+_CRASH_SHARE = 0.25
+"""The end of the time is for crashes. They come last, because they may end a login."""
+
+
+@dataclass(slots=True)
+class Search:
+    runner: Runner
+    services: Services
+    selection: Sequence[str]
+    """The names of the one or two calls of a replay."""
+    tally: Tally = field(default_factory=Tally)
+    alarms: list[Alarm] = field(default_factory=list)
+
+    async def run(self, began: float, seconds: float) -> None:
+        now = self.runner.observer.now
+        subjects = await self._subjects()
+        studied: set[Subject] = set()
+        while now() < began + seconds and not self._has_replayed():
+            trials = [(subject, trial) for subject in subjects for trial in subject.pending]
+            if now() > began + seconds * (1 - _CRASH_SHARE) and self.tally.done:
+                trials = [each for each in trials if each[1].method is Method.CRASH] or trials
+            if not trials:
+                break
+            subject, trial = min(trials, key=lambda each: each[1].rank)
+            try:
+                if subject in studied:
+                    subject.pending.remove(trial)
+                    await self._try(subject, trial)
+                elif await subject.study():
+                    studied.add(subject)
+                else:
+                    subjects.remove(subject)
+            except Void:
+                self.tally.void += 1
+            except NoFreshRecords:
+                self.tally.void += len(subject.pending)
+                subjects.remove(subject)
+        if not self._has_replayed():
+            self.tally.left_out = sum(len(each.pending) for each in subjects)
+
+    def _has_replayed(self) -> bool:
+        """Return whether a replay that depends on chance has shown its finding."""
+        found = (each for each in self.alarms if isinstance(each.kind, Harm))
+        return bool(self.selection) and any(each.trial.method is Method.NO_HOLD for each in found)
+
+    def _is_selected(self, *entries: Entry) -> bool:
+        return sorted(self.selection) in ([], sorted(each.call.name for each in entries))
+
+    async def _subjects(self) -> list[Subject]:
+        runs: dict[Entry, Run] = {}
+        for entry in self.runner.session.writes:
+            if entry.call.name in (self.selection or [entry.call.name]):
+                with suppress(NoFreshRecords):
+                    if (run := await self.runner.repeatable_run(entry)) is not None:
+                        runs[entry] = run
+                        continue
+                self.tally.unrepeatable.append(entry)
+        subjects: list[Subject] = []
+        for one, other in combinations_with_replacement(runs, 2):
+            if self._is_selected(one, other) and (far := distance(one, other)) is not None:
+                subjects += self._pairs(one, other, far)
+        for entry, run in runs.items():
+            if self._is_selected(entry, entry) and await self._has_second_way(entry):
+                write, position = Write(entry), self.runner.session.after(entry)
+                subjects.append(self._pair([(write, write, position)], 1))
+            if self._is_selected(entry):
+                subjects.append(Interruptions(self.runner, self.services, run))
+        return subjects
+
+    def _pairs(self, one: Entry, other: Entry, far: int) -> Iterator[Pair]:
+        a, b, variant = Write(one), Write(other), Write(one, is_variant=True)
+        if one is other:
+            yield self._pair([(a, a, one.home)], far)
+            if one.variant:
+                # Equal requests hide a lost update, because both write the same value.
+                yield self._pair([(a, variant, one.home)], far + 1)
+            return
+        earliest = max(one.earliest, other.earliest)
+        positions = dict.fromkeys(e for e in (one.home, other.home, earliest) if e >= earliest)
+        choices = [(a, b, each) for each in positions]
+        if one.variant:
+            choices.append((variant, b, max(other.home, earliest)))
+        # The repetition of a creation mostly makes another record than the one that others use.
+        yield self._pair(choices, far if one.home >= earliest else far + 2)
+
+    def _pair(self, choices: Sequence[tuple[Write, Write, int]], far: int) -> Pair:
+        rounds = _REPLAY_ROUNDS if self.selection else _ROUNDS
+        return Pair(self.runner, self.services, self.tally, choices, far, rounds)
+
+    async def _has_second_way(self, entry: Entry) -> bool:
+        """Return whether the repetition of a write changes the row that the first has added."""
+        if not entry.change.added:
+            return False
+        start = Start(self.runner.session.after(entry), entry.needs_fresh_records)
+        with suppress(NoFreshRecords):
+            facts = self.runner.outcome(await self.runner.alone(start, Write(entry))).facts
+            return any(e.aspect is Aspect.CELL and e.table in entry.change.added for e in facts)
+        return False
+
+    async def _try(self, subject: Subject, trial: Trial) -> None:
+        alarm = await subject.attempt(trial)
+        self.tally.done[trial.method] += 1
+        if alarm is None or self._is_known(alarm):
+            return
+        if isinstance(alarm.kind, Harm):
+            alarm = await self._confirmed(subject, alarm)
+        elif alarm.kind is Advisory.NOT_SERIAL and await subject.study():
+            # The second serial runs show which values are random.
+            with suppress(Void):
+                again = await subject.attempt(trial)
+                alarm = alarm if again else None
+        if alarm is not None and not self._is_known(alarm):
+            self.alarms.append(alarm)
+            session = self.runner.session
+            if not session.may_restore:
+                session.reads = [each for each in session.reads if each not in alarm.broken]
+
+    def _is_known(self, alarm: Alarm) -> bool:
+        return any(each.kind is alarm.kind and each.has_cause_of(alarm) for each in self.alarms)
+
+    async def _confirmed(self, subject: Subject, alarm: Alarm) -> Alarm | None:
+        """Repeat the serial runs and the trial, with more time for late work."""
+        is_chance = alarm.trial.method is Method.NO_HOLD
+        with self.runner.patiently():
+            is_studied = await subject.study()
+            for _ in range(_REPETITIONS_WITHOUT_HOLD if is_chance else _REPETITIONS):
+                with suppress(Void):
+                    again = await subject.attempt(alarm.trial) if is_studied else None
+                    if again is not None and isinstance(again.kind, Harm):
+                        return again
+        return replace(alarm, kind=Advisory.NOT_RECURRING)

@@ -1,0 +1,66 @@
+"""The nodes that serve the calls of `explore together`: their crashes, and their way back."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Collection
+from dataclasses import dataclass
+
+from planc_runtime.clients.spec import HttpRequest
+from planc_runtime.engine.clients.factory import ClientFactory
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.nodes.probe_client import ProbeClient, ProbeFailed
+from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.overlaps.sender import Call
+from planc_runtime.engine.startup.start_waiter import StartWaiter
+from planc_runtime.errors import CannotRun, StepFailed
+
+_PROBE = HttpRequest("GET", "/planc-probe")
+_PROBE_TIMEOUT = 0.5
+
+
+@dataclass(frozen=True, slots=True)
+class Services:
+    topology: Topology
+    factory: ClientFactory
+    waiter: StartWaiter
+    stores: Collection[str]
+
+    @property
+    def nodes(self) -> list[ClusterNode]:
+        """The nodes that planc has started, without databases and jobs."""
+        started = (e for e in self.topology.nodes() if e.starts and e.service.job is None)
+        return [e for e in started if e.machine not in self.stores and not e.external]
+
+    @property
+    def has_worker(self) -> bool:
+        return any(not each.placement.ports for each in self.nodes) and len(self.nodes) > 1
+
+    async def has_free_worker(self, call: Call) -> bool:
+        """Return whether the service of a stalled call answers another request.
+
+        If it does, the call waits for a mutex, which is a way to be correct.
+        """
+        endpoint = self.factory.entrances(call.client, call.nodes)[0]
+        if call.client.over != "http" or endpoint.port is None:
+            return False
+        probe = ProbeClient(endpoint.address, endpoint.port, endpoint.tls)
+        try:
+            await probe.ask(_PROBE, _PROBE_TIMEOUT)
+        except ProbeFailed:
+            return False
+        finally:
+            probe.drop()
+        return True
+
+    async def restart(self, nodes: Collection[ClusterNode]) -> None:
+        """Start nodes again at once, without the back-off of their restart policy."""
+        for node in nodes:
+            if not node.killed:
+                await node.kill()
+            await node.start()
+        try:
+            await asyncio.gather(*map(self.waiter.wait_ready, nodes))
+        except CannotRun as error:
+            message = f"after a write was interrupted, {error.message}"
+            raise StepFailed(message, help=error.help) from None

@@ -1,0 +1,124 @@
+"""The types that the trials of pairs and those of single writes have in common."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from enum import Enum, auto
+from typing import Any, NamedTuple, Protocol
+
+from planc_runtime.engine.overlaps.changes import Place
+from planc_runtime.engine.overlaps.points import Point
+from planc_runtime.engine.overlaps.runs import Run
+from planc_runtime.engine.overlaps.session import Entry
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.sql_statements import AnswerHold, SqlStatement
+from planc_vocabulary.overlaps import Harm
+
+
+class Method(Enum):
+    HOLD = auto()
+    NO_HOLD = auto()
+    LOST_ANSWER = auto()
+    CRASH = auto()
+
+    @property
+    def is_overlap(self) -> bool:
+        return self in (Method.HOLD, Method.NO_HOLD)
+
+
+class Trial(NamedTuple):
+    method: Method
+    rank: tuple[int, int]
+    """The tier of its point, and its turn. The lowest rank of all subjects is tried next."""
+    point: Point | None = None
+    first: int = 0
+    """The call of a pair that is sent first."""
+    head_start: float = 0.0
+    """Without a hold, the share of that call's duration after which the other one is sent."""
+
+
+class Advisory(Enum):
+    """A difference that fails nothing."""
+
+    NOT_SERIAL = auto()
+    NOT_RECURRING = auto()
+    UNFINISHED_BY_RETRY = auto()
+    DOUBTFUL_ACKNOWLEDGEMENT = auto()
+    NEEDS_RESTART = auto()
+    REMAINDER = auto()
+
+
+@dataclass(frozen=True, slots=True)
+class Alarm:
+    kind: Harm | Advisory
+    culprit: Entry
+    trial: Trial
+    run: Run
+    places: Sequence[Place]
+    references: Mapping[str, Run]
+    """The runs that it was compared with, by their captions."""
+    order: Sequence[tuple[int, SqlStatement]] = ()
+    """The statements, each with the index of its call."""
+    held: SqlStatement | None = None
+    broken: Mapping[Entry, Reply] = field(default_factory=dict)
+    retry: Reply | None = None
+
+    @property
+    def tables(self) -> list[str]:
+        return list(dict.fromkeys(each.table for each in self.places))
+
+    @property
+    def calls(self) -> list[str]:
+        return [each.entry.call.name for each in self.run.writes]
+
+    def has_cause_of(self, other: Alarm) -> bool:
+        """Return whether the same call has done harm to the same table, in the same kind of trial."""
+        is_alike = self.trial.method.is_overlap == other.trial.method.is_overlap
+        shares_table = self.tables == other.tables or not set(self.tables).isdisjoint(other.tables)
+        return is_alike and shares_table and self.culprit.call.name == other.culprit.call.name
+
+
+class Void(Exception):
+    """A trial has tested nothing, because its point was not reached or its calls were refused."""
+
+
+@dataclass(slots=True)
+class Tally:
+    done: Counter[Method] = field(default_factory=Counter)
+    void: int = 0
+    left_out: int = 0
+    single_workers: set[str] = field(default_factory=set)
+    """The clusters that have answered nothing while one request was held."""
+    unrepeatable: list[Entry] = field(default_factory=list)
+    apart: list[str] = field(default_factory=list)
+    """The pairs that work in no common state."""
+
+
+class Subject(Protocol):
+    """A pair of writes, or one write, with the trials that it has yet to get."""
+
+    @property
+    def pending(self) -> list[Trial]:
+        """In the order of their ranks. Before the first `study`, they are an estimate."""
+
+    async def study(self) -> bool:
+        """Make the runs that trials are compared with, and return whether that was possible."""
+
+    async def attempt(self, trial: Trial) -> Alarm | None:
+        """Raises Void."""
+
+
+async def await_hold(hold: AnswerHold, call: asyncio.Future[Any], grace: float) -> SqlStatement:
+    """Wait for a hold until `grace` seconds after the end of a call. Raises Void."""
+    reached = asyncio.ensure_future(hold.reached())
+    try:
+        await asyncio.wait([reached, call], return_when=asyncio.FIRST_COMPLETED)
+        await asyncio.wait([reached], timeout=grace)
+        if not reached.done():
+            raise Void
+        return reached.result()
+    finally:
+        reached.cancel()

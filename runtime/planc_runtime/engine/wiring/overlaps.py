@@ -1,0 +1,56 @@
+"""Construction of the components of one `explore together`, which live as long as it runs."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from contextlib import AsyncExitStack, suppress
+
+from planc_runtime.databases.contents import DatabaseError
+from planc_runtime.engine.overlaps.conclusion import TEXT
+from planc_runtime.engine.overlaps.database_access import open_databases
+from planc_runtime.engine.overlaps.earlier_steps import Definition
+from planc_runtime.engine.overlaps.exploration import explore
+from planc_runtime.engine.overlaps.observer import Observer
+from planc_runtime.engine.overlaps.relevance import Relevance
+from planc_runtime.engine.overlaps.runs import Runner
+from planc_runtime.engine.overlaps.search import Search
+from planc_runtime.engine.overlaps.sender import Sender
+from planc_runtime.engine.overlaps.services import Services
+from planc_runtime.engine.overlaps.session import Session
+from planc_runtime.engine.startup.start_waiter import StartWaiter
+from planc_runtime.engine.wiring.requests import Requests
+from planc_runtime.engine.wiring.state import RunState
+from planc_runtime.errors import Inconclusive, NotSupported
+from planc_runtime.interfaces.sql_statements import WatchesStatements
+from planc_runtime.plan.overlaps import ExploreTogether
+
+
+async def explore_together(
+    run: RunState,
+    requests: Requests,
+    waiter: StartWaiter,
+    block: ExploreTogether,
+    earlier: Sequence[Definition],
+) -> None:
+    factory = requests.client_factory
+    try:
+        async with AsyncExitStack() as stack:
+            # A hunt may give the trials more time than the scenario has.
+            stack.enter_context(run.time_limit.suspended())
+            databases, watch = await open_databases(factory), None
+            stack.push_async_callback(databases.close)
+            with suppress(NotSupported):
+                if isinstance(run.world, WatchesStatements):
+                    watch = await run.world.watch_statements(databases.servers)
+                    stack.push_async_callback(watch.close)
+            sender = Sender(run.context, requests.executor, factory)
+            stack.push_async_callback(sender.close)
+            observer = Observer(databases, watch, Relevance(), run.context.now)
+            services = Services(run.topology, factory, waiter, databases.nodes)
+            session = Session(
+                block.steps, earlier, sender, observer, has_worker=services.has_worker
+            )
+            search = Search(Runner(session, sender, observer), services, run.config.options.calls)
+            await explore(run.config, run.recorder, block, search)
+    except DatabaseError as error:
+        raise Inconclusive(f"`{TEXT}` could not compare the tables: {error}") from None
