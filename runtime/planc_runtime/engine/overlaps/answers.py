@@ -44,7 +44,7 @@ def is_throttled(reply: Reply) -> bool:
 
 
 def is_page(reply: Reply) -> bool:
-    """Return whether a reply is meant for a browser, so that only its words may tell of an error."""
+    """Return whether a reply is for a browser, so that only its words may tell of an error."""
     headers = _headers(reply)
     return _kind(reply) == 3 or "html" in headers.get("content-type", "")
 

@@ -66,7 +66,8 @@ class Interruptions:
 
     async def attempt(self, trial: Trial) -> Alarm | None:
         runner, watch = self._runner, self._runner.observer.watch
-        assert watch is not None and trial.point is not None
+        assert watch is not None
+        assert trial.point is not None
         # An earlier crash may have ended the login.
         if trial.method is Method.CRASH and not (runner.is_patient or await self.study()):
             raise Void

@@ -161,7 +161,8 @@ class Pair:
     ) -> tuple[SqlStatement, bool]:
         """Return the held statement, and whether the second call had to wait for the first."""
         watch, first, second = self._observer.watch, trial.first, 1 - trial.first
-        assert watch is not None and trial.point is not None
+        assert watch is not None
+        assert trial.point is not None
         call = self._writes[second].entry.call
         is_late = trial.point.statement.time > self._serial[first].answered
 

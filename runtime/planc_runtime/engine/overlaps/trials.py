@@ -75,7 +75,7 @@ class Alarm:
         return [each.entry.call.name for each in self.run.writes]
 
     def has_cause_of(self, other: Alarm) -> bool:
-        """Return whether the same call has done harm to the same table, in the same kind of trial."""
+        """Return whether one call has harmed the same table, in the same kind of trial."""
         is_alike = self.trial.method.is_overlap == other.trial.method.is_overlap
         shares_table = self.tables == other.tables or not set(self.tables).isdisjoint(other.tables)
         return is_alike and shares_table and self.culprit.call.name == other.culprit.call.name

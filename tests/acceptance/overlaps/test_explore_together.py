@@ -1,0 +1,193 @@
+"""`explore together` on real databases: each planted bug is one finding, and its fix passes."""
+
+import shlex
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from planc_runtime.results.summary import ScenarioSummary
+from planc_vocabulary.result_kinds import ResultKind
+
+pytestmark = pytest.mark.system
+
+SERVER = """use "planc/%(product)s" as lib
+cluster db {
+  nodes 1 of lib.%(product)s
+  alias "db.test"
+  set database = "theatre"
+  set user = "theatre"
+}
+"""
+PLAN = """plan "Box office"
+%(server)s
+service theatre {
+  command "%(python)s {project}/theatre.py"
+  env MODE = "%(mode)s"
+  env PRODUCT = "%(product)s"
+  env FILE = "%(file)s"
+  ports http 8000
+  ready GET "/health" on http
+}
+cluster web {
+  nodes 1 of theatre
+  %(depends)s
+}
+client account over http on port 8000 {
+  login() POST "/login" returns json.value
+}
+client api over http on port 8000 {
+  auth once call account.login()
+  create(other n)         POST "/create/opera{n}" returns json.value
+  book(show)              POST "/book/{show}"
+  move(show, other hall)  POST "/move/{show}/{hall}"
+  host(show, other name)  POST "/host/{show}/{name}"
+  vote(show)              POST "/vote/{show}"
+  annotate(show, other n) POST "/annotate/{show}/note{n}"
+  advertise(show)         POST "/advertise/{show}"
+  tip()                   POST "/tip"
+  cancel(show)            POST "/cancel/{show}"
+  programme()             GET "/programme"
+}
+scenario "overlaps" {
+  let show = call api.create(unique_number())
+  call api.annotate(show, 1)
+  explore together for %(time)s {
+    %(block)s
+  }
+}
+"""
+BOOK, VOTE, MOVE = "call api.book(show)", "call api.vote(show)", 'call api.move(show, "<b>")'
+EVERYTHING = [
+    "call api.create(unique_number())",
+    BOOK,
+    MOVE,
+    'call api.host(show, "first")',
+    'call api.host(show, "second")',
+    VOTE,
+    "call api.annotate(show, unique_number())",
+    "call api.programme()",
+]
+ON_SERVERS = ["call api.advertise(show)", "call api.tip()"]
+PRODUCTS = ["sqlite", "postgres", pytest.param("mariadb", marks=pytest.mark.nightly)]
+
+
+def explore(folder, mode, block, product="sqlite", *, arguments=("run",), **others):
+    has_server = product != "sqlite"
+    values = {
+        "server": SERVER % {"product": product} if has_server else "",
+        "depends": "depends on db" if has_server else "",
+        "block": "\n    ".join(block),
+        "file": "{node.data}/theatre.db",
+        "time": "5min",
+    }
+    values |= {"python": sys.executable, "mode": mode, "product": product, **others}
+    shutil.copy(Path(__file__).with_name("theatre.py"), folder)
+    (folder / "planc.yaml").write_text("backend: local\n")
+    (folder / "plans").mkdir(exist_ok=True)
+    (folder / "plans/office.plan").write_text(PLAN % values)
+    command = [sys.executable, "-m", "planc", *arguments]
+    done = subprocess.run(command, cwd=folder, capture_output=True, text=True)
+    print(done.stdout, done.stderr)
+    if done.returncode == 4:
+        pytest.skip(done.stdout)
+    path = max(folder.glob("reports/*/scenarios/*/summary.json"), key=lambda e: e.stat().st_mtime)
+    return ScenarioSummary.find(path.parent)
+
+
+def races(summary):
+    return [e for e in summary.expectations if e.kind is ResultKind.RACE and e.result == "failed"]
+
+
+def findings(summary):
+    """Return the lines that would accept the findings, without their first and last words."""
+    return sorted(" ".join(each.evidence[-1].split()[1:-1]) for each in races(summary))
+
+
+@pytest.mark.parametrize("product", PRODUCTS)
+def test_each_bug_is_one_finding(tmp_path, product):
+    block = EVERYTHING
+    expected = [
+        'broken-remainder by api.create in "prices"',
+        'duplicate by api.vote in "votes"',
+        'lost-data by api.annotate in "notes"',
+        'lost-update by api.annotate in "notes"',
+        'lost-update by api.book in "shows"',
+        'lost-update by api.host in "shows"',
+        'lost-update by api.move in "shows"',
+    ]
+    if product != "sqlite":
+        block = block + ON_SERVERS
+        expected += [
+            'double-write by api.tip in "tips"',
+            'partial-write by api.advertise in "posters"',
+        ]
+
+    assert findings(explore(tmp_path, "buggy", block, product)) == sorted(expected)
+
+
+@pytest.mark.parametrize("product", PRODUCTS)
+def test_the_healthy_service_passes(tmp_path, product):
+    block = [*EVERYTHING, "call api.tip()", "call api.cancel(show)"]
+
+    summary = explore(tmp_path, "", block, product)
+
+    assert summary.verdict == "passed"
+    assert summary.expectations[-1].data["trials_left"] == 0
+    assert not [each for each in summary.remarks if each.startswith("advisory")]
+
+
+def test_a_finding_shows_its_statements_and_its_replay_passes_on_the_fix(tmp_path):
+    block = [BOOK, MOVE, 'xfail lost-update by api.book in "shows" "known"']
+    summary = explore(tmp_path, "buggy", block, "mariadb")
+    [race], replay = races(summary), shlex.split(summary.replay)[1:]
+    text = "\n".join(race.evidence)
+
+    assert findings(summary) == ['lost-update by api.move in "shows"']
+    assert text.index("select seats") < text.index("(held here)") < text.index("set seats")
+    assert "A, then B: seats = 49" in text
+    assert "now:       seats = 50" in text
+    report = (tmp_path / "reports/office/report.html").read_text()
+    assert "<td>update shows set hall" in report
+    assert races(explore(tmp_path, "buggy", block, "mariadb", arguments=replay))
+    assert explore(tmp_path, "", block, "mariadb", arguments=replay).verdict == "passed"
+
+
+def test_a_known_race_that_is_fixed_fails(tmp_path):
+    block = [BOOK, 'xfail lost-update by api.book "known"']
+
+    assert explore(tmp_path, "buggy", block).verdict == "xfailed"
+    assert explore(tmp_path, "", block).verdict == "failed"
+
+
+@pytest.mark.parametrize(("mode", "verdict"), [("single", "inconclusive"), ("mutex", "passed")])
+def test_one_worker_proves_nothing_but_a_mutex_does(tmp_path, mode, verdict):
+    summary = explore(tmp_path, f"buggy {mode}", [BOOK])
+
+    assert summary.verdict == verdict
+    assert ("could not overlap" in summary.because) == (mode == "single")
+
+
+@pytest.mark.parametrize(("mode", "count"), [("buggy cache", 1), ("cache", 0)])
+def test_a_cache_that_outlasts_a_restore_gets_fresh_records(tmp_path, mode, count):
+    summary = explore(tmp_path, mode, [BOOK])
+
+    assert summary.verdict == ("failed" if count else "passed")
+    assert len(races(summary)) == count
+    assert any("fresh records" in each for each in summary.remarks)
+
+
+def test_a_refusal_with_the_status_200_is_no_acknowledgement(tmp_path):
+    block = ['call api.host(show, "first")', 'call api.host(show, "second")']
+
+    assert explore(tmp_path, "rpc", block).verdict == "passed"
+    assert findings(explore(tmp_path, "buggy rpc", block)) == ['lost-update by api.host in "shows"']
+
+
+def test_a_call_that_never_works_fails_at_its_line(tmp_path):
+    summary = explore(tmp_path, "", [BOOK, "call api.book(999)"])
+
+    assert summary.verdict == "failed"
+    assert [each.text for each in summary.expectations] == ["call api.book(999)"]

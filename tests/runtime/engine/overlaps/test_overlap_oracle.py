@@ -1,0 +1,166 @@
+"""The oracle of `explore together`, against every interleaving of small programs."""
+
+import copy
+import itertools
+import time
+import uuid
+
+import pytest
+
+from planc_runtime.databases.contents import TableRows
+from planc_runtime.engine.overlaps.changes import change_between
+from planc_runtime.engine.overlaps.oracle import Outcome, Serial, judge_interruption, judge_overlap
+from planc_runtime.engine.overlaps.relevance import Relevance
+from planc_vocabulary.overlaps import Harm
+
+START = {
+    "accounts": [{"id": 1, "balance": 100, "name": "old", "doc": '{"tags": []}', "at": 0}],
+    "items": [{"id": 1, "word": "kept"}],
+    "audit_log": [],
+}
+IDS = itertools.count(2)
+
+
+# A program yields between its statements, and returns whether it acknowledges.
+def deposit(db):
+    balance = db["accounts"][0]["balance"]
+    yield
+    db["accounts"][0].update(balance=balance + 10, at=time.time())
+    return True
+
+
+def atomic_deposit(db):
+    yield
+    db["accounts"][0]["balance"] += 10
+    return True
+
+
+def withdraw(db):
+    if db["accounts"][0]["balance"] < 80:
+        return False
+    yield
+    db["accounts"][0]["balance"] -= 80
+    return True
+
+
+def save(db):
+    row = dict(db["accounts"][0])
+    yield
+    db["accounts"][0].update(row, name="new")
+    return True
+
+
+def rename(db):
+    is_new = db["accounts"][0]["name"] != "other"
+    yield
+    db["accounts"][0]["name"] = "other"
+    if is_new:
+        db["audit_log"].append({"id": next(IDS), "line": "renamed"})
+    return True
+
+
+def tag(db):
+    doc = db["accounts"][0]["doc"]
+    yield
+    db["accounts"][0]["doc"] = doc.replace("[", f'["{uuid.uuid4()}",').replace(",]", "]")
+    return True
+
+
+def add_once(db):
+    is_absent = all(each["word"] != "once" for each in db["items"])
+    yield
+    if is_absent:
+        db["items"].append({"id": next(IDS), "word": "once"})
+    return True
+
+
+def optimistic(db):
+    balance = db["accounts"][0]["balance"]
+    yield
+    if db["accounts"][0]["balance"] != balance:
+        return False
+    db["accounts"][0]["balance"] = balance + 10
+    return True
+
+
+def rewrite(db):
+    db["items"].clear()
+    yield
+    db["items"] += [{"id": next(IDS), "word": each} for each in ("kept", "added")]
+    return True
+
+
+def outcome(programs, schedule, acknowledged=None):
+    db = copy.deepcopy(START)
+    running, results = [each(db) for each in programs], {}
+    for index in schedule:
+        try:
+            next(running[index])
+        except StopIteration as end:
+            results.setdefault(index, end.value)
+    before, after = ({k: TableRows(("id",), v) for k, v in e.items()} for e in (START, db))
+    change = change_between(before, after)
+    answers = acknowledged or tuple(results.get(each, False) for each in range(len(programs)))
+    return Outcome(Relevance().of(change), answers, change)
+
+
+def serial_runs(a, b):
+    both = (outcome([a, b], each) for each in ((0, 0, 1, 1), (1, 1, 0, 0)))
+    return Serial(outcome([a], (0, 0)), outcome([b], (0, 0)), *both)
+
+
+def harms(a, b):
+    schedules = set(itertools.permutations((0, 0, 1, 1)))
+    found = (judge_overlap(outcome([a, b], each), serial_runs(a, b)) for each in schedules)
+    return {each.harm for each in found if each is not None}
+
+
+@pytest.mark.parametrize(
+    ("a", "b", "harm"),
+    [
+        (deposit, deposit, Harm.LOST_UPDATE),
+        (save, atomic_deposit, Harm.LOST_UPDATE),
+        (tag, tag, Harm.LOST_UPDATE),
+        (withdraw, withdraw, Harm.DUPLICATE),
+        (add_once, add_once, Harm.DUPLICATE),
+        (rewrite, rewrite, Harm.DUPLICATE),
+    ],
+)
+def test_a_race_has_one_harm_in_all_interleavings(a, b, harm):
+    assert harms(a, b) == {harm}
+
+
+def test_correct_programs_differ_in_no_interleaving():
+    for a, b in itertools.product([atomic_deposit, rename, optimistic], repeat=2):
+        assert not harms(a, b), (a, b)
+
+
+def test_no_serial_order_is_an_alarm():
+    programs = [deposit, withdraw, save, rename, tag, add_once, optimistic, rewrite]
+    for a, b in itertools.product(programs, repeat=2):
+        for trial in serial_runs(a, b)[2:]:
+            assert judge_overlap(trial, serial_runs(a, b)) is None, (a, b)
+
+
+def test_the_culprit_is_the_call_that_overwrites():
+    trial = outcome([atomic_deposit, save], (0, 1, 0, 1))
+
+    assert judge_overlap(trial, serial_runs(atomic_deposit, save)).culprit == 1
+
+
+@pytest.mark.parametrize(
+    ("programs", "schedule", "is_acknowledged", "harm"),
+    [
+        ([rewrite], (0,), False, Harm.LOST_DATA),
+        ([deposit], (0,), True, Harm.PARTIAL_WRITE),
+        ([deposit, deposit], (0, 0, 1, 1), True, Harm.DOUBLE_WRITE),
+        ([deposit], (0,), False, None),
+        ([deposit], (0, 0), False, None),
+    ],
+)
+def test_an_interrupted_write(programs, schedule, is_acknowledged, harm):
+    trial = outcome(programs, schedule, (is_acknowledged,))
+
+    difference = judge_interruption(trial, outcome(programs[:1], (0, 0)))
+
+    assert (difference and difference.harm) is harm
