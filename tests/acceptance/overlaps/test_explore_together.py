@@ -29,7 +29,7 @@ service theatre {
   env PRODUCT = "%(product)s"
   env FILE = "%(file)s"
   ports http 8000
-  ready GET "/health" on http
+  ready GET "/health" on http within 60s
 }
 cluster web {
   nodes 1 of theatre
@@ -52,7 +52,7 @@ client api over http on port 8000 {
   programme()             GET "/programme"
 }
 scenario "overlaps" {
-  let show = call api.create(unique_number())
+  let show = call api.create(unique_number()) on web
   call api.annotate(show, 1)
   explore together for %(time)s {
     %(block)s

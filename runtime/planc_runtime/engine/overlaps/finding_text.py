@@ -5,6 +5,8 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 from decimal import Decimal
+from itertools import zip_longest
+from textwrap import TextWrapper
 from typing import Any
 
 from planc_runtime.checkers.operation_formatting import plural
@@ -137,7 +139,11 @@ def _sql(statement: SqlStatement, *, is_whole: bool) -> str:
 
 def columns(lines: Sequence[Line]) -> list[str]:
     width = _WIDTH // len(lines[0]) - 2
-    return [" | ".join(_cut(e, width).ljust(width) for e in line).rstrip() for line in lines]
+    wrapper = TextWrapper(width, subsequent_indent="  ", max_lines=2, placeholder=" …")
+    wrapped = (
+        part for line in lines for part in zip_longest(*map(wrapper.wrap, line), fillvalue="")
+    )
+    return [" | ".join(each.ljust(width) for each in part).rstrip() for part in wrapped]
 
 
 def rows(alarm: Alarm) -> Iterator[str]:
@@ -171,7 +177,7 @@ def _remedy(alarm: Alarm) -> str:
 def _row_after(run: Run, place: Place, names: Sequence[str], alarm: Alarm) -> str:
     if not place.row:
         added = run.change.added.get(place.table, [])
-        shown = "; ".join(_cells(each, names) for each in added[:2])
+        shown = "; ".join(dict.fromkeys(_cells(each, names) for each in added[:2]))
         return f"{plural(len(added), 'new row')}: {shown}" if added else "no new row"
     key = place.table, place.row
     changes = (each.change for each in (alarm.run, *alarm.references.values()))
