@@ -51,12 +51,12 @@ class SharedFolder:
         draft.write_text(sharing, "ascii")
         draft.replace(self._file_of(plan))
 
-    def note_need(self, reason: str) -> None:
-        """Record why a run that has counted needed the host."""
-        (self.path / f"need-{_digest(reason)}").touch()
+    def note_need(self, subject: str) -> None:
+        """Record for what a run has had the host to itself, such as a file that it wrote."""
+        (self.path / f"need-{_digest(subject)}").touch()
 
-    def has_need(self, reason: str) -> bool:
-        return (self.path / f"need-{_digest(reason)}").exists()
+    def has_need(self, subject: str) -> bool:
+        return (self.path / f"need-{_digest(subject)}").exists()
 
     def _file_of(self, plan: str) -> Path:
         return self._plans / _digest(plan)

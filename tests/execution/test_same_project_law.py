@@ -111,3 +111,15 @@ def test_a_hunt_ignores_the_selection_and_drops_pytest_where_it_changes_nothing(
     }
     first, *others = seen_by(files, *HUNT)
     assert (first, set(others)) == ((False, True), {(False, False)})
+
+
+@pytest.mark.parametrize(
+    ("name", "section"), [("setup.cfg", "tool:pytest"), (".pytest.ini", "pytest")]
+)
+@pytest.mark.sampled(1)
+def test_a_hunt_finds_each_file_of_settings_above_the_modules(seen_by, name, section):
+    files = {
+        "planc.yaml": "generated: tests/generated",
+        f"tests/{name}": f"[{section}]\npythonpath = team_path",
+    }
+    assert set(seen_by(files, *HUNT)) == {(True, True)}

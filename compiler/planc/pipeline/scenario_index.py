@@ -88,9 +88,20 @@ def _scenario(plan: m.Plan, scenario: m.Scenario, test: str) -> dict[str, Any]:
         "only_on": list(scenario.only_on),
         "skip_on": dict(scenario.skip_on),
         "known_bug": known_bug_of(plan, scenario),
+        **_explored(plan, scenario),
         "parameters": _parameters(scenario),
         "cases": _cases(plan, scenario),
     }
+
+
+def _explored(plan: m.Plan, scenario: m.Scenario) -> dict[str, list[list[str]]]:
+    """Return an entry with the calls of each `explore together`, if the scenario has one."""
+    blocks = [
+        [f"{plan.declaration(each.client.key).name}.{each.operation}" for each in block.calls]
+        for block in m.walk(scenario)
+        if isinstance(block, m.ExploreTogether)
+    ]
+    return {"explored": blocks} if blocks else {}
 
 
 def _seconds(scenario: m.Scenario) -> float:

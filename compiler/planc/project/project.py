@@ -43,6 +43,11 @@ class CompiledScenario:
     """Whether it is one test, whose name and title depend on no value."""
     seconds: float = 0.0
     """The length of its blocks and waits, as far as the plan states it."""
+    explored: tuple[frozenset[str], ...] = ()
+    """The calls of each `explore together`, as CLIENT.OPERATION."""
+
+    def explores(self, calls: Sequence[str]) -> bool:
+        return any(each.issuperset(calls) for each in self.explored)
 
 
 @dataclass(frozen=True)
@@ -90,6 +95,18 @@ class Compiled:
                     f"the reports of `{other}` and `{plan.source}` would both be `{plan.key}`",
                     f"run `{plan.source}` by itself, with `--reports` and a folder of its own",
                 )
+
+    def require_calls(self, calls: Sequence[str]) -> None:
+        """Raise UsageError if no `explore together` has all these calls."""
+        scenarios = [each for plan in self.plans for each in plan.scenarios]
+        if not any(each.explores(calls) for each in scenarios):
+            known = sorted({call for e in scenarios for block in e.explored for call in block})
+            advice = f"name calls of one block; the blocks have: {', '.join(known) or 'none'}"
+            unknown = next((each for each in calls if each not in known), "")
+            raise UsageError(
+                f"no `explore together` of these scenarios calls {' and '.join(calls)}",
+                suggestion(unknown, known, advice),
+            )
 
     def require_plant(self, bug: str) -> None:
         """Raise UsageError if no scenario claims to catch this bug."""
@@ -207,6 +224,7 @@ def _plan(result: Result, plan: PlanResult) -> CompiledPlan:
             known_bug=row.get("known_bug", ""),
             has_fixed_names=not row["parameters"] and "{" not in row["title"],
             seconds=row.get("seconds", 0.0),
+            explored=tuple(map(frozenset, row.get("explored", ()))),
         )
         for row in index["scenarios"]
     )

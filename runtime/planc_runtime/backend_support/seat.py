@@ -23,7 +23,7 @@ from planc_runtime.errors import CannotRun
 _HAS_HOST, _EVICTED, _ACCOMPANIED = "has-host", "evicted", "accompanied"
 _CAUSE, _VIOLATED, _INTERRUPTIBLE = "cause", "violated", "interruptible"
 _SEATS, _LOGS, _CLOSED, _LOCK = "seats", "logs", "closed", "lock"
-_TOLERANT, _UNSEEN = "tolerant", "unseen"
+_TOLERANT, _UNSEEN, _FILE = "tolerant", "unseen", "file"
 
 
 class Cause(StrEnum):
@@ -82,6 +82,11 @@ class Seat:
         return self.eviction or _text(self.folder / _HAS_HOST)
 
     @property
+    def subject(self) -> str | None:
+        """The file for which it has asked, whichever node used it, or else the reason."""
+        return _text(self.folder / _FILE) or self.need
+
+    @property
     def was_accompanied(self) -> bool:
         return (self.folder / _ACCOMPANIED).exists()
 
@@ -124,9 +129,11 @@ class Seat:
             _write(self.folder / _UNSEEN, suspicion)
         return True
 
-    def ask_for_host(self, reason: str, cause: Cause = Cause.NEEDS_HOST) -> bool:
+    def ask_for_host(self, reason: str, cause: Cause = Cause.NEEDS_HOST, file: str = "") -> bool:
         """Keep all neighbours away from now on. Return False if the run is evicted instead."""
         with self._locked():
+            if self.need is None and file:
+                _write(self.folder / _FILE, file)
             # A run that had neighbours may be repeated, and would then find its own data.
             if self.need is None and self.was_accompanied:
                 self._evict(reason, cause)

@@ -68,6 +68,7 @@ class _GuardedRun:
         self._points = options.points.read_bytes() if options.points else None
         self._eviction: str | None = None
         """A need for the host that the repetition must have too."""
+        self._subject = ""
 
     def execute(self, root: Path, *, exclusive: bool) -> ScenarioSummary:
         # The Python of a hand-written module may have effects that must not be repeated.
@@ -115,29 +116,29 @@ class _GuardedRun:
     def _guarded(self, seat: Seat) -> ScenarioSummary | None:
         try:
             summary = self._run(seat.folder)
-            departure = Departure.of(seat, seat.logs())
+            departure, subject = Departure.of(seat, seat.logs()), seat.subject or ""
         finally:
             seat.leave()
         is_known_bug = bool(self._declaration.xfail) and not self._options.ignore_xfail
         if departure.cause and (is_known_bug or not self._record.outlasts(departure)):
-            self._discard(departure)
+            self._discard(departure, subject)
             return None
         # Another repetition may have created what this one was about to, such as a cache.
-        is_explained = self._eviction is not None and self._shared.has_need(self._eviction)
+        is_explained = self._shared.has_need(self._subject)
         self._record.annotate(departure, None if is_explained else self._eviction)
         if departure.reason:
-            self._shared.note_need(departure.reason)
+            self._shared.note_need(subject)
             self._note(Sharing.ALONE_FOR_NOW, departure.reason)
         elif self._sharing is Sharing.ALONE_FOR_NOW:
             self._shared.note(self._plan, Sharing.GUARDED)
         return summary
 
-    def _discard(self, departure: Departure) -> None:
+    def _discard(self, departure: Departure, subject: str) -> None:
         assert departure.cause is not None
         assert departure.reason is not None
         self._record.discard(departure.reason, was_killed=not departure.has_early_violation)
         if departure.cause is Cause.NEEDS_HOST:
-            self._eviction = departure.reason
+            self._eviction, self._subject = departure.reason, subject
         elif departure.cause is Cause.SIGNALS and self._sharing is not Sharing.ALONE_FOR_NOW:
             self._note(Sharing.UNGUARDED, departure.reason)
         else:

@@ -56,6 +56,8 @@ NO_CLAUSES = {
     "setting_start_one_by_one",
     # They matter only to later runs; tests/runtime/lifecycle/test_prepared_setups.py checks it.
     *("setting_setup_once", "setting_setup_always"),
+    # They need a service with a database; tests/commands/hunt/test_overlaps.py checks them.
+    *("explore_together", "known_harm"),
     # It needs a second file; tests/runtime/lifecycle/test_service_settings.py checks it.
     "setting_env_from",
     # These need running servers or Kubernetes; tests/runtime/{external,kubernetes} have them.

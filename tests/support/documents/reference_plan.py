@@ -63,6 +63,7 @@ ELSEWHERE = {
     "faults of pods": "pods: plans/kubernetes",
     "roll out": "pods: plans/kubernetes",
     "upgrades of images": "containers: tests/runtime/lifecycle/test_upgrades.py",
+    "explore together": "a database: tests/commands/hunt/test_overlaps.py",
     "play": "a database: plans/anomalies",
     "inject": "nodes with hooks: tests/runtime/external",
     "abort when": "it ends a scenario: tests/runtime/lifecycle/test_abort.py",

@@ -520,6 +520,10 @@ def _select(options: argparse.Namespace, project: Project, compiled: Compiled) -
                 f"no scenario of these plans is of severity {options.severity} or worse",
                 "set `severity` in the header of a plan or in a scenario",
             )
+    if options.calls:
+        calls = options.calls.split(",")
+        selection.compiled.require_calls(calls)
+        selection = selection.narrowed(lambda _, each: each.explores(calls))
     if ref := options.changed_since:
         from planc.cli.output.change_impact import show_impact
         from planc.execution.impact.affected_scenarios import PlannedRun, analyze_impact

@@ -137,7 +137,7 @@ def _candidates(context: CompletionContext) -> Iterator[Candidate]:
             yield Candidate(name, KINDS.get(kind, Kind.Field), detail=detail, rank=1)
     elif category := candidate_kind(cursor.block, cursor.kinds):
         yield from _named(context, category)
-        if category in ("method", "state"):
+        if category in ("method", "state", "machine"):
             yield from _keywords(context)
     else:
         if cursor.begins:

@@ -58,13 +58,13 @@ class SharingPolicy:
         if use is Use.APPEND and _is_log(name):
             self._seat.note_log(name)
             return True
-        return self.ask_for_host(reason)
+        return self.ask_for_host(reason, file=name)
 
     def allows_unseen(self, reason: str, cause: Cause = Cause.NEEDS_HOST) -> bool:
         return self._seat.tolerates(reason) or self.ask_for_host(reason, cause)
 
-    def ask_for_host(self, reason: str, cause: Cause = Cause.NEEDS_HOST) -> bool:
-        self.has_host = self._seat.ask_for_host(reason, cause)
+    def ask_for_host(self, reason: str, cause: Cause = Cause.NEEDS_HOST, file: str = "") -> bool:
+        self.has_host = self._seat.ask_for_host(reason, cause, file)
         return self.has_host
 
     def _is_private(self, path: str) -> bool:

@@ -99,6 +99,7 @@ ELSEWHERE = {
     # These need a repository, a scheduler, a terminal or several runs, and have tests of their own.
     "--allow-host": "runtime/external/test_hooks.py",
     "--allow-remote-engine": "runtime/container_engine/test_address.py",
+    "--calls": "commands/hunt/test_overlaps.py",
     "--changed-since": "commands/cli/test_run_selection.py",
     "--check-determinism": "commands/cli/test_determinism.py",
     "--coverage": "commands/cli/test_run_selection.py",

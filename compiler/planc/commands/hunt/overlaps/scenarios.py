@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from planc import model as m
 from planc.cache import Inputs
 from planc.commands.hunt.trials.trial import PlanFile
 from planc.emit.python_names import name_all
@@ -31,9 +30,8 @@ def load_overlap_scenarios(
     build = Build(Inputs(str(project.root.absolute())), None, project.config)
     for plan in filter(None, map(build.model, plans)):
         file = PlanFile(plan.path, build.source(plan.path).text)
-        rows = index(plan, name_all(plan)[1])["scenarios"]
-        for scenario, row in zip(plan.scenarios, rows, strict=True):
-            blocks = sum(isinstance(each, m.ExploreTogether) for each in m.walk(scenario))
+        for row in index(plan, name_all(plan)[1])["scenarios"]:
+            blocks = len(row.get("explored", ()))
             if blocks and runs_on(row, backend):
                 location, cases = f"{plan.path}:{row['line']}", len(row["cases"]) or 1
                 yield OverlapScenario(file, location, row["title"], row["test"], blocks * cases)

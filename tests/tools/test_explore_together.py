@@ -1,0 +1,121 @@
+"""The compiler and the tools on `explore together`."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+from tests.commands.cli.conftest import Planc, planc, project
+from tests.tools.diff.test_weaker_edits import verdicts
+
+from planc.tools.diff import Verdict
+
+__all__ = ["planc", "project"]
+
+MARK = '    xfail lost-update by shop.edit in "jars" "ticket 12"\n'
+BLOCK = f"""  explore together {{
+    let id = unique_number()
+    let jar = call shop.create(id)
+    call shop.edit(jar, "top") on app
+    call shop.show(jar)
+{MARK}  }}
+"""
+PLAN = f"""plan "Jars"
+
+service web {{
+  command "python3 app.py"
+  ports   http 8000
+}}
+
+cluster app {{
+  nodes 2 of web
+}}
+
+client shop over http on port http {{
+  create(n)   POST "/jars" json n returns json.id
+  edit(j, at) POST "/jars/{{j}}" json at
+  show(j)     GET "/jars/{{j}}" returns json
+}}
+
+scenario "overlaps" {{
+  call shop.create(1) on app
+{BLOCK}}}
+"""
+
+
+def test_the_tools_accept_and_describe_it(project: Path, planc: Planc) -> None:
+    text = PLAN.replace(BLOCK, f"  restart n1\n{BLOCK}")
+    (plan := project / "plans/small.plan").write_text(text.replace("    xfail ", "xfail   "))
+
+    assert planc("fmt").status == 0
+    assert plan.read_text() == text
+    assert "nothing to report" in planc("lint").out
+    assert "explore together" in planc("show", str(plan)).out
+    done = planc("check", "--on", "sim")
+    assert "`sim` cannot run `explore together`" in done.out + done.err
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "message"),
+    [
+        (MARK, "wait 1s\n", "only `call`, `let` and `xfail`"),
+        (MARK, 'let x = exec "true" on n1\n', "declare it as an operation"),
+        (BLOCK, f"together {{\n{BLOCK}}}\n", "not allowed inside `together`"),
+        (BLOCK, f"over 5s {{\n{BLOCK}}}\n", "not allowed inside `over`"),
+        (BLOCK, "explore together {\n}\n", "no call to explore"),
+        (BLOCK, f"{BLOCK}call shop.show(jar)\n", "`jar`"),
+        ('"top") on app', '"top") on n1, n2', "must go to one node"),
+        ('"top") on app', '"top") on each of app', "must go to one node"),
+        ("ticket 12", "", "needs a reason"),
+        ("by shop.edit", "by edit", "does not name a client"),
+        ("together {", "together for 5 {", "must be a duration"),
+        ("call shop.create(1) on app", "expect error rate < 1%", "records no operations"),
+    ],
+)
+def test_a_mistake_is_one_error(
+    old: str, new: str, message: str, project: Path, planc: Planc
+) -> None:
+    (project / "plans/small.plan").write_text(PLAN.replace(old, new))
+    done = planc("check")
+    assert message in done.out + done.err
+    assert (done.out + done.err).count("error[") == 1
+
+
+def test_a_machine_may_still_be_named_together(project: Path, planc: Planc) -> None:
+    machine = "machine together on app {\n  client shop\n  initial a\n  a -> b by create\n}\n"
+    text = PLAN.replace(BLOCK, "explore together for 5 steps\n") + machine
+    (project / "plans/small.plan").write_text(text)
+    assert planc("compile").status == 0
+    assert "s.explore(together, steps=5)" in (project / "generated/test_small.py").read_text()
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        (BLOCK, ""),
+        ("    call shop.show(jar)\n", ""),
+        ("call shop.show(jar)", "call shop.create(jar)"),
+        ("together {", "together for 10s {"),
+        ("together {", "together for 0s {"),
+        (MARK, MARK + MARK.replace("lost-update", "duplicate")),
+        (' in "jars"', ""),
+    ],
+)
+def test_a_weaker_edit(old: str, new: str, tmp_path: Path) -> None:
+    assert Verdict.WEAKER in verdicts(tmp_path, PLAN, PLAN.replace(old, new))
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "found"),
+    [
+        ("together {", "together for 45s {", set()),
+        ("together {", "together for 2min {", {Verdict.STRONGER}),
+        (MARK, "", {Verdict.STRONGER}),
+        ("ticket 12", "ticket 13", {Verdict.NEUTRAL}),
+        ('"top"', '"low"', {Verdict.DIFFERENT}),
+        # The trials of a new call take time from the others.
+        (MARK, f"call shop.create(2)\n{MARK}", {Verdict.DIFFERENT}),
+    ],
+)
+def test_another_edit(old: str, new: str, found: set[Verdict], tmp_path: Path) -> None:
+    assert verdicts(tmp_path, PLAN, PLAN.replace(old, new)) == found
