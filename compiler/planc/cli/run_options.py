@@ -33,7 +33,7 @@ _LOCAL_ONLY = (
 )
 _IGNORED = {"watch": ("shrink", "phases", "fail_on_unavailable"), "check_determinism": ("shrink",)}
 _EXCLUDED = {
-    "calls": ("merge", "shard", "coverage"),
+    "calls": ("merge", "shard"),
     "hold": ("merge", "watch", "dask", "pdb", "n"),
     "shard": ("merge", "watch", "lf", "check_determinism"),
     "merge": (

@@ -96,17 +96,16 @@ class Compiled:
                     f"run `{plan.source}` by itself, with `--reports` and a folder of its own",
                 )
 
-    def require_calls(self, calls: Sequence[str]) -> None:
-        """Raise UsageError if no `explore together` has all these calls."""
-        scenarios = [each for plan in self.plans for each in plan.scenarios]
-        if not any(each.explores(calls) for each in scenarios):
-            known = sorted({call for e in scenarios for block in e.explored for call in block})
-            advice = f"name calls of one block; the blocks have: {', '.join(known) or 'none'}"
-            unknown = next((each for each in calls if each not in known), "")
-            raise UsageError(
-                f"no `explore together` of these scenarios calls {' and '.join(calls)}",
-                suggestion(unknown, known, advice),
-            )
+    def unknown_calls(self, calls: Sequence[str]) -> UsageError:
+        """Return the error for a `--calls` that selects no scenario."""
+        scenarios = (each for plan in self.plans for each in plan.scenarios)
+        known = sorted({call for each in scenarios for block in each.explored for call in block})
+        advice = f"name calls of one block; the blocks have: {', '.join(known) or 'none'}"
+        unknown = next((each for each in calls if each not in known), "")
+        return UsageError(
+            f"no selected `explore together` calls {' and '.join(calls)}",
+            suggestion(unknown, known, advice),
+        )
 
     def require_plant(self, bug: str) -> None:
         """Raise UsageError if no scenario claims to catch this bug."""

@@ -443,7 +443,7 @@ class _Run:
         return gates, inputs
 
     def _record_coverage(self) -> contextlib.AbstractContextManager[list[ScenarioResult]]:
-        if not self.options.coverage or self.directory.aside:
+        if not self.options.coverage or self.directory.aside or self.options.calls:
             return contextlib.nullcontext([])
         from planc.execution.impact.line_coverage_store import record_measurements
 
@@ -522,8 +522,9 @@ def _select(options: argparse.Namespace, project: Project, compiled: Compiled) -
             )
     if options.calls:
         calls = options.calls.split(",")
-        selection.compiled.require_calls(calls)
         selection = selection.narrowed(lambda _, each: each.explores(calls))
+        if not selection.compiled.plans:
+            raise compiled.unknown_calls(calls)
     if ref := options.changed_since:
         from planc.cli.output.change_impact import show_impact
         from planc.execution.impact.affected_scenarios import PlannedRun, analyze_impact

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from planc.commands.hunt.findings.standing import Standing
 from planc.commands.hunt.plurals import plural
-from planc_runtime.history.verdict import Concern, Result
+from planc.execution.runner.violation_classification import SAFETY
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 
 NO_TIME = "its trials did not fit into the hunt; allow more time with `--for`"
@@ -37,8 +37,8 @@ class OverlapResults:
     def add(self, location: str, summary: ScenarioSummary, report: str) -> None:
         """Add the run of one case. `report` is the path of its page, if it has one."""
         results, lines = summary.expectations, self.statements[location]
-        counts = [each.data for each in results if "left_out" in each.data]
-        trials, left = (sum(each[key] for each in counts) for key in ("trials", "left_out"))
+        counts = [each.data for each in results if "trials_left" in each.data]
+        trials, left = (sum(each[key] for each in counts) for key in ("trials", "trials_left"))
         self.trials += trials
         if counts:
             rest = f"{left} still left; allow more time with `--for`" if left else "none left"
@@ -57,13 +57,12 @@ class OverlapResults:
 
 def _is_harm(result: ExpectationSummary) -> bool:
     """The other runs of the hunt may have caused a failure of any other concern."""
-    is_certain = "calls" in result.data or result.concern is Concern.SAFETY
-    return is_certain and result.result in (Result.FAILED, Result.XFAILED)
+    return result.concern == SAFETY and result.result in ("failed", "xfailed")
 
 
 def _finding(result: ExpectationSummary, summary: ScenarioSummary, report: str) -> OverlapFinding:
     lines = [f"{result.line}: {result.measured or result.text}"]
-    if result.result is Result.XFAILED or summary.verdict is ScenarioVerdict.XFAILED:
+    if result.result == "xfailed" or summary.verdict is ScenarioVerdict.XFAILED:
         reason = result.known_bug or summary.known_bug
         return OverlapFinding(Standing.KNOWN_BUG, [*lines, f"its reason: {reason}"])
     lines.append(f"replay: {result.data.get('replay', summary.replay)}")
