@@ -6,7 +6,6 @@ from collections.abc import Callable, Collection
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from planc_runtime.backend_support.io_steps.interceptors import Interceptors
 from planc_runtime.backend_support.io_steps.remote_watch import RemoteStepWatch
 from planc_runtime.backend_support.io_steps.watched_world import WatchedWorld
 from planc_runtime.errors import NotSupported
@@ -15,6 +14,7 @@ from planc_vocabulary.io_steps import AT_STEP, SQL_STATEMENTS
 
 if TYPE_CHECKING:
     from planc_runtime.backend_support.io_steps.statement_watch import StatementWatches
+    from planc_runtime.interfaces.node import Placement
     from planc_runtime.interfaces.sql_statements import StatementWatch
 
 
@@ -37,11 +37,19 @@ class InterceptedWorld(WatchedWorld):
 
             self._statements = StatementWatches(now, folder)
 
-    def _interceptors(self) -> dict[str, Interceptors]:
-        """Return those of each watch, by its key for `HostFaultInjector.watch`."""
-        watches: dict[str, RemoteStepWatch | StatementWatches | None]
-        watches = {"steps": self._steps, "statements": self._statements}
-        return {key: each.interceptors for key, each in watches.items() if each is not None}
+    def _watch_settings(self, placement: Placement) -> dict[str, object]:
+        """Return what the watches add to the settings of `HostFaultInjector.watch`."""
+        found: dict[str, object] = {}
+        if self._steps is not None:
+            found["steps"] = self._steps.interceptors.settings(placement.name)
+        if self._statements is not None:
+            found["statements"] = self._statements.settings(placement.name, placement.ports)
+        return found
+
+    def _close_watches(self) -> None:
+        for watch in (self._steps, self._statements):
+            if watch is not None:
+                watch.interceptors.close()
 
     def _name_host(self, name: str, *addresses: str | None, is_node: bool = False) -> None:
         super()._name_host(name, *addresses, is_node=is_node)

@@ -61,7 +61,7 @@ class Interceptors:
         self._loop.add_reader(self._listener, self._accept)
 
     def settings(self, node: str) -> dict[str, str]:
-        """Return the value of "steps" or "statements" for `HostFaultInjector.watch`."""
+        """Return what the interceptor of a node needs to connect."""
         return {"socket": str(self._path), "node": node}
 
     def close(self) -> None:

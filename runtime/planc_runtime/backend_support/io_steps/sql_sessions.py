@@ -127,12 +127,13 @@ class _Readable(Session):
     def _read_answer(self, header: bytes, body: bytes) -> None:
         raise NotImplementedError
 
-    def _begin_result(self, text: bytes) -> list[str]:
+    def _begin_result(self, text: bytes, *, has_failed: bool) -> list[str]:
         """Report a statement, and return its verbs. A text can have several."""
         sql = text.decode(errors="replace")
         label, verbs = _describe(sql, self._dialect)
         if label:
-            self._found.append(Answered(label, sql, changes=not _WRITES.isdisjoint(verbs)))
+            changes = not (has_failed or _WRITES.isdisjoint(verbs))
+            self._found.append(Answered(label, sql, changes))
         return verbs
 
     def _commit(self) -> None:
@@ -204,7 +205,8 @@ class _Postgres(_Readable):
         request, text = self._waiting[0]
         if not self._has_begun:
             self._has_begun = True
-            self._has_changes |= not _WRITES.isdisjoint(self._begin_result(text))
+            verbs = self._begin_result(text, has_failed=kind == b"E")
+            self._has_changes |= not _WRITES.isdisjoint(verbs)
         if kind == b"C":
             self._completed(_verb(body.rstrip(b"\0").decode(errors="replace")))
         elif kind == b"E":
@@ -282,16 +284,17 @@ class _MySql(_Readable):
 
     def _first_packet(self, request: bytes, answer: bytes) -> None:
         command, argument, kind = request[:1], request[1:], answer[:1]
-        verbs = []
+        text = b""
         if command == self._PREPARE:
             self._prepared[LAST_PREPARED] = argument
             if kind == self._OK:
                 self._prepared[answer[1:5]] = argument
             return
         if command == self._QUERY:
-            verbs = self._begin_result(argument.removeprefix(self._NO_ATTRIBUTES))
+            text = argument.removeprefix(self._NO_ATTRIBUTES)
         elif command in (self._EXECUTE, self._BULK_EXECUTE):
-            verbs = self._begin_result(self._prepared.get(argument[:4], b"EXECUTE"))
+            text = self._prepared.get(argument[:4], b"EXECUTE")
+        verbs = self._begin_result(text, has_failed=kind == self._ERROR)
         if kind == self._ERROR:
             self._has_changes &= answer[1:3] != self._DEADLOCK
             return

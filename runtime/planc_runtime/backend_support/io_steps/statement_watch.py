@@ -2,8 +2,7 @@
 
 These messages are added to those of `Interceptors`:
 
-    from it: statement          one of the statements that a call answers
-    from it: held N             that call waits for a decision
+    from it: statement, call N  unless N is 0, the call waits for a decision after its last one
     to it:   keep N             it will wait for a while
     to it:   proceed N          execute it, perhaps after ending its connection
     from it: unseen WHAT        a blind spot
@@ -28,7 +27,8 @@ class _Answer:
 
     interceptor: Interceptor
     number: int
-    holds: int = 0
+    holds: int = 1
+    """The first one lasts until all of its statements have been offered."""
     is_lost: bool = False
 
     def leave(self, *, lose: bool) -> None:
@@ -81,6 +81,8 @@ class _Watch:
     def clear(self) -> None:
         self.owner.interceptors.read_all()
         self.statements = []
+        self.owner.epoch += 1
+        self.owner.interceptors.instruct()
 
     async def hold(self, is_wanted: Callable[[SqlStatement], bool]) -> _Hold:
         self.holds.append(hold := _Hold(self, is_wanted))
@@ -103,7 +105,10 @@ class StatementWatches:
     def __init__(self, now: Callable[[], float], directory: Path) -> None:
         self.interceptors = Interceptors(directory / "sql.sock", self)
         self.watches: set[_Watch] = set()
+        self.epoch = 0
+        """How often a record has begun."""
         self._now = now
+        self._web_nodes: set[str] = set()
         self._nodes: dict[str, str] = {}
         self._other_addresses: set[str] = set()
         self._undecided: dict[Interceptor, _Answer] = {}
@@ -116,8 +121,20 @@ class StatementWatches:
             self._other_addresses |= known
             self.interceptors.instruct()
 
+    def settings(self, node: str, ports: Collection[str]) -> dict[str, object]:
+        """Return the value of "statements" for `HostFaultInjector.watch`.
+
+        Servers are recognized only once they run, so only a web service is spared the cost of one.
+        """
+        if ports and set(ports) <= {"http", "https"}:
+            self._web_nodes.add(node)
+        return {**self.interceptors.settings(node), "sockets": node not in self._web_nodes}
+
     async def watch(self, servers: Collection[str]) -> _Watch:
         self.watches.add(watch := _Watch(self, servers))
+        self.epoch += 1
+        for node in sorted(self._web_nodes.intersection(servers)):
+            watch.blind_spots.append(f"{node} does not declare the port of its database")
         await self.interceptors.refresh()
         return watch
 
@@ -125,28 +142,33 @@ class StatementWatches:
         holds = [hold for watch in self.watches for hold in watch.holds]
         return {
             "reports": bool(self.watches),
+            "epoch": self.epoch,
             "stops": any(not hold.statement.done() for hold in holds),
             "ignored": list(self._other_addresses - self._nodes.keys()),
         }
 
     def handle(self, interceptor: Interceptor, message: dict[str, Any]) -> None:
         match message:
-            case {"statement": _, "call": number}:
-                if number:
-                    self._undecided.setdefault(interceptor, _Answer(interceptor, number, holds=1))
-                self._record(interceptor, message)
-            case {"held": number}:
-                answer = self._undecided.pop(interceptor)
-                answer.leave(lose=False)
-                if answer.holds:
-                    interceptor.send(keep=number)
-                    self.interceptors.instruct()
+            case {"call": 0}:
+                self._record(interceptor.node, message, None)
+            case {"call": number, "is_last": is_last}:
+                answer = self._undecided.setdefault(interceptor, _Answer(interceptor, number))
+                self._record(interceptor.node, message, answer)
+                if is_last:
+                    self._decide(self._undecided.pop(interceptor))
             case {"unseen": obstacle, "address": address}:
                 self._cannot_see(interceptor.node, obstacle, address)
 
-    def _record(self, interceptor: Interceptor, message: dict[str, Any]) -> None:
-        node, is_embedded = interceptor.node, not message["address"]
-        if (sender := node if is_embedded else self._nodes.get(message["address"])) is None:
+    def _decide(self, answer: _Answer) -> None:
+        answer.leave(lose=False)
+        if answer.holds:
+            answer.interceptor.send(keep=answer.number)
+            self.interceptors.instruct(answer.interceptor.node)
+
+    def _record(self, node: str, message: dict[str, Any], answer: _Answer | None) -> None:
+        address, is_embedded = message["address"], not message["address"]
+        if (sender := node if is_embedded else self._nodes.get(address)) is None:
+            self._cannot_see(node, f"{address}, which is no node's address", address)
             return
         label, sql, changes, commits = message["statement"]
         at = self._now() - (time.monotonic() - message["time"])
@@ -155,11 +177,12 @@ class StatementWatches:
         for watch in self.watches:
             if is_embedded or node in watch.servers:
                 watch.statements.append(statement)
-                for hold in watch.holds if message["call"] else ():
-                    hold.offer(statement, self._undecided[interceptor])
+                if answer is not None:
+                    for hold in watch.holds:
+                        hold.offer(statement, answer)
 
     def _cannot_see(self, node: str, obstacle: str, address: str) -> None:
-        if address and address not in self._nodes:
+        if address in self._other_addresses - self._nodes.keys():
             return
         spot = f"{self._nodes.get(address, 'a client')} reaches {node} over {obstacle}"
         if not obstacle:

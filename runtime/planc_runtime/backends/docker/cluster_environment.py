@@ -163,7 +163,7 @@ class DockerWorld(InterceptedWorld):
             faults,
             directory,
             self._volumes.root,
-            self._interceptors(),
+            self._watch_settings,
             coverage=self._settings.coverage,
         )
         api = ExecApi(self._engine.socket, lambda pid: network.rpc.request("kill_command", pid=pid))
@@ -462,8 +462,7 @@ class DockerWorld(InterceptedWorld):
             self._reaper.disconnect()
             self._watch.close()
             self._inspections.close()
-            for interceptors in self._interceptors().values():
-                interceptors.close()
+            self._close_watches()
             if self._network is not None:
                 self._network.close()
             self._engine.close()

@@ -6,11 +6,10 @@ from __future__ import annotations
 
 import hashlib
 import os
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from planc_runtime.backend_support.io_steps.interceptors import Interceptors
 from planc_runtime.backends.docker import launcher
 from planc_runtime.backends.docker.container import ContainerSpec
 from planc_runtime.backends.docker.engine_client import EngineClient
@@ -37,12 +36,12 @@ class Instrumentation:
         faults: frozenset[str],
         directory: Path,
         volume_root: Path,
-        interceptors: Mapping[str, Interceptors],
+        watch_settings: Callable[[Placement], State],
         *,
         coverage: bool = False,
     ) -> None:
         self._coverage = coverage
-        self._interceptors = interceptors
+        self._watch_settings = watch_settings
         self._engine = engine
         self._rpc = rpc
         self._faults = faults
@@ -70,7 +69,7 @@ class Instrumentation:
             files.update(self._disk(spec, placement))
         if "lose_unsynced" in self._faults:
             self._journaled[spec.name] = files
-        files |= {key: each.settings(placement.name) for key, each in self._interceptors.items()}
+        files |= self._watch_settings(placement)
         calls = syscall_sets.calls_for(files)
         # The engine applies a CPU quota.
         states = [state for state in states if state["what"] != "cpu"]

@@ -308,7 +308,7 @@ class LocalWorld(InterceptedWorld):
         if requested & interception_needs.FILES:
             store = str(self._store(placement.name)) if "lose_unsynced" in requested else None
             seen.update(data=str(placement.data.resolve()), store=store)
-        seen |= {key: each.settings(placement.name) for key, each in self._interceptors().items()}
+        seen |= self._watch_settings(placement)
         return seen or None
 
     def _store(self, node: str) -> Path:
@@ -419,8 +419,7 @@ class LocalWorld(InterceptedWorld):
             # Without this, a second Ctrl-C would leave the nodes running until this process exits.
             self._control.drop()
             self._network.close()
-            for interceptors in self._interceptors().values():
-                interceptors.close()
+            self._close_watches()
             if self._sandbox is not None:
                 self._sandbox.close()
             node_coverage.tidy(self._settings.directory)

@@ -109,16 +109,15 @@ MESSAGES = tuple(map(SyscallRule, ("sendto", "sendmsg", "listen", *READS)))
 """Calls that carry the messages of connections, in addition to `WRITES`."""
 
 _ANY_BIT = 0xFFFF_FFFF
-STATEMENTS = (
+SQL_MESSAGES = (
     SyscallRule("recvfrom"),
     SyscallRule("sendto"),
     # MySQL uses this only for TLS, and never with the lowest descriptors.
     SyscallRule("write", ((0, _ANY_BIT & ~7),)),
-    # The bits of F_SETLK and of F_OFD_SETLK.
-    SyscallRule("fcntl", ((1, 4), (1, 2))),
-    SyscallRule("fcntl", ((1, 4), (1, 32))),
 )
-"""Calls by which PostgreSQL and MySQL talk to their clients, and by which SQLite locks a file."""
+"""Calls by which PostgreSQL and MySQL talk to their clients."""
+FILE_LOCKS = (SyscallRule("fcntl", ((1, 4), (1, 2))), SyscallRule("fcntl", ((1, 4), (1, 32))))
+"""Calls with the bits of F_SETLK or of F_OFD_SETLK."""
 BINDS = (SyscallRule("bind"),)
 CONNECTIONS = (
     SyscallRule("connect"),
@@ -256,7 +255,8 @@ def calls_for(what: Mapping[str, Any] | None) -> tuple[SyscallRule, ...]:
         *(COMMAND_SYNCS if "command_syncs" in requested else ()),
         *(ACCESSES if "accesses" in requested else ()),
         *(MESSAGES if "steps" in requested else ()),
-        *(STATEMENTS if "statements" in requested else ()),
+        *(SQL_MESSAGES if requested.get("statements", {}).get("sockets") else ()),
+        *(FILE_LOCKS if "statements" in requested else ()),
         *(DESCRIPTORS if "exhaust_files" in requested else ()),
         *(MEMORY if "limit_memory" in requested else ()),
     )

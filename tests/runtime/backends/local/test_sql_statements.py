@@ -99,13 +99,20 @@ def run(backend: str, faults: set[str], test: Callable[[System], Awaitable[None]
             pytest.skip("this host cannot intercept statements")
 
 
+async def query_as_planc(address: str) -> None:
+    reader, writer = await asyncio.open_connection(address, 5432)
+    writer.write(b"\0\0\0\x17\0\3\0\0user\0postgres\0\0" + b"Q\0\0\0\x0ftable jars\0")
+    await reader.readuntil(b"SELECT 0")
+    writer.close()
+
+
 async def check_transactions(system: System) -> None:
     seen, insert = system.seen, "/* why */ insert into jars values ({})".format
-    assert await seen("select 1", insert(1), insert(1)) == "INSERT jars+!, INSERT jars+"
+    assert await seen("select 1", insert(1), insert(1)) == "INSERT jars+!, INSERT jars"
     assert await seen("begin", insert(2), "rollback") == "BEGIN, INSERT jars+, ROLLBACK"
     assert await seen("begin", "select * from jars", "commit") == "BEGIN, SELECT jars, COMMIT"
     assert await seen("begin", insert(2), "savepoint s", insert(2), "rollback to s", "commit") == (
-        "BEGIN, INSERT jars+, SAVEPOINT, INSERT jars+, ROLLBACK, COMMIT!"
+        "BEGIN, INSERT jars+, SAVEPOINT, INSERT jars, ROLLBACK, COMMIT!"
     )
     await system.do("a.execute('select * from jars where md5(%s) is null', ['x' * 3000000])")
     assert await seen("delete from jars returning repeat('x', 99999)") == (
@@ -158,6 +165,7 @@ def test_postgres(backend: str, faults: set[str]) -> None:
         await system.do(prepared)
         system.watch = await system.world.watch_statements(["db"])
 
+        await system.as_client(query_as_planc(address))
         await system.do(prepared)
         assert system.watch.statements[0].sql == "delete from jars where id = $1"
         await system.do(prepared.replace("a.", "b."))
@@ -217,6 +225,17 @@ def test_sqlite(backend: str, faults: set[str], journal: str) -> None:
         await hold.release()
         assert (await first).startswith("IntegrityError")
         assert await system.seen("select * from jars where id = 0") == "BEGIN, BEGIN, COMMIT+!"
+
+        await system.send("pragma busy_timeout = 0")
+        await system.do("(pool := load('concurrent.futures').ThreadPoolExecutor(1))")
+        in_one_thread = "pool.submit(a.execute, 'delete from jars').result()"
+        hold = await system.watch.hold(lambda statement: True)
+        assert "locked" in await system.request("web", in_one_thread)
+        await hold.release()
+        system.watch.clear()
+        await (await system.watch.hold(lambda statement: False)).release()
+        await system.do(in_one_thread)
+        assert await system.seen() == "BEGIN, COMMIT+!"
 
         await check_kill(system, "COMMIT", "insert into jars values (2)")
         await system.connect(connect)

@@ -40,6 +40,8 @@ class SqliteLocks:
     def __init__(self) -> None:
         self._writers: dict[tuple[int, str], _Transaction] = {}
         """The last request for the write lock, by process and file."""
+        self.begun: set[str] = set()
+        """The connections whose `BEGIN` has been reported, so that another one is a retry."""
 
     def statement(self, call: Call, caller: Caller) -> tuple[str, Answered] | None:
         """Return the connection and the statement of a call of `fcntl`.
@@ -58,8 +60,10 @@ class SqliteLocks:
         header, key = _header(call, lock), (process_of(call.thread), path)
         counter = header[_WAL_COUNTER if is_wal else _FILE_COUNTER]
         if lock[0] == fcntl.F_UNLCK:
-            ended = self._writers.pop(key, None)
-            return (ended.connection, _COMMIT) if ended and ended.counter != counter else None
+            if (ended := self._writers.pop(key, None)) is None:
+                return None
+            self.begun.discard(ended.connection)
+            return (ended.connection, _COMMIT) if ended.counter != counter else None
         # The first connection takes the same lock to build the index of the log.
         if is_wal and header[_WAL_IS_INITIALIZED] != b"\1":
             self._writers.pop(key, None)

@@ -31,8 +31,6 @@ from planc_runtime.linux.syscalls.seccomp_dispatcher import SyscallBroker
 _POLL = 0.001
 _MAX_SQL = 1 << 14
 """The characters of a statement that always fit into one packet of the channel."""
-_RETRY_WITHIN = 1.5
-"""Seconds after which a refused thread has given up. SQLite sleeps for at most one."""
 
 
 @dataclass(slots=True)
@@ -40,15 +38,15 @@ class _Held:
     number: int
     call: Call
     is_begin: bool
-    refused_at: float | None = None
+    is_refused: bool = False
 
 
 class StatementInterceptor:
     """The gate of one incarnation. Call `process_events` when it is readable or `timeout` ends."""
 
-    def __init__(self, broker: SyscallBroker, settings: Mapping[str, str]) -> None:
+    def __init__(self, broker: SyscallBroker, settings: Mapping[str, Any]) -> None:
         self._broker = broker
-        self._names = syscall_sets.numbers(syscall_sets.STATEMENTS)
+        self._names = syscall_sets.numbers(syscall_sets.calls_for({"statements": settings}))
         self._channel = Channel.connect(settings["socket"])
         self._channel.send(node=settings["node"])
         self._poll = select.epoll()
@@ -59,8 +57,7 @@ class StatementInterceptor:
         self._spots: set[tuple[str, str]] = set()
         self._numbers = itertools.count(1)
         self._held: dict[str, _Held] = {}
-        self._retrying: dict[str, float] = {}
-        """When each connection whose `BEGIN` has been released was last refused."""
+        self._epoch = 0
         self._next, broker.gate = broker.gate, self._admit
         hand_over_cpu(broker.fileno())
 
@@ -129,11 +126,13 @@ class StatementInterceptor:
         name, statement = found
         if (held := self._held.get(name)) is not None:
             held.call = call
-            if held.refused_at is not None:
+            if held.is_refused:
                 self._refuse(held)
             return True
-        if name in self._retrying and time.monotonic() < self._retrying.pop(name) + _RETRY_WITHIN:
-            return False
+        if statement is BEGIN:
+            if name in self._locks.begun:
+                return False
+            self._locks.begun.add(name)
         return self._report(call, name, "", [statement])
 
     def _report(self, call: Call, name: str, address: str, found: Sequence[Answered]) -> bool:
@@ -144,11 +143,15 @@ class StatementInterceptor:
         for each in found:
             fields = (each.label, each.sql[:_MAX_SQL], each.changes, each.commits)
             self._channel.send(
-                statement=fields, connection=name, address=address, time=now, call=number
+                statement=fields,
+                connection=name,
+                address=address,
+                time=now,
+                call=number,
+                is_last=each is found[-1],
             )
         if number:
             self._held[name] = _Held(number, call, is_begin=found[0] is BEGIN)
-            self._channel.send(held=number)
         return bool(number)
 
     def _obey(self, message: Mapping[str, Any]) -> None:
@@ -156,6 +159,10 @@ class StatementInterceptor:
             self._reports, self._stops = message["reports"], message["stops"]
             self._connections.ignored = message["ignored"]
             self._spots.clear()
+            if message["epoch"] != self._epoch:
+                # Nothing shows that a refused thread has given up.
+                self._epoch = message["epoch"]
+                self._locks.begun.intersection_update(self._held)
             self._channel.send(watching=message["watch"])
         for name, held in list(self._held.items()):
             if held.number == message.get("keep") and held.is_begin:
@@ -164,13 +171,12 @@ class StatementInterceptor:
                 self._proceed(name, lose=message["lose"])
 
     def _refuse(self, held: _Held) -> None:
-        held.refused_at = time.monotonic()
+        held.is_refused = True
         self._broker.respond(held.call, errno.EAGAIN)
 
     def _proceed(self, name: str, *, lose: bool) -> None:
         held = self._held.pop(name)
-        if held.refused_at is not None:
-            self._retrying[name] = held.refused_at
+        if held.is_refused:
             return
         if lose:
             with contextlib.suppress(OSError), require_socket(held.call) as connection:
