@@ -5,6 +5,7 @@ tracebacks.
 from __future__ import annotations
 
 import inspect
+import math
 import os
 import shlex
 import traceback
@@ -260,7 +261,8 @@ def options_of(item: pytest.Function, declaration: ScenarioDeclaration) -> Optio
         stop_at=request.stop_at,
         watch=request.watch,
         calls=tuple(request.calls.split(",")) if request.calls else (),
-        overlap_seconds=request.overlap_seconds,
+        # A replay must reach a trial for which only a hunt had the time.
+        overlap_seconds=math.inf if request.calls else request.overlap_seconds,
         points=Path(request.points) if request.points else None,
         hold_fd=request.hold_fd,
         stays_up=request.stays_up,
