@@ -117,7 +117,7 @@ def side_by_side(alarm: Alarm, *, is_whole: bool) -> list[Line]:
 
 
 def _telling(alarm: Alarm) -> list[tuple[int, SqlStatement]]:
-    """Return the statements that concern the harm, or those of them that are nearest to the hold."""
+    """Return the statements that concern the harm, or those nearest to the hold."""
     held = next((at for at, (_, each) in enumerate(alarm.order) if each is alarm.held), 0)
 
     def rank(at: int) -> tuple[bool, bool, bool, int]:
