@@ -15,7 +15,7 @@ import pytest
 
 from planc_runtime.engine.startup.backend_registry import find_backend
 from planc_runtime.interfaces.backend import Settings, World
-from planc_runtime.interfaces.sql_statements import StatementWatch
+from planc_runtime.interfaces.sql_statements import StatementWatch, WatchesStatements
 from planc_runtime.testing.cluster_fixture import ClusterFixture, NoResponse
 from planc_vocabulary.io_steps import AT_STEP, SQL_STATEMENTS
 from support.docker import require_engine
@@ -64,6 +64,10 @@ class System(ClusterFixture):
             assert answer.startswith("OperationalError"), answer
             assert self.node("db").exit_status is None, self.node("db").log.read()
             await asyncio.sleep(0.1)
+
+    async def begin_watch(self, *servers: str) -> None:
+        assert isinstance(self.world, WatchesStatements)
+        self.watch = await self.world.watch_statements(servers)
 
     async def do(self, expression: str) -> None:
         assert await self.request("web", expression) == "done"
@@ -163,7 +167,7 @@ def test_postgres(backend: str, faults: set[str]) -> None:
         await system.connect(connect % "sslmode=disable")
         await system.send("create table jars (id int primary key)")
         await system.do(prepared)
-        system.watch = await system.world.watch_statements(["db"])
+        await system.begin_watch("db")
 
         await system.as_client(query_as_planc(address))
         await system.do(prepared)
@@ -190,7 +194,7 @@ def test_mariadb(backend: str, faults: set[str]) -> None:
         connect = f"load('pymysql').connect(host='{address}', user='u', database='test', %s)"
         await system.connect(connect % "autocommit=True, ssl_disabled=True")
         await system.send("create table jars (id int primary key)")
-        system.watch = await system.world.watch_statements(["db"])
+        await system.begin_watch("db")
 
         await check_transactions(system)
         # The packets of one of these results end with the number 0.
@@ -215,7 +219,7 @@ def test_sqlite(backend: str, faults: set[str], journal: str) -> None:
         await system.connect(connect)
         await system.send(f"pragma journal_mode = {journal}")
         await system.send("create table jars (id int primary key)")
-        system.watch = await system.world.watch_statements([])
+        await system.begin_watch()
 
         hold = await system.watch.hold(lambda statement: True)
         first = system.send("insert into jars values (1)")

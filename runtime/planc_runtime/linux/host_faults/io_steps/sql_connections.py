@@ -98,7 +98,8 @@ class SqlConnections:
 
     def of(self, name: str, call: Call) -> SqlConnection:
         """Return the connection of a call by the kernel's name for its socket. Raises OSError."""
-        known = self._known[name] = self._known.pop(name, None) or _inspect(call)
+        known = self._known.pop(name, None) or _inspect(call)
+        self._known[name] = known
         if len(self._known) > MAX_SOCKETS:
             del self._known[next(iter(self._known))]
         known.is_ignored |= known.address in self.ignored
