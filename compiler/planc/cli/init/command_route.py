@@ -8,13 +8,14 @@ from argparse import Namespace
 from functools import partial
 from pathlib import Path
 
-from planc.cli.init.learned_plan import describe, rewrite, save, suggest_runs
+from planc.cli.init.learned_plan import describe, save, suggest_runs
 from planc.cli.output.progress import NoticeDisplay
 from planc.commands.init.init_command import init_command
 from planc.commands.init.printable_text import printable
 from planc.commands.init.project_files import observe_project
 from planc.commands.init.recording.recorded_command import RecordedCommand
 from planc.commands.init.recording.sources import has_person, recorder_for
+from planc.commands.init.recording_again import record_again
 from planc.commands.init.starting.service.proposal import Proposal, unused_options
 from planc.commands.init.starting.service.service_project import BACKEND, ServiceProject
 from planc.commands.init.starting.service.start_options import StartOptions, variables_of
@@ -81,6 +82,8 @@ def init_service(folder: Path, options: StartOptions, given: Namespace) -> int:
         assert project.plan is not None
         recorder = recorder_for(root, project.plan.stack, given.har or (), given.record)
         observe_project(sessions, project, {}, recorder, announce)
+        if service.is_added:
+            record_again(sessions, project, announce)
     except NotObserved as error:
         problem = str(error).replace("\n", "\n    ")
         raise UsageError(
@@ -88,11 +91,9 @@ def init_service(folder: Path, options: StartOptions, given: Namespace) -> int:
             _other_options(root, options)
             or "add what it lacks with --build, --setup, --with or --env, and run this again",
         ) from error
-    replaced = service.take_replaced()
-    save(folder, project, is_added=service.is_added)
-    for name, text in replaced.items():
-        rewrite(folder / name, text)
-    service.remember({**project.files, **replaced})
+    service.take_replaced()
+    save(folder, project)
+    service.remember(project.files | project.replaced)
     describe(folder, project)
     if project.plan.gaps and (more := _other_options(root, options)):
         print(f"note: {more}")

@@ -20,6 +20,7 @@ from planc.commands.init.init_command import init_command
 from planc.commands.init.project_files import StackProject, observe_project, stack_project
 from planc.commands.init.recording.sources import Recorder, recorder_for
 from planc.commands.init.recording.survey.api_discovery import is_database
+from planc.commands.init.recording_again import record_again
 from planc.commands.init.starting.compose_files import origin_of_files
 from planc.commands.init.starting.service.declared_commands import looks_like_service
 from planc.commands.init.starting.service.proposal import proposal_for
@@ -61,7 +62,7 @@ def init_stack(folder: Path, compose_files: Sequence[str], again: str, given: Na
         if failure and (is_asked or is_added):
             help = "fix that, and run the command again"
             raise UsageError(f"nothing was learned or written, because {failure}", help)
-    save(folder, project, is_added=is_added)
+    save(folder, project)
     if project.errors or project.plan is None:
         print(render(project.errors, project.sources, color=colored(sys.stdout)), end="")
         print("fix that, then run `planc run`" if project.files else "nothing was written")
@@ -109,10 +110,13 @@ def _observe(
 ) -> str:
     """Base the project's plan on the running stack. Return the reason if that fails."""
     missing = missing_on_engine(given.allow_remote_engine)
+    announce = partial(print, flush=True)
     sessions = StackSessions(root, project.config, NoticeDisplay())
     try:
         with naming_drivers(root, project.config) as config, place.sessions(root, config):
-            observe_project(sessions, project, missing, recorder, partial(print, flush=True))
+            observe_project(sessions, project, missing, recorder, announce)
+            if (root / project.plan_path).is_file():
+                record_again(sessions, project, announce)
     except UsageError as error:
         if given.record is not None:
             raise

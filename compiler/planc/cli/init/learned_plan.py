@@ -10,34 +10,41 @@ from planc.atomic_write import write_atomically
 from planc.cli.init.new_files import advise_on_gitignore, next_steps, write_all
 from planc.cli.init.secret_notices import keep_secrets
 from planc.commands.init.printable_text import printable
-from planc.commands.init.printing.merging.plan_additions import add_to_existing
+from planc.commands.init.printing.plan_files import PlanFiles
 from planc.commands.init.printing.plan_summary import plan_notes, summary_lines
 from planc.commands.init.project_files import StackProject
 from planc.errors import UsageError
 
-IF_EXISTS = "run it with `planc run`, add to it with --record or --har, or rename it"
+IF_EXISTS = "run it with `planc run`, update it with --record or --har, or rename it"
 
 
-def save(folder: Path, project: StackProject, *, is_added: bool) -> None:
-    """Write the new files. With `is_added`, the learned plan joins the one that exists."""
-    root = Path(os.path.abspath(folder))
-    text, lines = add_to_existing(root, project) if is_added else (None, [])
+def save(folder: Path, project: StackProject) -> None:
+    """Write the new files, and those that replace others."""
+    root, path = Path(os.path.abspath(folder)), project.plan_path
+    files = PlanFiles(root, path)
+    holder = project.files if path in project.files else project.replaced
+    if project.plan and not project.errors and files.sums not in project.replaced:
+        is_recorded = any(e.is_recorded and e.writes for e in project.plan.facts.lessons)
+        texts = files.fresh(holder[path], is_recorded=is_recorded)
+        holder[path] = texts.pop(path)
+        project.replaced |= texts
+    for name in [each for each in project.replaced if not os.path.lexists(root / each)]:
+        project.files[name] = project.replaced.pop(name)
     write_all(folder, {name: each.encode() for name, each in project.files.items()}, IF_EXISTS)
-    if text is not None:
-        rewrite(folder / project.plan_path, text)
-    for each in lines:
-        print(printable(each))
+    for name, text in project.replaced.items():
+        _rewrite(folder / name, text)
 
 
-def rewrite(path: Path, text: str) -> None:
+def _rewrite(path: Path, text: str) -> None:
     try:
-        write_atomically(path, text)
+        if path.read_bytes() != text.encode():
+            write_atomically(path, text)
+            print(f"changed {path}")
     except OSError as error:
         raise UsageError(
             f"cannot write `{path}`: {error.strerror}; it is unchanged",
             "check the permissions and the free space of the folder",
         ) from error
-    print(f"changed {path}")
 
 
 def suggest_runs(folder: Path, options: str) -> None:
@@ -62,3 +69,8 @@ def describe(folder: Path, project: StackProject) -> None:
     for warning in plan.facts.warnings:
         print(f"warning: {printable(warning)}")
     keep_secrets(Path(os.path.abspath(folder)), project)
+    for line in project.report:
+        print(printable(line))
+    if names := [str(folder / each) for each in (*project.files, *project.replaced)]:
+        generated = folder / project.config.generated
+        print(f"commit {', '.join(names)}, and after the first run {generated}/")

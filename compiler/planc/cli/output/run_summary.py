@@ -48,6 +48,7 @@ def show_run(result: RunResult, request: RunRequest, compiled: Compiled, run: Ru
     reports, omitted = run.folder, omission_totals(run.summary.did_not_run if run.summary else ())
     console = rich_console(width=text_width())
     verdicts.show_failures(console, outcomes, reports)
+    verdicts.suggest_recording(console, outcomes, reports, request.root)
     console.print()
     (verdicts.show_table if request.repeat == 1 else verdicts.show_flakes)(console, outcomes)
     if request.repeat > 1:

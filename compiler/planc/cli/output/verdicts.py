@@ -13,12 +13,16 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from planc.cli.output.progress import STYLE
+from planc.commands.init.init_command import LEARNED_TITLE, init_command
 from planc.execution.runner.determinism_check import Difference
 from planc.execution.runner.flake_rates import by_scenario, flake_rates
+from planc_host.system_calls.paths import relative_path
 from planc_host.text_sanitizer import sanitize
 from planc_runtime.results.failure_text import CommandRow, Row, failure_rows, failures_of
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.summary import ScenarioSummary
+from planc_runtime.results.verdict_rule import Result
+from planc_vocabulary.result_kinds import ResultKind
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -151,6 +155,31 @@ def show_failures(console: Console, outcomes: Sequence[ScenarioResult], reports:
             _print(console, f"  {line}", 4)
         if outcome.replay:
             console.print(f"  replay: {outcome.replay}", style="cyan", soft_wrap=True)
+
+
+def suggest_recording(
+    console: Console, outcomes: Sequence[ScenarioResult], reports: Path, root: Path
+) -> None:
+    """Name the command that updates a learned plan, if that may no longer fit its application."""
+    summaries = (ScenarioSummary.find(reports / each.folder) for each in outcomes if not each.ok)
+    if any(each and _may_be_outdated(each, root) for each in summaries):
+        advice = (
+            "if the application's requests or tables have changed, record again to update the plan:"
+        )
+        command = init_command(Path(relative_path(root, Path.cwd())), "--record", "COMMAND")
+        _print(console, advice, 2, "yellow")
+        console.print(f"  {command}  # or --har FILE", style="cyan", soft_wrap=True, markup=False)
+
+
+def _may_be_outdated(summary: ScenarioSummary, root: Path) -> bool:
+    """Such a plan cannot read a query, or fails before its first fault."""
+    has_checksums = (root / summary.source).with_suffix(".sum").exists()
+    early_kinds = {ResultKind.STEP, ResultKind.MISSED_DEADLINE} if not summary.faults else set()
+    return (has_checksums or summary.plan_title == LEARNED_TITLE) and any(
+        each.kind in early_kinds
+        or (each.kind, each.result) == (ResultKind.CHECK, Result.INCONCLUSIVE)
+        for each in summary.expectations
+    )
 
 
 def _seeds_by_cause(failed: Sequence[ScenarioResult], reports: Path) -> Iterator[str]:

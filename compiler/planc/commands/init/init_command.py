@@ -5,6 +5,8 @@ from __future__ import annotations
 import shlex
 from pathlib import Path
 
+LEARNED_TITLE = "The stack recovers from incidents and keeps its writes"
+
 
 def init_command(folder: Path, *options: str) -> str:
     """Return a line for a shell. It names the folder unless that is the working directory."""

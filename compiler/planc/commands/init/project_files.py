@@ -73,6 +73,10 @@ class StackProject:
     """The library that the plan uses, until it is written."""
     start_variables: dict[str, str] = field(default_factory=dict)
     """The secrets that this library takes from the environment."""
+    replaced: dict[str, str] = field(default_factory=dict)
+    """The files that are written even if they exist."""
+    report: list[str] = field(default_factory=list)
+    """What a recording has changed in the plan that exists."""
 
     @property
     def use(self) -> str:

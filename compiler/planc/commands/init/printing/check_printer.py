@@ -23,7 +23,7 @@ from planc.syntax.printer.generated_nodes import binary, call, conditional, text
 from planc.syntax.printer.generated_nodes import name as name_node
 
 _BOUND, _BACKGROUND_BOUND = 5, 10
-_REDELIVERY = "90s"
+REDELIVERY = "90s"
 """A time that outlasts the usual lease on the job of a worker that has crashed."""
 
 
@@ -86,7 +86,7 @@ class CheckPrinter:
                 yield self._no_duplicate(listing)
 
     def _check(self, condition: str, claim: str, *, is_wait: bool = False) -> Check:
-        moment, within = (Moment.WAIT, _REDELIVERY) if is_wait else (Moment.END, f"{self.seconds}s")
+        moment, within = (Moment.WAIT, REDELIVERY) if is_wait else (Moment.END, f"{self.seconds}s")
         line = f"expect {condition} within {within}"
         return Check(line, self._session.lesson, self._write, claim, moment)
 

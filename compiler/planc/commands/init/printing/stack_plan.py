@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
+from planc.commands.init.init_command import LEARNED_TITLE
 from planc.commands.init.printable_text import printable
 from planc.commands.init.printing.assumed_printer import add_assumed_api
 from planc.commands.init.printing.check_printer import Readers
@@ -86,13 +87,13 @@ class StackPlan:
 
     def _parts(self, use: str, scenarios: Iterable[Line]) -> Iterator[Line]:
         draft = self.draft
-        yield from ('plan "The stack recovers from incidents and keeps its writes"', "")
+        yield from (f'plan "{LEARNED_TITLE}"', "")
         yield from (self._names.aliased(use), self.scenarios.use, *dict.fromkeys(draft.uses), "")
+        if draft.variables:
+            yield from (f"# A run takes {' and '.join(draft.variables)} from the environment.", "")
         yield from scenarios
         for name in self.facts.jobs:
             yield comment(f"Delete this if {name} is not meant to exit.")
             yield from (f"extend {self._names.group(name)} {{", "job", "}", "")
         yield from (line for each in draft.workloads for line in each.lines())
-        if draft.variables:
-            yield f"# A run takes {' and '.join(draft.variables)} from the environment."
         yield from (line for each in draft.clients for line in each.lines())

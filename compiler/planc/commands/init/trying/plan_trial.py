@@ -103,7 +103,9 @@ def prune(lines: Sequence[Line], results: Sequence[ExpectationSummary]) -> bool:
 
 
 def measured(found: ExpectationSummary) -> str:
-    return (found.measured or "".join(found.evidence[:1]) or "no result").partition("\n")[0]
+    """Say what a line has measured, with the first response that shows why."""
+    parts = (each.strip().partition("\n")[0] for each in (found.measured, *found.evidence[:1]))
+    return "; ".join(filter(None, parts)) or "no result"
 
 
 def _leave_out(lesson: Lesson, index: int, reason: str) -> None:

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from difflib import SequenceMatcher
 from urllib.parse import parse_qsl
 
-from planc.commands.init.printing.merging.plan_index import all_of
+from planc.commands.init.printing.merging.plan_items import all_of
 from planc.syntax import nodes as n
 
 HOLE = "\0"
@@ -18,12 +18,6 @@ _SELECTED = re.compile(r"(?:[^{]*\{\s*)?(?:\w+\s*:\s*(?=\w))?([\w./]*)")
 
 def shape(text: n.Text) -> str:
     return "".join(each if isinstance(each, str) else HOLE for each in text.parts)
-
-
-def words(operation: n.Operation) -> set[str]:
-    """Return the words in the texts of a request, as they would also appear in a slug."""
-    texts = " ".join(map(shape, all_of(n.Text, operation.action)))
-    return set(re.findall(r"[^\W_]{3,}", texts.casefold()))
 
 
 def is_write(operation: n.Operation) -> bool:
@@ -52,14 +46,6 @@ def _path(call: n.HttpCall) -> list[str]:
     return [HOLE if HOLE in each or each.isdecimal() else each for each in parts]
 
 
-def is_named_in(text: str, operation: n.Operation) -> bool:
-    """Return whether a sentence has the method and the path of an operation."""
-    if not isinstance(call := operation.action, n.HttpCall):
-        return isinstance(call, n.GrpcCall) and shape(call.method) in text
-    path = "/".join("[^/ ]+" if each == HOLE else re.escape(each) for each in _path(call))
-    return bool(re.search(rf"{call.method} {path}/?([ ,?]|$)", text))
-
-
 def _selectors(call: n.HttpCall) -> dict[str, str]:
     fields = parse_qsl(shape(call.url).partition("?")[2])
     for body in (call.json, call.form_fields, call.multipart):
@@ -72,65 +58,32 @@ def _selectors(call: n.HttpCall) -> dict[str, str]:
     }
 
 
-def rewordings(learned: n.Operation, existing: n.Operation) -> dict[str, str] | None:
-    """Return the shape that `existing` gives to each text with a parameter in `learned`.
-
-    Return None if a caller of `learned` would notice any other difference. Constants may differ.
-    """
-    if len(learned.parameters) != len(existing.parameters) or learned.roles != existing.roles:
-        return None
-    if learned.returns is not None and _neutral(learned.returns, learned) != _neutral(
-        existing.returns, existing
-    ):
-        return None
-    found: dict[str, str] = {}
-    theirs = dict(_variable_values(existing))
-    for place, (parameters, text) in _variable_values(learned):
-        other_parameters, other = theirs.get(place, (None, ""))
-        if parameters != other_parameters or (text != other and not (text and other)):
-            return None
-        if text and found.setdefault(text, other) != other:
-            return None
-    return found
+def is_interchangeable(first: n.Operation, second: n.Operation) -> bool:
+    """Return whether the callers of one operation could call the other, once both return."""
+    results = (each.returns for each in (first, second) if each.returns)
+    fields = {frozenset(dict(e.fields) if isinstance(e, n.Record) else ()) for e in results}
+    is_alike = type(first.action) is type(second.action)
+    return is_alike and len(first.parameters) == len(second.parameters) and len(fields) <= 1
 
 
-def _neutral(expression: n.Expr | None, operation: n.Operation) -> str:
-    """Describe an expression regardless of the names of the parameters."""
-    text = repr(expression)
-    # Plans of 0.6.0 have `text contains x` where the printers write `x in text`.
-    for search in (each for each in all_of(n.Binary, expression) if each.op == "contains"):
-        mirrored = n.Binary(search.span, "in", search.right, search.left)
-        text = text.replace(repr(search), repr(mirrored))
-    for position, each in enumerate(operation.parameters):
-        text = text.replace(repr(each), f"Parameter({position})")
-    return text
+def loses_nothing(before: str, after: str) -> bool:
+    """Return whether a text only has other or further words, so that no added clause goes away."""
+    words = (re.findall(r"\w+|\S", each) for each in (before, after))
+    edits = SequenceMatcher(None, *words, autojunk=False).get_opcodes()
+    return all(end - start <= new_end - new_start for _, start, end, new_start, new_end in edits)
 
 
-_Value = tuple[list[int], str]
+def rewordings(learned: n.Operation, existing: n.Operation) -> dict[str, str]:
+    """Return the shape that `existing` gives to each numbered field of `learned`."""
+    theirs = _numbered_fields(existing)
+    return {
+        text: theirs[key]
+        for key, text in _numbered_fields(learned).items()
+        if text.strip(HOLE) and text.count(HOLE) == theirs.get(key, "").count(HOLE)
+    }
 
 
-def _variable_values(operation: n.Operation) -> Iterator[tuple[tuple[object, ...], _Value]]:
-    """Yield each place of a request with parameters, their positions, and the text's shape."""
-    names = [each.id for each in operation.parameters]
-
-    def visit(
-        value: object, place: tuple[object, ...]
-    ) -> Iterator[tuple[tuple[object, ...], _Value]]:
-        if isinstance(value, n.Record):
-            for key, each in value.fields:
-                yield from visit(each, (*place, key))
-        elif isinstance(value, n.ListLiteral):
-            for index, each in enumerate(value.items):
-                yield from visit(each, (*place, index))
-        elif used := [names.index(e.id) for e in all_of(n.Name, value) if e.id in names]:
-            yield place, (used, shape(value) if isinstance(value, n.Text) else "")
-
-    match operation.action:
-        case n.HttpCall() as call:
-            for index, body in enumerate((call.json, call.form_fields, call.multipart, call.body)):
-                yield from visit(body, (index,))
-            yield from visit(call.url, ("url",))
-        case n.GrpcCall() as call:
-            yield from visit(call.message, ())
-        case other:
-            yield from visit(other, ())
+def _numbered_fields(operation: n.Operation) -> dict[object, str]:
+    fields = (pair for each in all_of(n.Record, operation.action) for pair in each.fields)
+    texts = ((key, shape(each)) for key, each in fields if isinstance(each, n.Text))
+    return {key: text for key, text in texts if HOLE in text and key not in _SELECTORS}

@@ -1,115 +1,115 @@
-"""A parsed plan with the look-ups that a merge needs."""
+"""The files of a learned plan, with the look-ups that a merge needs."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
-from typing import NamedTuple, TypeVar
+from collections.abc import Iterator, Mapping
+from typing import NamedTuple
 
-from planc.source.load import from_text
+from planc.commands.init.printing.merging.operation_shapes import is_write, shape
+from planc.commands.init.printing.merging.plan_items import Item, all_of, awaits_ready, file_item
 from planc.syntax import nodes as n
-from planc.syntax import parse
-from planc.syntax.traversal import walk
 
-T = TypeVar("T")
-Block = n.FaultDeclaration | n.Scenario
-
-
-class NotMerged(Exception):
-    """Its text says why the plans cannot be merged, as a clause that follows "because"."""
+_NO_WRITE = ("a checked write", "a successful request", "a successful write")
+"""How each release has begun the gap of a plan that checks no write. Only the text remains."""
 
 
 class OperationName(NamedTuple):
     client: str
     name: str
 
-
-def all_of(kind: type[T], root: object) -> Iterator[T]:
-    """Yield the nodes of a kind in a node or in a list of nodes, in the order of the text."""
-    nodes = sorted(
-        walk(tuple(root) if isinstance(root, list) else root), key=lambda e: e.span.start
-    )
-    return (each for each in nodes if isinstance(each, kind))
-
-
-def own(kind: type[T], items: Iterable[object]) -> list[T]:
-    return [each for each in items if isinstance(each, kind)]
+    def __str__(self) -> str:
+        return f"{self.client}.{self.name}"
 
 
 def named_by(node: n.ClientCall | n.OperationSelection) -> OperationName:
     return OperationName(node.client.id, node.operation.id)
 
 
+def calls_of(node: n.Node) -> list[OperationName]:
+    return [*map(named_by, all_of(n.ClientCall, node))]
+
+
+def gap_of(node: n.Node) -> str:
+    """Return the text of a line with which `planc init` has made a plan inconclusive."""
+    found = node.expectation if isinstance(node, n.Expect) else None
+    text = shape(found.name) if isinstance(found, n.ExpectReached) else ""
+    return text if "planc init" in text else ""
+
+
+def lacks_writes(node: n.Node) -> bool:
+    return gap_of(node).startswith(_NO_WRITE)
+
+
 class PlanIndex:
-    """Raises NotMerged for a text with syntax errors."""
+    """`texts` has the plan, and perhaps the library with its clients. Raises NotMerged."""
 
-    def __init__(self, text: str) -> None:
-        self.text = text
-        self.tree, errors = parse(from_text(text))
-        if errors:
-            raise NotMerged(f"line {errors[0].span.line} has an error: {errors[0].message}")
-        self.declarations = found = self.tree.declarations
-        self.clients = {each.name.id: each for each in own(n.Client, found)}
-        self.workloads = {each.name.id: each for each in own(n.Workload, found)}
-        self.faults = {each.name.id: each for each in own(n.FaultDeclaration, found)}
-        self.scenarios = own(n.Scenario, found)
-        self.blocks: list[Block] = [*self.faults.values(), *self.scenarios]
+    def __init__(self, texts: Mapping[str, str]) -> None:
+        self.files = {path: file_item(path, text) for path, text in texts.items()}
         self.operations = {
-            OperationName(name, each.name.id): each
-            for name, client in self.clients.items()
-            for each in own(n.Operation, client.body)
+            OperationName(client.name, each.name): each
+            for client in self.declared(n.Client)
+            for each in client.children
+            if isinstance(each.node, n.Operation)
         }
-        self.selections = list(all_of(n.OperationSelection, self.tree))
-        self.logins = {each.call.client.id for each in all_of(n.ClientToken, self.tree)}
-        """The clients through which others log in."""
+        self.blocks = {each.name: each for each in self.declared(n.FaultDeclaration)}
 
-    def source(self, node: n.Node) -> str:
-        return self.text[node.span.start : node.span.end]
+    def declared(self, kind: type[n.Node] = n.Node) -> list[Item]:
+        items = (each for file in self.files.values() for each in file.children)
+        return [each for each in items if isinstance(each.node, kind)]
 
-    def comments_above(self, node: n.Node) -> list[n.Comment]:
-        by_line = {each.span.line: each for each in self.tree.comments if each.own_line}
-        found: list[n.Comment] = []
-        while comment := by_line.get(node.span.line - len(found) - 1):
-            found.insert(0, comment)
-        return found
+    def items(self) -> Iterator[Item]:
+        return (each for top in self.declared() for each in top.walk())
 
-    def mix(self, workload: n.Workload) -> list[OperationName]:
-        names = [name.id for mix in own(n.Mix, workload.body) for name, _ in mix.parts]
-        clients = [
-            e.id for each in settings(workload, "client") for e in own(n.Name, each.arguments)
-        ]
-        clients = clients or [each.client for each in self.operations if each.name in names]
-        return [OperationName(client, name) for client in clients[:1] for name in names]
+    def operation(self, name: OperationName) -> n.Operation:
+        node = self.operations[name].node
+        assert isinstance(node, n.Operation)
+        return node
 
-    def groups(self, client: str) -> set[str]:
-        """Return the clusters to which a client sends."""
-        calls = (each for each in all_of(n.ClientCall, self.tree) if each.client.id == client)
-        loads = (e for e in self.workloads.values() if any(p.client == client for p in self.mix(e)))
-        targets = [*(each.on for each in calls), *(each.cluster for each in loads)]
-        names = {self.source(each) for each in targets if isinstance(each, n.Name | n.Attribute)}
-        for name, user in self.clients.items() if client in self.logins else ():
-            logins = {each.call.client.id for each in own(n.ClientToken, user.body)}
-            names |= self.groups(name) if client in logins and name not in self.logins else set()
-        return names
+    def mix(self, workload: Item) -> list[OperationName]:
+        settings = (e.words.split() for e in workload.children if isinstance(e.node, n.Setting))
+        client = next((each[-1] for each in settings if each[0] == "client"), "")
+        mixes = all_of(n.Mix, tuple(each.node for each in workload.children))
+        return [OperationName(client, name.id) for mix in mixes for name, _ in mix.parts]
 
-    def requests(self, start: OperationName) -> list[OperationName]:
-        """Return the operations that an operation sends, which for a flow are its steps."""
-        found = [start]
-        for name in found:
-            steps = all_of(n.FlowCall, self.operations.get(name))
-            called = dict.fromkeys(OperationName(name.client, e.operation.id) for e in steps)
-            found += [each for each in called if each not in found]
-        known = (each for each in found if each in self.operations)
-        return [each for each in known if not isinstance(self.operations[each].action, n.Flow)]
+    def _steps(self, name: OperationName) -> list[n.FlowCall]:
+        return all_of(n.FlowCall, self.operation(name)) if name in self.operations else []
 
-    def reached(self, root: n.Node) -> list[n.Node]:
-        """Return a block or a statement, and the declared faults that it calls."""
-        found = [root]
+    def sent(self, node: n.Node) -> list[OperationName]:
+        """Return the declared operations that a statement calls, with the steps of their flows."""
+        found = calls_of(node)
+        found += [e._replace(name=step.operation.id) for e in found for step in self._steps(e)]
+        return [each for each in found if each in self.operations]
+
+    def purpose(self, name: OperationName) -> OperationName:
+        """Return the last write of a flow, whose other steps only prepare or await it."""
+        steps = (name._replace(name=e.operation.id) for e in self._steps(name) if not e.until)
+        return [name, *filter(self.is_write, steps)][-1]
+
+    def is_write(self, name: OperationName) -> bool:
+        return name in self.operations and is_write(self.operation(name))
+
+    def subject(self, item: Item) -> OperationName | None:
+        """Return the operation that a line checks or sends."""
+        if item.children:
+            return None
+        selected = map(named_by, all_of(n.OperationSelection, item.node))
+        return next(iter([*selected, *map(self.purpose, calls_of(item.node))]), None)
+
+    def reached(self, item: Item) -> tuple[n.Node, ...]:
+        """Return the node of an item, and those of the declared blocks that it calls."""
+        found = [item]
         for each in found:
-            names = (self.source(call.name) for call in all_of(n.FaultCall, each))
-            called = [self.faults[name] for name in dict.fromkeys(names) if name in self.faults]
-            found += [fault for fault in called if fault not in found]
-        return found
+            names = (
+                e.name.id for e in all_of(n.FaultCall, each.node) if isinstance(e.name, n.Name)
+            )
+            found += {self.blocks[name] for name in names if name in self.blocks} - {*found}
+        return tuple(each.node for each in found)
 
-
-def settings(parent: n.Client | n.Workload, word: str) -> list[n.Setting]:
-    return [each for each in own(n.Setting, parent.body) if each.word == word]
+    def job(self, block: Item) -> str:
+        """Return what a block does in a learned plan, by which it is known under any name."""
+        nodes = self.reached(block)
+        if all_of(n.ExploreTogether, nodes):
+            return "overlaps"
+        if all_of(n.OperationSelection, nodes) or any(map(gap_of, all_of(n.Expect, nodes))):
+            return "checks"
+        return "probes" if awaits_ready(block.node) else ""

@@ -1,205 +1,297 @@
-"""Merge of a newly learned plan into an existing one, which keeps the edits of its user.
+"""Merge of a newly learned plan into an existing one, line by line.
 
-Only the uses of new requests are taken over: their shares of the load, their checks, their probes
-and their set-up. Each brings the declarations that it needs. The existing text is never printed
-again, but only added to.
+A learned line replaces its counterpart unless the user has edited that, and is added unless the
+user has deleted it. The lines of earlier recordings stay as long as they work.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+import itertools
+import re
+from collections import Counter
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from planc.commands.init.printing.merging.client_import import ClientImport
-from planc.commands.init.printing.merging.operation_shapes import is_named_in, is_write, words
+from planc.commands.init.printing.check_printer import REDELIVERY
+from planc.commands.init.printing.merging.checksums import Checksums, digests
+from planc.commands.init.printing.merging.counterparts import kind_of, paired, translated
+from planc.commands.init.printing.merging.load_merge import amount_of, merge_loads
+from planc.commands.init.printing.merging.operation_shapes import loses_nothing
 from planc.commands.init.printing.merging.plan_index import (
-    NotMerged,
+    OperationName,
     PlanIndex,
-    all_of,
-    named_by,
-    own,
-)
-from planc.commands.init.printing.merging.step_places import (
-    Places,
-    Role,
-    Step,
-    gap_text,
-    gaps,
+    calls_of,
+    gap_of,
     lacks_writes,
-    steps,
-    without_gap_of_writes,
 )
-from planc.commands.init.printing.merging.text_edits import Editor
-from planc.commands.init.printing.merging.workload_import import WorkloadImport
+from planc.commands.init.printing.merging.plan_items import Author, Item, all_of
 from planc.syntax import nodes as n
-from planc.tools.format import format_source
 from planc.vocabulary import incident_library
-from planc_formats.compose.stack import plan_name
 
-__all__ = ["Merge", "NotMerged", "merged"]
-
-
-@dataclass(frozen=True)
-class Merge:
-    text: str
-    added: list[str] = field(default_factory=list)
-    """Phrases that follow "added", such as "the operation shop.create_tag"."""
-    skipped: list[str] = field(default_factory=list)
-    """Phrases that follow "did not add", each with its reason."""
+_ON_DEMAND = n.Operation | n.Client | n.Workload | n.FaultDeclaration | n.Let
+"""A merged plan has these if it uses them."""
+_ABOUT_GAPS = re.compile("`planc init` did not see|generate the plan again")
 
 
-def merged(existing: str, learned: str) -> Merge:
-    """Add what is new in a learned plan to an existing one. Raises NotMerged."""
-    old, new = PlanIndex(existing.removeprefix("\ufeff").replace("\r\n", "\n")), PlanIndex(learned)
-    clients = ClientImport(old, new, is_unchecked=any(map(lacks_writes, gaps(old.tree))))
-    places, editor = Places(old, new), Editor(old.text)
-    taken = [each for each in steps(new) if _is_new(each, clients)]
-    for each in (each for each in taken if each.role is Role.SET_UP):
-        if clients.repeats_a_write(map(named_by, all_of(n.ClientCall, each.statement))):
-            raise NotMerged(
-                "the recording needs another set-up, which would repeat part of its own"
+@dataclass
+class Changes:
+    added: list[Item] = field(default_factory=list)
+    replaced: list[tuple[str, Item]] = field(default_factory=list)
+    """Each line after its former text."""
+    removed: list[Item] = field(default_factory=list)
+    keeps_incidents: bool = False
+    """Whether its scenarios may have edits that no checksum reveals."""
+
+
+def topics(plan: PlanIndex) -> dict[Item, str]:
+    """Return a digest of what each line is about, which a change of its details keeps."""
+    keys = _keys(plan)
+    return dict(digests(plan.declared(), lambda each: keys[each][1]))
+
+
+def _keys(plan: PlanIndex) -> dict[Item, tuple[object, object, object]]:
+    """Return what two counterparts have in common: at best, usually, and at least."""
+    found: dict[Item, tuple[object, object, object]] = {}
+    for parent in (*plan.files.values(), *plan.items()):
+        for previous, item in itertools.pairwise([parent, *parent.children]):
+            node, words, kind = item.node, item.words, type(item.node).__name__
+            if isinstance(node, n.ClientToken | n.Mix | n.Run | n.ExploreTogether | n.Header):
+                found[item] = words, kind, kind
+            elif subject := plan.subject(item):
+                topic = f"{kind_of(item)} {subject}"
+                queries = calls_of(node) if isinstance(node, n.Expect) else []
+                found[item] = words, [topic, *map(str, queries)], topic
+            elif isinstance(node, n.Together):
+                # The waits for jobs precede the other checks, and have a bound of their own.
+                is_wait = all(each.words.endswith(REDELIVERY) for each in item.children)
+                found[item] = item.children[0].words, (kind, is_wait), (kind, is_wait)
+            elif isinstance(node, n.FaultCall) and not node.arguments:
+                found[item] = (words, previous.words), (words, previous.words), words
+            elif isinstance(node, n.Scenario):
+                found[item] = words, words, plan.job(item) or words
+            elif isinstance(node, n.Comment | n.Expect | n.Extend | n.KnownHarm):
+                found[item] = words, words, words
+            else:
+                has_operand = isinstance(node, n.Use | n.UseStack | n.For) or "header" in words[:6]
+                topic = " ".join(
+                    [kind, item.name] if item.name else words.split()[: 1 + has_operand]
+                )
+                found[item] = words, words if isinstance(node, n.FaultCall) else topic, topic
+    return found
+
+
+class PlanMerge:
+    """`failing` are the operations of the existing plan that a trial has shown not to work.
+
+    With `is_strict`, a write that is recorded again keeps only the lines of this recording.
+    Raises NotMerged.
+    """
+
+    def __init__(
+        self,
+        existing: Mapping[str, str],
+        checksums: Checksums,
+        learned: str,
+        failing: Collection[OperationName] = (),
+        *,
+        is_strict: bool = False,
+    ) -> None:
+        self.plan = old = PlanIndex(existing)
+        checksums.attribute(old.declared())
+        for each in old.items():
+            if each.author is Author.UNKNOWN and (gap_of(each.node) or _is_about_gaps(each)):
+                each.author = Author.INIT
+        self._new = new = translated(PlanIndex({"learned": learned}), old, failing)
+        self._failing, self._is_strict, self._offered = failing, is_strict, checksums.offered
+        self._keys, self._topics = _keys(old) | _keys(new), topics(old) | topics(new)
+        self._subjects = {each: plan.subject(each) for plan in (old, new) for each in plan.items()}
+        self._known = {subject for each in old.items() if (subject := self._subjects[each])}
+        earlier = {each for each in self._known if each not in new.operations}
+        self._retired = {e for e in earlier if e in failing and self._author(e) is Author.INIT}
+        self._is_partial = any(map(old.is_write, earlier - self._retired))
+        self._is_unchecked = any(lacks_writes(each.node) for each in old.items())
+        self._is_foreign = any(e.author is Author.UNKNOWN for e in old.declared(n.Scenario))
+        self.changes = Changes(keeps_incidents=self._is_foreign)
+
+        before, learned_topics = list(old.items()), [self._topics[each] for each in new.items()]
+        merge_loads(old, new, self._retired, self._new_subjects())
+        self._merge(list(old.files.values()), new.declared())
+        self._remove_unused()
+        after = list(old.items())
+        self.changes.added = [each for each in after if each not in before]
+        self.changes.removed = [each for each in before if each not in after]
+        offered = checksums.offered - {self._topics[each] for each in self.changes.removed}
+        self.checksums = Checksums.of(old.declared(), offered.union(learned_topics))
+
+    def _author(self, name: OperationName) -> Author | None:
+        return self.plan.operations[name].author if name in self.plan.operations else None
+
+    def _new_subjects(self) -> set[OperationName]:
+        """Return the subjects of the checks and probes that the plan gets."""
+        lines = (e for block in self._new.blocks.values() for e in block.walk())
+        return {subject for e in lines if (subject := self._subjects[e]) and self._is_wanted(e)}
+
+    def _merge(self, parents: Sequence[Item], learned: Sequence[Item]) -> None:
+        """`parents` are one block, or the files."""
+        own = [each for parent in parents for each in parent.children]
+        tests = [lambda a, b, at=at: self._keys[a][at] == self._keys[b][at] for at in (0, 1)]
+        pairs = paired(learned, own, *tests, self._is_related)
+        previous = None
+        for item in learned:
+            if twin := pairs.get(item):
+                self._update(twin, item, parents[0])
+                previous = twin
+            elif self._is_wanted(item, parents[0]):
+                _insert(item, parents, previous, is_last=item is learned[-1])
+                previous = item
+        for parent in parents:
+            unpaired = (e for e in parent.children if e in own and e not in pairs.values())
+            self._prune(parent, list(unpaired))
+
+    def _is_related(self, learned: Item, own: Item) -> bool:
+        """A line for another table or service is a second one, unless the first is out of date."""
+        if self._keys[learned][2] != self._keys[own][2]:
+            return False
+        if isinstance(own.node, n.Scenario | n.FaultCall):
+            is_offered = self._topics[learned] in self._offered
+            is_bare = isinstance(own.node, n.FaultCall) and not own.node.arguments
+            return (
+                is_bare
+                or own.author is Author.UNKNOWN
+                or (own.author is Author.USER and is_offered)
             )
-    selections = list(all_of(n.OperationSelection, [each.statement for each in taken]))
-    needed = {each.workload.id for each in selections if each.workload}
-    workloads = WorkloadImport(old, new, clients, needed, places.runs)
-    clients.require([each.statement for each in taken])
-    skipped = list(_known_writes(new, clients))
-    if not clients.workloads and not taken:
-        return Merge(existing, [], skipped)
+        return True
 
-    used: list[n.Node] = [each.statement for each in taken]
-    used += [new.operations[each] for each in clients.added]
-    used += [new.workloads[each] for each in workloads.added]
-    _require_same_stack(old, new, used)
-    _require_same_account(old, new, clients)
-    declarations = [*_variables(old, new, used), *clients.write(editor), *workloads.write(editor)]
-    _declare(editor, old, declarations)
-    libraries = _add_libraries(editor, old, new)
-    homeless = places.write(editor, [(each, clients.text(each.statement)) for each in taken])
-    # Any other gap may be one that the user has accepted by deleting its line.
-    fresh = [new.operations[each] for each in clients.added if each not in clients.known]
-    missing = {gap_text(e): e for e in gaps(new.tree) if e not in gaps(old.tree)}
-    open_gaps = [text for text in missing if any(is_named_in(text, each) for each in fresh)]
-    places.add_gaps(editor, [new.source(missing[each]) for each in open_gaps])
-    result = without_gap_of_writes(editor.result()) if selections else editor.result()
+    def _update(self, own: Item, learned: Item, parent: Item) -> None:
+        if own.children and learned.children:
+            self._merge([own], learned.children)
+        if isinstance(own.node, n.Mix | n.Run | n.Together) or bool(own.tail) != bool(learned.tail):
+            return
+        if isinstance(own.node, n.Operation):
+            self._update_operation(own, learned, parent)
+        elif own.author is Author.INIT and not self._serves_others(own, learned):
+            self._replace(own, learned.head)
 
-    added = [
-        *_additions(new, clients, workloads, [e for e in taken if e not in homeless]),
-        *libraries,
-    ]
-    for text in (text for text, each in missing.items() if not lacks_writes(each)):
-        phrase = f"a line that makes a run inconclusive without {text}"
-        (added if text in open_gaps else skipped).append(phrase)
-    if homeless:
-        skipped.append("the new recovery probes, because no fault of the plan awaits `ready`")
-    skipped += _other_incidents(old, new)
-    return Merge(_in_style(result, old.text, existing), added, skipped)
+    def _serves_others(self, own: Item, learned: Item) -> bool:
+        """Return whether the lines of an earlier recording may need a line as it is."""
+        if isinstance(own.node, n.Let) and isinstance(learned.node, n.CallStatement):
+            return True
+        is_larger = amount_of(own.node) > amount_of(learned.node)
+        return self._is_partial and (is_larger or isinstance(own.node, n.For))
 
+    def _update_operation(self, own: Item, learned: Item, client: Item) -> None:
+        # Release 0.7.0 gave the flows a copy of each write.
+        for each in (e for e in client.children if e.name in (own.name, f"{own.name}_first")):
+            head = each.name + _with_result(learned, each).removeprefix(learned.name)
+            is_failing = not {(client.name, e.name) for e in (own, each)}.isdisjoint(self._failing)
+            is_outdated = each.author is Author.UNKNOWN and is_failing and "\n" not in head
+            if (each is own and own.author is Author.INIT) or (
+                is_outdated and loses_nothing(each.head, head)
+            ):
+                self._replace(each, head)
+            elif each is own:
+                self._replace(each, _with_result(each, learned))
 
-def _is_new(step: Step, clients: ClientImport) -> bool:
-    """A check belongs to the write that it selects, whichever query it uses."""
-    selected = [*map(named_by, all_of(n.OperationSelection, step.statement))]
-    return clients.is_new(selected or map(named_by, all_of(n.ClientCall, step.statement)))
+    def _replace(self, own: Item, head: str) -> None:
+        if own.head.split() != head.split():
+            self.changes.replaced.append((own.words, own))
+            own.head = head
 
+    def _is_wanted(self, item: Item, parent: Item | None = None) -> bool:
+        node, subject = item.node, self._subjects[item]
+        if isinstance(node, n.Together):
+            item.children = [each for each in item.children if self._is_wanted(each, parent)]
+            return bool(item.children)
+        if isinstance(node, _ON_DEMAND):
+            return True
+        if self._topics[item] in self._offered or lacks_writes(node):
+            return False
+        if subject:
+            # Without checksums, the lines that a known write lacks count as deleted.
+            is_known = subject in self._known and self._author(subject) is Author.UNKNOWN
+            return self._is_unchecked or not is_known
+        if not self._is_foreign or gap_of(node) or (parent and isinstance(parent.node, n.Client)):
+            return True
+        if isinstance(node, n.Use):
+            return incident_library.PATH not in item.head
+        is_new_block = item.name in self._new.blocks and item.name not in self.plan.blocks
+        return is_new_block or self._new.job(item) == "overlaps"
 
-def _require_same_stack(old: PlanIndex, new: PlanIndex, used: Sequence[n.Node]) -> None:
-    targets = [e.on for e in all_of(n.ClientCall, used)] + [
-        e.cluster for e in own(n.Workload, used)
-    ]
-    names = {new.source(each).rpartition(".")[2] for each in targets if each}
-    existing, learned = (own(n.UseStack, each.declarations) for each in (old, new))
-    for mine, theirs in zip(existing, learned, strict=False):
-        if missing := sorted(names & {plan_name(each.id) for each in mine.without}):
-            raise NotMerged(f"it leaves out the service {missing[0]}, which the recording needs")
-        if mine.alias != theirs.alias:
-            raise NotMerged("its `use` of the Compose file gives the services other names")
+    def _prune(self, parent: Item, unpaired: Sequence[Item]) -> None:
+        for each in unpaired:
+            if isinstance(each.node, n.Together):
+                self._prune(each, list(each.children))
+            if self._is_obsolete(each):
+                parent.children.remove(each)
 
+    def _is_obsolete(self, item: Item) -> bool:
+        if isinstance(item.node, n.Together):
+            return not item.children
+        if not item.is_unedited:
+            return False
+        if subject := self._subjects[item]:
+            fails = any(each in self._failing for each in calls_of(item.node))
+            is_recorded = subject in self._new.operations or not self.plan.is_write(subject)
+            return subject in self._retired or (is_recorded and (fails or self._is_strict))
+        is_needed = self._is_partial or isinstance(item.node, _ON_DEMAND | n.Use | n.Header)
+        return lacks_writes(item.node) or not is_needed
 
-def _require_same_account(old: PlanIndex, new: PlanIndex, clients: ClientImport) -> None:
-    """A new request must not name a user or a project that only the learned set-up creates."""
-    calls = [each.call for each in all_of(n.ClientToken, new.tree)]
-    calls += all_of(n.ClientCall, [e.statement for e in steps(new) if e.role is Role.SET_UP])
-    once = [each for call in calls for each in new.requests(named_by(call))]
-    sent = {word for each in clients.added for word in words(new.operations[each])}
-    for name in (each for each in once if each in clients.known and each not in clients.added):
-        if sent & (words(new.operations[name]) - words(old.operations[clients.known[name]])):
-            known = ".".join(clients.known[name])
-            raise NotMerged(f"the new requests name other data than its {known} sends")
+    def _remove_unused(self) -> None:
+        plan = self.plan
+        has_gaps = any(gap_of(each.node) for each in plan.items())
+        while True:
+            names = all_of(n.Name, tuple(e.node for e in PlanIndex(self.texts).declared()))
+            uses = Counter(each.id for each in names)
+            uses.subtract(e.name for e in plan.items() if isinstance(e.node, _ON_DEMAND))
+            unused = [
+                (parent, each)
+                for parent in (*plan.files.values(), *plan.items())
+                for each in parent.children
+                if each.is_unedited and not self._subjects.get(each)
+                if (isinstance(each.node, _ON_DEMAND) and not uses[each.name])
+                or (_is_about_gaps(each) and not has_gaps)
+            ]
+            if not unused:
+                return
+            for parent, each in unused:
+                parent.children.remove(each)
 
-
-def _variables(old: PlanIndex, new: PlanIndex, used: Sequence[n.Node]) -> Iterator[str]:
-    """Yield the learned variables that the additions read, unless the plan has its own values."""
-    names = {each.id for each in all_of(n.Name, used)}
-    names -= {each.name.id for each in own(n.Let, old.declarations)}
-    return (new.source(each) for each in own(n.Let, new.declarations) if each.name.id in names)
-
-
-def _declare(editor: Editor, old: PlanIndex, declarations: Sequence[str]) -> None:
-    """Put each declaration after the last one of its kind, or else before the first block."""
-    for text in declarations:
-        kinds = (n.Client, n.Workload, n.Let)
-        word = next(line for line in text.splitlines() if not line.startswith("#")).split()[0]
-        earlier = kinds[: ("client", "workload", "let").index(word) + 1]
-        first = min(each.span.start for each in old.blocks)
-        before = [e for e in old.declarations if e.span.start < first]
-        if last := [e for e in before if isinstance(e, earlier)] or before:
-            editor.insert_after(last[-1], f"\n{text}")
-        else:
-            editor.insert_before(old.declarations[0], f"{text}\n")
-
-
-def _add_libraries(editor: Editor, old: PlanIndex, new: PlanIndex) -> list[str]:
-    """Add the libraries of new clients. Only scenarios need the incidents, and none is added."""
-    present = {old.source(each.path) for each in own(n.Use, old.declarations)}
-    present.add(f'"{incident_library.PATH}"')
-    missing = [e for e in own(n.Use, new.declarations) if new.source(e.path) not in present]
-    uses = [each for each in old.declarations if isinstance(each, n.Use | n.UseStack)]
-    for each in missing:
-        if uses:
-            editor.insert_after(uses[-1], new.source(each))
-        else:
-            editor.insert_before(old.declarations[0], new.source(each))
-    return [f"the library {new.source(each.path)}" for each in missing]
+    @property
+    def texts(self) -> dict[str, str]:
+        return {path: str(each) for path, each in self.plan.files.items()}
 
 
-def _additions(
-    new: PlanIndex, clients: ClientImport, workloads: WorkloadImport, taken: Sequence[Step]
-) -> Iterator[str]:
-    for each in clients.added:
-        name, known = ".".join(clients.operation(each)), clients.known.get(each)
-        is_copy = is_write(new.operations[each])
-        why = f", because new steps cannot share {'.'.join(known)}" if known and is_copy else ""
-        yield f"the operation {name}{why}"
-    yield from (f"the workload {clients.workloads[each]}" for each in workloads.added)
-    nouns = {Role.SET_UP: "set-up step", Role.PROBE: "recovery probe", Role.CHECK: "check"}
-    for role, noun in nouns.items():
-        if count := len({each.statement for each in taken if each.role is role}):
-            yield f"{count} {noun}{'s' * (count > 1)}"
+def _is_about_gaps(item: Item) -> bool:
+    return isinstance(item.node, n.Comment) and bool(_ABOUT_GAPS.search(item.head))
 
 
-def _known_writes(new: PlanIndex, clients: ClientImport) -> Iterator[str]:
-    checked = set(map(named_by, new.selections))
-    for name, known in clients.known.items():
-        if name in checked and name not in clients.added:
-            yield f"{name.name} and its checks, because the plan has it as {'.'.join(known)}"
+def _with_result(item: Item, other: Item) -> str:
+    """Return an operation's text, with the `returns` that the callers of its counterpart need."""
+    match item.node, other.node:
+        case n.Operation(returns=None, action=n.Node() as action), n.Operation(
+            returns=n.Node() as result
+        ):
+            start, at = other.node.span.start, action.span.end - item.node.span.start
+            text = other.head[result.span.start - start : result.span.end - start]
+            if not isinstance(action, n.Flow):
+                return f"{item.head[:at]} returns {text}{item.head[at:]}"
+    return item.head
 
 
-def _other_incidents(old: PlanIndex, new: PlanIndex) -> Iterator[str]:
-    """Yield what a new plan would have. The user may have deleted it, so it is only named."""
-    named = {each.id for each in all_of(n.Name, old.scenarios)}
-    tables = all_of(n.Cases, new.scenarios)
-    rows = [new.source(row[0]) for table in tables for row in table.rows]
-    libraries = [{e.source(use.path) for use in own(n.Use, e.declarations)} for e in (old, new)]
-    advice = "because the plan keeps its own scenarios; rename the plan to get a new one"
-    if f'"{incident_library.PATH}"' in libraries[1] - libraries[0]:
-        yield f"the incidents of {incident_library.PATH}, {advice}"
-    elif missing := [each for each in rows if each.partition(".")[0] not in named]:
-        yield f"the incidents of {', '.join(missing)}, {advice}"
-
-
-def _in_style(text: str, before: str, original: str) -> str:
-    """Keep the format of the plan, its line endings and its byte order mark."""
-    if format_source(before) == before:
-        text = format_source(text)
-    text = text.replace("\n", "\r\n") if "\r\n" in original else text
-    return "\ufeff" * original.startswith("\ufeff") + text
+def _insert(item: Item, parents: Sequence[Item], previous: Item | None, *, is_last: bool) -> None:
+    parent = parents[-1 if isinstance(item.node, n.Client) else 0]
+    lines = parent.children
+    if isinstance(parent.node, n.ExploreTogether):
+        is_last = any(each.name.startswith(("delete_", "remove_")) for each in calls_of(item.node))
+    elif isinstance(item.node, n.Scenario) and previous and isinstance(previous.node, n.Use):
+        previous = [each for each in lines if isinstance(each.node, n.Use)][-1]
+    at = lines.index(previous) + 1 if previous in lines else len(lines) if previous else 0
+    is_unordered = isinstance(parent.node, n.Together) or isinstance(item.node, n.Operation)
+    lines.insert(at := len(lines) if is_last or is_unordered else at, item)
+    # The next line may have begun on that of the opening brace.
+    for following in (e for line in lines[at + 1 : at + 2] for e in line.walk() if e.head):
+        following.lead = following.lead if re.search("[\n;]", following.lead) else "\n  "
+        break
+    parent.tail = (
+        parent.tail if "\n" in parent.tail or not parent.head else f"\n{parent.tail.strip()}"
+    )

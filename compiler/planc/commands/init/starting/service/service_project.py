@@ -76,7 +76,7 @@ class ServiceProject:
         if self.is_added and not may_add:
             raise UsageError(
                 f"`{plan}` already exists; nothing was written",
-                "run it with `planc run`, add to it with --record or --har, or delete it",
+                "run it with `planc run`, update it with --record or --har, or delete it",
             )
 
     def _must_stay(self, path: str) -> bool:
@@ -157,12 +157,13 @@ class ServiceProject:
             raise NotObserved(f"port {first.number} answers every path with {first.status}; {logs}")
         return ports
 
-    def take_replaced(self) -> dict[str, str]:
+    def take_replaced(self) -> None:
         """Take the files that replace unedited ones out of the project's new files."""
         self._hide_secrets()
         files, plan = self.project.files, self.project.plan_path
         paths = [self._library, *[plan] * (not self.is_added)]
-        return {e: files.pop(e) for e in paths if e in files and os.path.lexists(self._root / e)}
+        existing = [e for e in paths if e in files and os.path.lexists(self._root / e)]
+        self.project.replaced |= {each: files.pop(each) for each in existing}
 
     def _hide_secrets(self) -> None:
         """The library may also be that of an earlier call, which did not know the secrets yet."""
@@ -187,7 +188,10 @@ class ServiceProject:
         is_guessed = bool(self.project.plan.facts.entries) or not self.project.plan.checks
         with suppress(OSError):
             (self._root / _COPIES).mkdir(parents=True, exist_ok=True)
-            for path in (self._library, *[self.project.plan_path] * is_guessed):
+            for path in (
+                self._library,
+                *[self.project.plan_path] * (is_guessed and not self.is_added),
+            ):
                 if path in written:
                     copy = self._root / _COPIES / posixpath.basename(path)
                     copy.write_bytes(written[path].encode())
