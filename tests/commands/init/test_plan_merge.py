@@ -1,26 +1,25 @@
-"""Recording again adds operations to a plan, and keeps the edits of its user."""
+"""Recording again replaces and adds lines of a plan, and keeps the edits of its user."""
 
 from __future__ import annotations
 
-import difflib
 import itertools
 import re
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
-from planc.commands.init.printing.merging.operation_shapes import rewordings
-from planc.commands.init.printing.merging.plan_index import all_of
-from planc.commands.init.printing.merging.plan_merge import Merge, NotMerged, merged
-from planc.commands.init.printing.merging.workload_import import _percents
-from planc.diagnostics import Severity
-from planc.pipeline.build import Build
-from planc.pipeline.lint_driver import EditedInputs
-from planc.source import SourceFile
-from planc.syntax import nodes as n
-from planc.syntax import parse
+from planc.commands.init.printing.merging.load_merge import _percents
+from planc.commands.init.printing.merging.plan_items import file_item
+from planc.commands.init.printing.plan_files import PlanFiles
+from planc.commands.init.project_files import StackProject, errors_in, project_settings
+from planc.commands.init.recording_again import record_again
 from planc.tools.format import format_source
+from planc_runtime.results.summary import ExpectationSummary
+from planc_runtime.results.verdict_rule import Result
 
+PATH = "p.plan"
+LEARNED = Path(__file__).parents[2] / "compatibility/seventh_release/learned"
 COMPOSE = 'services: {api: {image: x, ports: ["80:80"]}, db: {image: postgres}, worker: {image: y}}'
 NO_WRITE = 'expect reached "a checked write (record one: run `planc init` in a terminal)"'
 ROWS = "in call tables.{}() on db within 5s"
@@ -46,10 +45,10 @@ PARTS = {
     ),
     "update": (
         [
-            f"create_order_first{CREATE} returns json.id",
+            f"create_order{CREATE} returns json.id",
             'update_order(id, other n) PUT "/orders/{id}" json { item: "milk{n}" }',
             "update_flow(other m, other n) flow {\n"
-            "let id = call create_order_first(m)\ncall update_order(id, n)\n}",
+            "let id = call create_order(m) as setup\ncall update_order(id, n)\n}",
         ],
         "update_flow",
         'every acknowledged shop.update_order by "milk{n}" appears exactly once',
@@ -57,16 +56,22 @@ PARTS = {
     ),
     "delete": (
         [
-            f"create_order_first{CREATE} returns json.id",
+            f"create_order{CREATE} returns json.id",
             'delete_order(id, n) DELETE "/orders/{id}"',
             "delete_flow(other n) flow {\n"
-            "let id = call create_order_first(n)\ncall delete_order(id, n)\n}",
+            "let id = call create_order(n) as setup\ncall delete_order(id, n)\n}",
         ],
         "delete_flow",
         'every acknowledged shop.delete_order by "tea{n}" appears at most once',
         "orders",
     ),
     "read": (['home() GET "/"'], "home", "", ""),
+}
+EXPLORED = {
+    "create": "call shop.create_order(unique_number()) on api",
+    "tag": "call shop.create_tag(unique_number()) on api",
+    "update": "call shop.update_order(id, unique_number()) on api",
+    "delete": "call shop.delete_order(id, none) on api",
 }
 RELEASED = """\
 plan "The stack recovers from faults"
@@ -125,7 +130,8 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 def plan(*names: str, has_login: bool = False, clients: int = 2) -> str:
     """Return a plan in the shape that `planc init` prints."""
     parts = [PARTS[each] for each in names]
-    operations = "\n".join(dict.fromkeys(line for each in parts for line in each[0]))
+    lines = (line for each in parts for line in each[0])
+    operations = "\n".join({e.partition("(")[0]: e for e in sorted(lines, key=len)}.values())
     mix = ", ".join(map("{} {}".format, [e[1] for e in parts], _percents([1] * len(parts))))
     checks = "\n".join(f"expect {e[2]} {ROWS.format(e[3])}" for e in parts if e[2])
     tables = dict.fromkeys(each[3] for each in parts if each[3])
@@ -134,12 +140,16 @@ def plan(*names: str, has_login: bool = False, clients: int = 2) -> str:
         f'client tables over sql "psycopg" on port 5432 {{\nconnect host node.ip\n{queries}\n}}'
     )
     probes = "".join(
-        f"eventually within patience call shop.{e[1]}(unique_number()) on api\n"
+        f"eventually within patience call shop.{e[1]}({'unique_number()' * bool(e[2])}) on api\n"
         for e in parts
-        if e[1].startswith("create")
+        if not e[1].endswith("flow")
     )
     gap = f"# `planc init` did not see the following, so a run is inconclusive.\n{NO_WRITE}"
     set_up = "wait until call account.sign_up() on api has code < 500 within patience\n" * has_login
+    calls = [line for name, line in EXPLORED.items() if name in names]
+    if {"update", "delete"} & {*names}:
+        calls = [f"let id = {EXPLORED['create']}", *calls["create" in names :]]
+    overlaps = "\n".join([f'scenario "overlaps" {{\n{set_up}explore together {{', *calls, "}\n}\n"])
     scenarios = (
         f'scenario "{each} fails" {{\n{set_up}recovery()\nrun traffic for 1s\n'
         f"run traffic for 3s {{\nat 1s restart {each}\n}}\nrecovery()\nfinal_checks()\n}}\n"
@@ -152,11 +162,11 @@ def plan(*names: str, has_login: bool = False, clients: int = 2) -> str:
         * has_login
         + f"timeout 2s\n{operations}\n}}\n\n{reader * bool(tables)}\n\n"
         f"workload traffic on api {{\n  client shop\nclients {clients}\nmix {mix}\n}}\n\n"
-        "let patience = 30s\n\nfault recovery {\ntogether {\n"
-        f"eventually within patience ready(api)\n{probes}}}\n}}\n\nfault final_checks {{\n"
+        "let patience = 30s\n\nsteps recovery {\ntogether {\n"
+        f"eventually within patience ready(api)\n{probes}}}\n}}\n\nsteps final_checks {{\n"
         + (f"together {{\n{checks}\n}}" if "\n" in checks else checks or gap)
         + "\n}\n\n"
-        + "\n".join(scenarios)
+        + "\n".join([*[overlaps] * bool(calls), *scenarios])
     )
 
 
@@ -164,43 +174,147 @@ def squeezed(text: str) -> str:
     return re.sub(" +", " ", text)
 
 
-def merge(existing: str, learned: str) -> Merge:
-    """Merge, and verify what holds for every merge. The result has single spaces."""
-    result = merged(existing, learned)
-    build = Build(EditedInputs(str(Path.cwd()), {"p.plan": result.text}), None)
-    errors = [e.message for e in build.diagnostics("p.plan") if e.severity is Severity.ERROR]
-    assert not errors, result.text
-    again = merged(result.text, learned)
-    assert (again.text, again.added) == (result.text, [])
-    lines = (squeezed(each).splitlines() for each in (existing, result.text))
-    lost = [each for each in difflib.ndiff(*lines) if each.startswith("-")]
-    assert not [e for e in lost if not re.search("mix |run |planc init|[{].*[}]", e)]
-    return Merge(squeezed(result.text), result.added, result.skipped)
+def write(files: dict[str, str]) -> None:
+    for path, text in files.items():
+        Path(path).write_bytes(text.encode())
 
 
-# The flows have the request of `create` already.
-PAIRS = [e for e in itertools.permutations(PARTS, 2) if e[1] != "create" or e[0] in ("tag", "read")]
+def learn(text: str) -> None:
+    write(PlanFiles(Path.cwd(), PATH).fresh(text, is_recorded=True))
 
 
-@pytest.mark.parametrize(("first", "second"), PAIRS)
+def saved() -> str:
+    return squeezed("".join(each.read_text() for each in sorted(Path().glob("*.plan"))))
+
+
+def edit(before: str, after: str) -> None:
+    assert re.search(before, saved()), before
+    for path in Path().glob("*.plan"):
+        path.write_text(re.sub(before, after, re.sub(r"(?<=\S) +", " ", path.read_text())))
+
+
+def record(learned: str, broken: str = "\0") -> str:
+    """Record twice, and return the report. In a trial, an operation with `broken` in it fails."""
+    root, reports, states = Path.cwd(), [], []
+
+    def run(text_of):
+        text = text_of(None)
+        assert not errors_in(root, project, text)[0], text
+        assert not re.search(r"\b(restart|stop) ", text)
+        names = re.findall(rf"(?m)^ *(\w+)\(.*{broken}", text)
+        results = [
+            ExpectationSummary(
+                line=f"survey.plan:{number}", text="", result=Result.INCONCLUSIVE, measured="gone"
+            )
+            for number, line in enumerate(text.splitlines(), 1)
+            if any(f".{each}(" in line for each in names)
+        ]
+        return SimpleNamespace(results=results, has_passed=not results)
+
+    for _ in range(2):
+        project = StackProject(project_settings(root, "docker")[0], PATH, files={PATH: learned})
+        project.plan = SimpleNamespace(draft=SimpleNamespace(variables={}))
+        record_again(SimpleNamespace(root=root, run=run), project, lambda _: None)
+        write(project.replaced)
+        reports.append("\n".join(project.report))
+        states.append(saved())
+    print(*reports, *states, sep="\n")
+    assert states[0] == states[1]
+    return reports[0]
+
+
+def steps(text: str) -> list[str]:
+    kinds = r"expect|eventually|run|call|let|wait|\w+\(.*\) (GET|POST|PUT|DELETE|query|flow)"
+    return sorted(e.strip() for e in squeezed(text).splitlines() if re.match(rf" ?({kinds})", e))
+
+
+def migrated(text: str) -> str:
+    return text.replace("select name", "select title")
+
+
+@pytest.mark.sampled(6)
+@pytest.mark.parametrize(("first", "second"), [*itertools.permutations(PARTS, 2)])
 def test_two_recordings_give_the_steps_of_one_with_both(first: str, second: str) -> None:
-    def steps(text: str) -> list[str]:
-        kinds = r"expect|eventually|run|\w+\(.*\) (GET|POST|PUT|DELETE|query|flow)"
-        return sorted(
-            e.strip() for e in squeezed(text).splitlines() if re.match(rf" ?({kinds})", e)
-        )
-
-    result = merge(plan(first), plan(second))
-    assert steps(result.text) == steps(plan(first, second))
-    assert f"mix {PARTS[first][1]} 50%, {PARTS[second][1]} 50%" in result.text
-    assert "planc init" not in result.text
+    learn(plan(first))
+    report = record(plan(second))
+    assert steps(saved()) == steps(plan(first, second)), report
+    assert f"mix {PARTS[first][1]} 50%, {PARTS[second][1]} 50%" in saved()
+    assert "planc init" not in saved()
+    assert not re.search(r"delete_order.*\n.*update_order\(id, u", saved())
 
 
-def test_the_users_edits_stay() -> None:
-    edited = squeezed(plan("create", "update"))
+def test_the_requests_are_in_a_second_file_which_a_renamed_plan_keeps() -> None:
+    learn(plan("create"))
+    assert "POST" not in Path(PATH).read_text()
+    files = PlanFiles(Path.cwd(), PATH)
+    Path(PATH).rename("old.plan")
+    assert files.requests not in files.fresh(plan("tag"), is_recorded=True)
+    Path("old.plan").unlink()
+    assert files.requests in files.fresh(plan("tag"), is_recorded=True)
+    edit("size: 1", "size: 2")
+    assert files.requests not in files.fresh(plan("tag"), is_recorded=True)
+
+
+@pytest.mark.parametrize("has_checksums", [True, False])
+@pytest.mark.parametrize(
+    ("before", "after"),
+    [
+        ("select name", "select title"),
+        ("from orders", "from sales"),
+        ('"/orders"', '"/v2/orders"'),
+        ("size: 1 }", "size: 1, unit: 2 }"),
+    ],
+)
+def test_a_change_of_the_application_replaces_its_lines(
+    before: str, after: str, has_checksums: bool
+) -> None:
+    text = plan("create", "update")
+    learn(text) if has_checksums else write({PATH: text})
+    edit("(create_order by.*)", r'\1 xfail "T-1" # Ours.')
+    edit(r"(update_order\(id, u.*)", r'\1\n xfail lost-update by shop.update_order "T-2"')
+    expected = saved().replace(before, after)
+    assert "warning" not in record(text.replace(before, after), broken=before)
+    assert saved() == expected
+
+
+def test_a_mark_follows_its_check_to_another_query() -> None:
+    learn(plan("create"))
+    edit("within 5s", 'within 5s xfail "T-1"')
+    record(re.sub(r"(?<!/)orders", "sales", plan("create")))
+    assert 'tables.sales() on db within 5s xfail "T-1"' in saved()
+    assert "from orders" not in saved()
+
+
+@pytest.mark.parametrize("has_checksums", [True, False])
+def test_an_edited_line_that_no_longer_works_stays_and_is_named(has_checksums: bool) -> None:
+    text = plan("create", "tag")
+    learn(text) if has_checksums else write({PATH: text})
+    edit("from orders", "from orders where live")
+    report = record(migrated(text), broken="select name")
+    assert "select title from tags" in saved()
+    path, line = re.search(r"(\S+):(\d+) (?:has|may have) your edits.*where live", report).groups()
+    assert "name from orders where live" in Path(path).read_text().splitlines()[int(line) - 1]
+
+
+def test_a_write_that_is_gone_leaves_the_plan_with_a_warning() -> None:
+    learn(plan("create", "tag"))
+    assert "shop.create_tag is no longer tested" in record(plan("create"), broken="/tags")
+    assert steps(saved()) == steps(plan("create"))
+
+
+def test_a_broken_check_of_an_earlier_recording_is_named() -> None:
+    learn(plan("create", "tag"))
+    report = record(migrated(plan("create")), broken="select name")
+    assert re.search(r"does not work.*create_tag.*\n.*\n  record its request again", report)
+
+
+@pytest.mark.parametrize("has_checksums", [True, False])
+def test_the_users_edits_stay(has_checksums: bool) -> None:
+    text = plan("create", "update")
+    learn(text) if has_checksums else write({PATH: text})
+    edit(r".*update_order by.*\n", "")
     for before, after in [
-        ("create_order(", "buy("),
-        ("create_order ", "buy "),
+        ("create_order", "buy"),
         ("shop", "store"),
         ("traffic", "load"),
         ("final_checks", "audit"),
@@ -208,81 +322,71 @@ def test_the_users_edits_stay() -> None:
         ("patience", "limit"),
         ("db fails", "our database fails"),
         ("size: 1", "size: 9, gift: true"),
-        ("{id}", "{id}/"),
-        ("timeout 2s", "timeout   7s  # Ours is slow."),
-        ("buy 50%, update_flow 50%", "buy 90%, update_flow 10%  # As in production."),
+        ("timeout 2s", "timeout 7s # Ours is slow."),
+        ("buy 50%, update_flow 50%", "buy 90%, update_flow 10% # As in production."),
     ]:
-        assert before in edited
-        edited = edited.replace(before, after)
-    edited = re.sub(r".*store\.update_order by.*\n", "", edited)
-    result = merge(edited, plan("create", "update", "tag"))
-    assert result.added == [
-        "the operation store.create_tag",
-        "the operation tables.tags",
-        "1 recovery probe",
-        "1 check",
-    ]
-    assert "create_order and its checks, because the plan has it as store.buy" in result.skipped
-    assert "mix buy 60%, update_flow 7%, create_tag 33% # As in production." in result.text
-    assert "update_order by" not in result.text
-    assert re.search(r"fault audit \{[^\n]*\n together \{\n.*\n.*store\.create_tag", result.text)
-    assert "timeout   7s  # Ours is slow." in merged(edited, plan("tag")).text
-
-
-def test_a_new_check_looks_for_the_text_that_the_plan_sends() -> None:
-    result = merge(plan("update").replace("tea{n}", "coffee {n}!"), plan("delete"))
-    assert 'delete_order by "coffee {n}!"' in result.text
-    assert result.text.count('POST "/orders"') == 1
+        edit(before, after)
+    before = saved().splitlines()
+    report = record(plan("create", "update", "tag"))
+    after = saved().splitlines()
+    assert [each for each in before if each not in after and "mix" not in each] == []
+    assert [e for e in after if e and "tag" not in e and after.count(e) > before.count(e)] == [
+        "let patience = 30s"
+    ], report
+    assert "mix buy 60%, update_flow 7%, create_tag 33% # As in production." in saved()
+    assert re.search(r"steps audit \{\n together \{\n.*\n.*store\.create_tag", saved())
 
 
 @pytest.mark.parametrize(
-    ("before", "after"),
-    [('"tea{n}"', '"tea"'), (" returns json.id", " returns json.key"), ("item:", "title:")],
+    "deleted",
+    [r'(?s)scenario "db fails".*?\n}\n', r".*shop.create_tag\(u.*\n", r".*update_order by.*\n"],
 )
-def test_an_operation_that_would_mislead_a_new_flow_is_not_shared(before: str, after: str) -> None:
-    result = merge(plan("update").replace(before, after), plan("delete"))
-    assert "call create_order_first_2(n)" in result.text
-    assert 'delete_order by "tea{n}"' in result.text
-    assert "cannot share shop.create_order_first" in result.added[0]
+def test_what_the_user_has_deleted_stays_away(deleted: str) -> None:
+    learn(text := plan("create", "update", "tag"))
+    edit(deleted, "")
+    expected = migrated(saved())
+    record(migrated(text))
+    assert saved() == expected
 
 
-def test_a_flow_that_deletes_never_shares_a_checked_write() -> None:
-    existing = plan("create").replace("size: 1 }", "size: 1 } returns json.id")
-    assert "let id = call create_order_first(n)" in merge(existing, plan("delete")).text
+def test_a_new_check_looks_for_the_text_that_the_plan_sends() -> None:
+    learn(plan("update").replace("tea{n}", "coffee {n}!"))
+    record(plan("delete"))
+    assert 'delete_order by "coffee {n}!"' in saved()
+    assert "tea" not in saved()
 
 
 def test_taken_names_are_avoided() -> None:
-    existing = plan("create").replace("create_order", "create_tag").replace("orders()", "tags()")
-    text = merge(existing, plan("tag")).text
-    assert 'shop.create_tag_2 by "red{n}" appears exactly once in call tables.tags_2()' in text
-    assert "mix create_tag 50%, create_tag_2 50%" in text
+    learn(plan("create").replace("create_order", "create_tag").replace("orders()", "tags()"))
+    record(plan("tag"))
+    assert re.search(r'create_tag_again by "red\{n}".*tables.tags_after_create_tag\(', saved())
+    assert 'tags() query "select name from orders"' in saved()
 
 
-def test_a_login_gets_its_own_client_and_its_set_up() -> None:
-    result = merge(plan("create"), plan("tag", has_login=True))
-    assert "client shop_2 over http on port 80 {\n auth once call account.log_in()" in result.text
-    assert result.text.count("run traffic, traffic_2 for") == 4
-    assert result.text.count("has code < 500 within patience\n recovery()") == 2
-    assert "shop_2.create_tag by" in result.text
+@pytest.mark.parametrize("has_checksums", [True, False])
+def test_a_login_comes_with_its_set_up(has_checksums: bool) -> None:
+    learn(plan("create")) if has_checksums else write({PATH: plan("create")})
+    record(plan("tag", has_login=True))
+    record(plan("update"))
+    assert "auth once call account.log_in()" in saved()
+    assert steps(saved()) == steps(plan("create", "tag", "update", has_login=True))
 
 
-def test_a_login_is_shared_unless_it_lacks_a_value() -> None:
-    existing, learned = plan("create", has_login=True), plan("tag", has_login=True)
-    assert merge(existing, learned).added[0] == "the operation shop.create_tag"
-    learned = learned.replace("json.token", "{ user: json.id }").replace("/tags", "/{token.user}")
-    text = merge(existing, learned).text
-    assert "auth once call account.log_in_2()" in text
-    assert text.count("account.sign_up()") == 2
+def test_the_load_keeps_enough_clients_for_each_recording() -> None:
+    learn(plan("create"))
+    record(plan("update", clients=7))
+    record(plan("tag"))
+    assert "clients 7" in saved()
 
 
-def test_flows_that_need_more_clients_get_a_workload() -> None:
-    text = merge(plan("create"), plan("create", "update", clients=7)).text
-    assert "workload traffic_2 on api {\n client shop\n clients 7\n mix update_flow 100%" in text
-
-
-def test_a_load_that_no_check_follows_is_left_alone() -> None:
+def test_another_service_gets_a_load_wherever_checks_follow() -> None:
     own = '\nscenario "mine" {\n  run traffic for 9s\n  expect availability > 99%\n}\n'
-    assert squeezed(own) in merge(plan("create") + own, plan("update", clients=7)).text
+    learn(plan("create"))
+    write({PATH: Path(PATH).read_text() + own})
+    other = plan("create").replace("on api", "on worker").replace("shop", "depot")
+    record(other.replace("traffic", "jobs"))
+    assert saved().count("run traffic, jobs for") == 4
+    assert squeezed(own) in saved()
 
 
 def test_operations_at_one_path_are_distinguished() -> None:
@@ -291,65 +395,55 @@ def test_operations_at_one_path_are_distinguished() -> None:
             r'"/(orders|tags)" json {', f'"/graphql" json {{ query: "{query}",', plan(name)
         )
 
-    existing = mutation("create", "mutation {{ order(item: $item) }}")
-    assert merge(existing, mutation("tag", "mutation {{ tag(name: $name) }}")).added
-    assert not merge(existing, mutation("create", "mutation M {{ order(size: 2) }}")).added
-
-
-def test_the_same_path_of_another_service_is_new() -> None:
-    text = merge(plan("create"), plan("create").replace("on api", "on worker")).text
-    assert "workload traffic_2 on worker" in text
+    learn(mutation("create", "mutation {{ order(item: $item) }}"))
+    assert "added" in record(mutation("tag", "mutation {{ tag(name: $name) }}"))
+    assert "added" not in record(mutation("create", "mutation M {{ order(size: 2) }}"))
 
 
 def test_a_write_that_nothing_checked_gets_its_checks() -> None:
-    unchecked = re.sub("expect every.*", NO_WRITE, plan("create"))
-    other = 'expect reached "a running worker (not seen by planc init: fix that)"'
-    text = merge(unchecked.replace(NO_WRITE, f"{NO_WRITE}\n  {other}"), plan("create")).text
-    assert (NO_WRITE in text, other in text) == (False, True)
-    assert text.count('POST "/orders"') == text.count("shop.create_order by") == 1
+    write({PATH: re.sub("expect every.*", NO_WRITE, plan("create"))})
+    record(plan("create"))
+    assert steps(saved()) == steps(plan("create"))
 
 
-def test_only_the_gaps_of_new_operations_are_added() -> None:
-    gap = 'expect reached "the checks of POST {} passing (not seen by planc init)"\n'
-    lines = gap.format("/tags") + gap.format("/orders")
-    result = merge(
-        plan("create"), plan("create", "tag").replace("checks {\n", f"checks {{\n{lines}")
-    )
-    assert "POST /tags passing" in result.text
-    assert "POST /orders passing" not in result.text
-    assert "POST /orders passing" in result.skipped[-1]
+def test_a_gap_is_added_unless_the_user_has_accepted_it() -> None:
+    def with_gaps(text: str, *paths: str) -> str:
+        gaps = (f'  expect reached "{each} passes (not seen by planc init)"\n' for each in paths)
+        return text.replace("checks {\n", "checks {\n" + "".join(gaps))
+
+    learn(with_gaps(plan("create"), "/orders"))
+    edit(".*/orders passes.*\n", "")
+    record(with_gaps(plan("create", "tag"), "/orders", "/tags"))
+    assert re.findall(r"(\w+) passes", saved()) == ["tags"]
 
 
 def test_waits_for_jobs_precede_the_checks() -> None:
     wait = 'expect every acknowledged shop.create_tag by "red{n}" appears at least once '
-    learned = plan("create", "tag").replace(
-        "checks {\n", f"checks {{\n{wait}{ROWS.format('tags')}\n"
-    )
-    text = merge(plan("create", "update"), learned).text
-    assert re.search(r"at least once.*\n together \{\n(.*\n){2}.*create_tag.*exactly once", text)
+    wait += ROWS.format("tags").replace("5s", "90s")
+    learn(plan("create", "update"))
+    record(plan("create", "tag").replace("checks {\n", f"checks {{\n  {wait}\n"))
+    assert re.search(r"at least once.*\n together \{\n(.*\n){2}.*create_tag.*exactly once", saved())
 
 
 def test_a_plan_of_an_earlier_release_gets_the_new_writes() -> None:
-    result = merge(RELEASED, plan("create", "delete", "tag"))
-    assert "mix add 34%, delete_flow 33%, create_tag 33%" in result.text
-    assert "let id = call create_order_first(n)" in result.text
-    assert result.text.index("create_tag by") < result.text.index("# Services start while")
-    assert "planc/incidents" not in result.text
-    assert "the incidents of planc/incidents" in result.skipped[-1]
+    write({PATH: RELEASED})
+    assert "keeps its own incidents" in record(plan("create", "delete", "tag"))
+    assert "mix add 34%, delete_flow 33%, create_tag 33%" in saved()
+    assert "let id = call add(n) as setup" in saved()
+    assert 'delete_order by "{n}"' in saved()
+    assert "planc/incidents" not in saved()
 
 
-def test_a_read_of_an_earlier_release_replaces_the_same_read_in_todays_words() -> None:
-    learned = RELEASED.replace('text contains "{n}"', '"{n}" in text')
-    old, new = (all_of(n.Operation, parse(SourceFile("", e))[0]) for e in (RELEASED, learned))
-
-    assert rewordings([*new][-1], [*old][-1]) is not None
+@pytest.mark.parametrize("path", sorted(LEARNED.glob("*/plans/*.plan")))
+def test_a_plan_prints_back_unchanged(path: Path) -> None:
+    assert str(file_item(PATH, path.read_text())) == path.read_text()
 
 
 def test_the_files_own_style_stays() -> None:
-    existing = plan("create").replace("fault final_checks {\n ", "fault final_checks {")
-    existing = "\ufeff" + existing.replace("5s\n}", "5s }").replace("\n", "\r\n")
-    merge(existing, plan("tag"))
-    text = merged(existing, plan("tag")).text
+    existing = plan("create").replace("steps final_checks {\n ", "steps final_checks {")
+    write({PATH: "\ufeff" + existing.replace("5s\n}", "5s }").replace("\n", "\r\n")})
+    assert "added" in record(plan("tag"))
+    text = Path(PATH).read_bytes().decode()
     assert text.startswith("\ufeff")
     assert "\n" not in text.replace("\r\n", "")
 
@@ -357,35 +451,20 @@ def test_the_files_own_style_stays() -> None:
 @pytest.mark.parametrize(
     ("before", "after", "reason"),
     [
-        ("fault recovery {", "fault {", "has an error"),
+        ("steps recovery {", "steps {", "has an error"),
         ("run traffic for", "over", "runs no workload"),
-        ('"compose.yaml"', '"compose.yaml" without db', "leaves out the service db"),
-        ('"compose.yaml"', '"compose.yaml" as stack', "other names"),
+        ('"compose.yaml"', '"compose.yaml" without db', "would have an error"),
+        ('"compose.yaml"', '"compose.yaml" as stack', "would have an error"),
+        ("", "", "the new requests fail beside its own"),
     ],
 )
 def test_a_plan_that_cannot_take_the_recording_says_why(
     before: str, after: str, reason: str
 ) -> None:
     existing = plan("read").replace("run traffic for 1s", "wait 1s").replace(before, after)
-    with pytest.raises(NotMerged, match=reason):
-        merged(existing, plan("tag"))
-
-
-def test_a_request_for_another_account_is_not_merged() -> None:
-    existing = plan("create", has_login=True)
-    learned = plan("tag", has_login=True).replace("tester", "Second Tester")
-    assert merge(existing, learned).added
-    with pytest.raises(NotMerged, match="other data"):
-        merged(existing, learned.replace("/tags", "/second-tester/tags"))
-
-
-def test_a_set_up_is_not_repeated() -> None:
-    flow = 'team() POST "/teams"\nprepare() flow {\ncall sign_up()\ncall team()\n}\nlog_in() '
-    learned = plan("tag", has_login=True).replace("log_in() ", flow, 1)
-    with pytest.raises(NotMerged, match="another set-up"):
-        merged(
-            plan("create", has_login=True), learned.replace("account.sign_up", "account.prepare")
-        )
+    write({PATH: existing})
+    assert reason in record(plan("tag"), broken="/tags")
+    assert Path(PATH).read_text() == existing
 
 
 @pytest.mark.parametrize("weights", [[1] * 3, [99, 1, 50], [1] * 150, [1000, 0.5, 3]])

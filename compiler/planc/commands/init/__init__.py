@@ -6,5 +6,5 @@
     printing    writes the plan, or merges it into an existing one
     trying      runs the plan without faults, and keeps what has passed
 
-`project_files` leads a Compose stack through these stages.
+`project_files` leads a Compose stack through these stages, and `recording_again` updates a plan.
 """

@@ -54,7 +54,7 @@ class _Update:
             plan = PlanIndex(texts)
             merge.checksums.attribute(plan.declared())
             trial = self._tried(plan)
-            failing.update(each for line in trial.failures for each in plan.sent(line.node))
+            failing.update(trial.suspects())
             again, other = self._merged(failing) if trial.failures else (merge, texts)
             if other == texts:
                 break
@@ -121,6 +121,8 @@ def _changes(merge: PlanMerge) -> Iterator[str]:
             yield f"added the operation {each.name}"
         elif isinstance(each.node, n.Scenario | n.Workload | n.Expect):
             yield f"added {each.words.removesuffix(' {')}"
+    for name in changes.retired:
+        yield f"warning: {name} is no longer tested, because it fails and the recording lacks it"
     if changes.keeps_incidents:
         yield "note: the plan keeps its own incidents; to get today's, rename it and record again"
 

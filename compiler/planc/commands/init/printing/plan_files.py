@@ -47,7 +47,7 @@ class PlanFiles:
             plan.children = [each for each in plan.children if each not in clients]
             index.declared(n.Use)[-1].mark = f"\n{self.use}"
             body = "".join(map(str, clients)).lstrip()
-            library = f'library "The recorded requests, and the queries that find their writes"\n\n{body}\n'
+            library = f'library "The recorded requests and their queries"\n\n{body}\n'
             files = {self.plan: str(plan), self.requests: library}
         return {**files, self.sums: str(checksums)}
 

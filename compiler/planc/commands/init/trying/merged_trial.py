@@ -5,7 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
-from planc.commands.init.printing.merging.plan_index import PlanIndex, calls_of, gap_of
+from planc.commands.init.printing.merging.plan_index import (
+    OperationName,
+    PlanIndex,
+    calls_of,
+    gap_of,
+)
 from planc.commands.init.printing.merging.plan_items import Item, all_of
 from planc.commands.init.starting.stack_session import NotObserved, StackSessions
 from planc.commands.init.trying.plan_trial import failures_of, measured, run_lines
@@ -35,6 +40,14 @@ class MergedTrial:
         self.untried: dict[Item, str] = {}
         """The scenarios without a result, each with the reason."""
 
+    def suspects(self) -> Iterator[OperationName]:
+        """Yield the operations of the lines that failed, except a write whose own probe passed."""
+        plan = self._plan
+        probes = (each for each in plan.items() if isinstance(each.node, n.Eventually))
+        working = {plan.subject(each) for each in probes if each not in self.failures}
+        for line in self.failures:
+            yield from (each for each in plan.sent(line.node) if each not in working)
+
     def run(self, sessions: StackSessions, variables: Mapping[str, str]) -> None:
         # Without their faults, most scenarios are alike.
         scenarios = reversed(self._plan.declared(n.Scenario))
@@ -50,7 +63,7 @@ class MergedTrial:
     def _ends_early(
         self, sessions: StackSessions, variables: Mapping[str, str], scenario: Item
     ) -> bool:
-        """Run a scenario without the steps that have failed. Return whether another one ended it."""
+        """Run a scenario without the steps that failed. Return whether another one ended it."""
         others = (e for e in self._plan.declared() if not isinstance(e.node, n.Scenario))
         head = ['scenario "without faults" {', "stress off", 'allow idle-faults "it has none"']
         lines: list[str | _Line] = ['plan "Trial"']

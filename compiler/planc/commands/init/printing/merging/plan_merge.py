@@ -39,6 +39,7 @@ class Changes:
     replaced: list[tuple[str, Item]] = field(default_factory=list)
     """Each line after its former text."""
     removed: list[Item] = field(default_factory=list)
+    retired: Sequence[OperationName] = ()
     keeps_incidents: bool = False
     """Whether its scenarios may have edits that no checksum reveals."""
 
@@ -101,17 +102,24 @@ class PlanMerge:
         for each in old.items():
             if each.author is Author.UNKNOWN and (gap_of(each.node) or _is_about_gaps(each)):
                 each.author = Author.INIT
-        self._new = new = translated(PlanIndex({"learned": learned}), old, failing)
-        self._failing, self._is_strict, self._offered = failing, is_strict, checksums.offered
+        original = PlanIndex({"learned": learned})
+        self._new = new = translated(original, old, failing)
+        self._failing, self._is_strict = failing, is_strict
         self._keys, self._topics = _keys(old) | _keys(new), topics(old) | topics(new)
         self._subjects = {each: plan.subject(each) for plan in (old, new) for each in plan.items()}
+        self._offered = {each for each in new.items() if self._topics[each] in checksums.offered}
+        # The user may have renamed what a deleted line was about.
+        for each, topic in zip(new.items(), topics(original).values(), strict=True):
+            is_new = self._subjects[each] and self._subjects[each] not in old.operations
+            if topic in checksums.offered and not is_new:
+                self._offered.add(each)
         self._known = {subject for each in old.items() if (subject := self._subjects[each])}
         earlier = {each for each in self._known if each not in new.operations}
         self._retired = {e for e in earlier if e in failing and self._author(e) is Author.INIT}
         self._is_partial = any(map(old.is_write, earlier - self._retired))
         self._is_unchecked = any(lacks_writes(each.node) for each in old.items())
         self._is_foreign = any(e.author is Author.UNKNOWN for e in old.declared(n.Scenario))
-        self.changes = Changes(keeps_incidents=self._is_foreign)
+        self.changes = Changes(retired=sorted(self._retired), keeps_incidents=self._is_foreign)
 
         before, learned_topics = list(old.items()), [self._topics[each] for each in new.items()]
         merge_loads(old, new, self._retired, self._new_subjects())
@@ -153,7 +161,7 @@ class PlanMerge:
         if self._keys[learned][2] != self._keys[own][2]:
             return False
         if isinstance(own.node, n.Scenario | n.FaultCall):
-            is_offered = self._topics[learned] in self._offered
+            is_offered = learned in self._offered
             is_bare = isinstance(own.node, n.FaultCall) and not own.node.arguments
             return (
                 is_bare
@@ -171,6 +179,8 @@ class PlanMerge:
             self._update_operation(own, learned, parent)
         elif own.author is Author.INIT and not self._serves_others(own, learned):
             self._replace(own, learned.head)
+        elif isinstance(own.node, n.CallStatement) and isinstance(learned.node, n.Let):
+            self._replace(own, f"let {learned.name} = {own.head}")
 
     def _serves_others(self, own: Item, learned: Item) -> bool:
         """Return whether the lines of an earlier recording may need a line as it is."""
@@ -202,9 +212,9 @@ class PlanMerge:
         if isinstance(node, n.Together):
             item.children = [each for each in item.children if self._is_wanted(each, parent)]
             return bool(item.children)
-        if isinstance(node, _ON_DEMAND):
+        if isinstance(node, _ON_DEMAND) and not subject:
             return True
-        if self._topics[item] in self._offered or lacks_writes(node):
+        if item in self._offered or lacks_writes(node):
             return False
         if subject:
             # Without checksums, the lines that a known write lacks count as deleted.
