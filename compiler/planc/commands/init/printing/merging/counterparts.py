@@ -24,7 +24,7 @@ from planc.commands.init.printing.merging.plan_index import (
     calls_of,
     named_by,
 )
-from planc.commands.init.printing.merging.plan_items import Author, Item, all_of
+from planc.commands.init.printing.merging.plan_items import Author, Item, all_of, with_edits
 from planc.syntax import nodes as n
 from planc.syntax.printer import printed
 from planc.syntax.printer.generated_nodes import text as text_node
@@ -177,6 +177,7 @@ def _other_pairs(
 ) -> dict[OperationName, OperationName]:
     """Pair the reads, queries and flows. A name such as `notes` alone says too little."""
     new_uses, old_uses = _uses(new), _uses(old)
+    subjects = {each: writes.get(each) for each in _writes(new)}
     for plan, uses in ((new, new_uses), (old, old_uses)):
         for load in plan.declared(n.Workload):
             for each in plan.mix(load):
@@ -187,7 +188,7 @@ def _other_pairs(
         is_usable = old.operations[own].author is Author.INIT or is_interchangeable(*nodes)
         if not is_usable or learned.client != own.client:
             return []
-        jobs = {(writes.get(subject, subject), kind_of(e)) for subject, e in new_uses[learned]}
+        jobs = {(subjects.get(subject, subject), kind_of(e)) for subject, e in new_uses[learned]}
         return [each for subject, each in old_uses[own] if (subject, kind_of(each)) in jobs]
 
     def is_equal(learned: OperationName, own: OperationName) -> bool:
@@ -240,7 +241,5 @@ def _mentions(plan: PlanIndex) -> Iterator[tuple[n.Name, OperationName]]:
 
 
 def _edited(plan: PlanIndex, edits: Iterable[_Edit]) -> PlanIndex:
-    [(path, text)] = ((path, str(each)) for path, each in plan.files.items())
-    for node, replacement in sorted(edits, key=lambda each: -each[0].span.start):
-        text = text[: node.span.start] + replacement + text[node.span.end :]
-    return PlanIndex({path: text})
+    [(path, file)] = plan.files.items()
+    return PlanIndex({path: with_edits(str(file), edits)})

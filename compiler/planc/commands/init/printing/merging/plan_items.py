@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from enum import Enum
 from typing import TypeVar
@@ -72,6 +72,16 @@ class Item:
 def all_of(kind: type[T], root: object) -> list[T]:
     """Return the nodes of a kind in a node or in a tuple of nodes, in the order of the text."""
     return [e for e in sorted(walk(root), key=lambda e: e.span.start) if isinstance(e, kind)]
+
+
+def with_edits(text: str, edits: Iterable[tuple[n.Node, str]]) -> str:
+    """Replace some nodes in their text. An edit inside another one has no effect."""
+    pieces, at = [], 0
+    for node, replacement in sorted(edits, key=lambda each: each[0].span.start):
+        if at <= node.span.start:
+            pieces += [text[at : node.span.start], replacement]
+            at = node.span.end
+    return "".join(pieces) + text[at:]
 
 
 def awaits_ready(root: n.Node) -> bool:

@@ -17,7 +17,7 @@ from urllib.parse import quote, quote_plus
 from planc.commands.init.learning.credentials import pattern_of, variable_for
 from planc.commands.init.learning.shapes import is_plain, is_trivial
 from planc.commands.init.printing.merging.plan_index import PlanIndex, all_of
-from planc.commands.init.printing.merging.text_edits import applied, replacing
+from planc.commands.init.printing.merging.plan_items import with_edits
 from planc.syntax import nodes as n
 from planc.syntax.printer import printed
 from planc.syntax.printer.generated_nodes import text as text_node
@@ -38,8 +38,8 @@ def without_secrets(library: str, secrets: Mapping[str, str]) -> tuple[str, dict
         texts = [each for each in setting.arguments if isinstance(each, n.Text)]
         if setting.word in _SETTINGS and texts:
             text = rewriter.rewritten(texts[-1], is_command=setting.word != "env")
-            edits.append(replacing(texts[-1], text))
-    return applied(library, edits), rewriter.variables
+            edits.append((texts[-1], text))
+    return with_edits(library, edits), rewriter.variables
 
 
 class _Rewriter:
