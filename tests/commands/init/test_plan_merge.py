@@ -218,7 +218,6 @@ def record(learned: str, broken: str = "\0") -> str:
         write(project.replaced)
         reports.append("\n".join(project.report))
         states.append(saved())
-    print(*reports, *states, sep="\n")
     assert states[0] == states[1]
     return reports[0]
 

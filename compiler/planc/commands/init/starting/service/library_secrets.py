@@ -16,8 +16,7 @@ from urllib.parse import quote, quote_plus
 
 from planc.commands.init.learning.credentials import pattern_of, variable_for
 from planc.commands.init.learning.shapes import is_plain, is_trivial
-from planc.commands.init.printing.merging.plan_index import PlanIndex, all_of
-from planc.commands.init.printing.merging.plan_items import with_edits
+from planc.commands.init.printing.merging.plan_items import all_of, file_item, with_edits
 from planc.syntax import nodes as n
 from planc.syntax.printer import printed
 from planc.syntax.printer.generated_nodes import text as text_node
@@ -32,9 +31,8 @@ _HOLE = re.compile(r"(@@\d+@@)")
 
 def without_secrets(library: str, secrets: Mapping[str, str]) -> tuple[str, dict[str, str]]:
     """Return the new text and its variables. An escaped form of a secret gets one of its own."""
-    index, edits = PlanIndex(library), []
-    rewriter = _Rewriter(index, secrets)
-    for setting in all_of(n.Setting, index.tree):
+    rewriter, edits = _Rewriter(library, secrets), []
+    for setting in all_of(n.Setting, file_item("start.plan", library).node):
         texts = [each for each in setting.arguments if isinstance(each, n.Text)]
         if setting.word in _SETTINGS and texts:
             text = rewriter.rewritten(texts[-1], is_command=setting.word != "env")
@@ -43,15 +41,17 @@ def without_secrets(library: str, secrets: Mapping[str, str]) -> tuple[str, dict
 
 
 class _Rewriter:
-    def __init__(self, index: PlanIndex, secrets: Mapping[str, str]) -> None:
-        self._index, self._known = index, dict(secrets)
+    def __init__(self, library: str, secrets: Mapping[str, str]) -> None:
+        self._library, self._known = library, dict(secrets)
         forms = [(form, name) for name, each in secrets.items() for form in _forms(each)]
         self._forms = sorted(forms, key=lambda each: (-len(each[0]), each))
         self._expressions: dict[str, n.Expr] = {}
         self.variables: dict[str, str] = {}
 
     def rewritten(self, text: n.Text, *, is_command: bool) -> str:
-        source = self._index.source
+        def source(part: n.Node) -> str:
+            return self._library[part.span.start : part.span.end]
+
         line = "".join(e if isinstance(e, str) else self._hole(source(e)) for e in text.parts)
         # A plan splits a command before it puts the values in.
         words = shlex.split(line) if is_command else [line]
