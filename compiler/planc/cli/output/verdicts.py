@@ -173,7 +173,7 @@ def suggest_recording(
 
 def _may_be_outdated(summary: ScenarioSummary, root: Path) -> bool:
     """Such a plan cannot read a query, or fails before its first fault."""
-    has_checksums = (root / summary.source).with_suffix(".sum").exists()
+    has_checksums = (root / f"{summary.source}.sum").exists()
     early_kinds = {ResultKind.STEP, ResultKind.MISSED_DEADLINE} if not summary.faults else set()
     return (has_checksums or summary.plan_title == LEARNED_TITLE) and any(
         each.kind in early_kinds

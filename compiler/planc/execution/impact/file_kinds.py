@@ -27,7 +27,7 @@ class FileKind(Enum):
 
 
 _PATTERNS = {
-    FileKind.PLAN: ("*.plan", *CONFIGS),
+    FileKind.PLAN: ("*.plan", "*.plan.sum", *CONFIGS),
     FileKind.SETUP: (
         "*requirements*.txt", "*requirements*.in", "constraints*.txt", "pyproject.toml", "setup.py",
         "setup.cfg", "Pipfile", "Pipfile.lock", "poetry.lock", "pdm.lock", "uv.lock", "pixi.*",

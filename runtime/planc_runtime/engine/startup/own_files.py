@@ -31,4 +31,8 @@ class OwnFiles:
             return True
         if not text.startswith(self._plans) or path.is_symlink():
             return False
-        return any(path.glob("*.plan")) if path.is_dir() else path.suffix == ".plan"
+        return (
+            any(path.glob("*.plan"))
+            if path.is_dir()
+            else path.name.endswith((".plan", ".plan.sum"))
+        )

@@ -18,7 +18,7 @@ from planc.syntax.printer import literal
 class PlanFiles:
     def __init__(self, root: Path, plan: str) -> None:
         self._root, self.plan, stem = root, plan, plan.removesuffix(".plan")
-        self.requests, self.sums = f"{stem}_requests.plan", f"{stem}.sum"
+        self.requests, self.sums = f"{stem}_requests.plan", f"{plan}.sum"
         self.use = f"use {literal(posixpath.basename(self.requests))}"
 
     def _read(self, path: str) -> str:
