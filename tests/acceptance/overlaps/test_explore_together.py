@@ -19,6 +19,7 @@ cluster db {
   alias "db.test"
   set database = "theatre"
   set user = "theatre"
+  set password = "planc"
 }
 """
 PLAN = """plan "Box office"

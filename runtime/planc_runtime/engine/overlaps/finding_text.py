@@ -109,9 +109,10 @@ def side_by_side(alarm: Alarm, *, is_whole: bool) -> list[Line]:
     lines = [tuple(a + b.request for a, b in zip(letters, exchanges, strict=True))]
     for index, statement in alarm.order[:_STORED_STATEMENTS] if is_whole else _telling(alarm):
         texts = [_sql(statement, is_whole=is_whole)]
+        if statement.is_embedded:
+            texts = ["(a write transaction of SQLite)"] if statement.commits else []
         if statement is alarm.held:
-            # SQLite is held before it has begun.
-            texts.insert(0 if statement.is_embedded else 1, _EVENTS[alarm.trial.method])
+            texts.append(_EVENTS[alarm.trial.method])
         lines += [tuple(e if at == index else "" for at in range(len(letters))) for e in texts]
     return [*lines, tuple(f"-> {each.response}" for each in exchanges)]
 
