@@ -148,6 +148,11 @@ class Conclusion:
             yield f"left out for lack of time: {plural(tally.left_out, 'trial')}; `planc hunt` runs them"
         if tally.void:
             yield f"{plural(tally.void, 'trial')} tested nothing, because no call was held or accepted"
+        if tally.behind_mutex:
+            yield (
+                f"in {plural(tally.behind_mutex, 'trial')}, the service made the second call wait; "
+                "a lock of one process or one session does not stop other replicas or users"
+            )
         if unseen := [each.call.name for each in session.writes if not each.statements]:
             yield f"not held or stopped half-way, because planc saw no SQL: {_listed(unseen)}"
         if fresh := [each.call.name for each in session.writes if each.needs_fresh_records]:

@@ -187,6 +187,7 @@ class Pair:
                 # It has not waited for its answer, as SQLite does not without a busy timeout.
                 self._give_up_holds()
                 raise Void
+            self._tally.behind_mutex += is_stalled and is_unheard()
             order += [(second, each) for each in watch.statements[len(order) :]]
             has_waited = not calls[second].done()
             if waits_for_lock and not held.is_embedded:

@@ -45,9 +45,11 @@ class Search:
         now = self.runner.observer.now
         subjects = await self._subjects()
         studied: set[Subject] = set()
-        while now() < began + seconds and not self._has_replayed():
+        # The first runs of a slow service must not leave the trials without any time.
+        end = max(began + seconds, now() + seconds / 2)
+        while now() < end and not self._has_replayed():
             trials = [(subject, trial) for subject in subjects for trial in subject.pending]
-            if now() > began + seconds * (1 - _CRASH_SHARE) and self.tally.done:
+            if now() > end - seconds * _CRASH_SHARE and self.tally.done:
                 trials = [each for each in trials if each[1].method is Method.CRASH] or trials
             if not trials:
                 break

@@ -92,6 +92,8 @@ class Tally:
     left_out: int = 0
     single_workers: set[str] = field(default_factory=set)
     """The clusters that have answered nothing while one request was held."""
+    behind_mutex: int = 0
+    """The trials in which the service itself has made the second call wait."""
     unrepeatable: list[Entry] = field(default_factory=list)
     apart: list[str] = field(default_factory=list)
     """The pairs that work in no common state."""

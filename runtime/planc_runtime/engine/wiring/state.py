@@ -56,7 +56,8 @@ def build_state(
     simulator = simulator_version(config.declaration, config.options)
     faults = ActiveFaults(topology, config.line, recorder.emit, heals_by_node(simulator))
     faults.armed.fallback = config.fallback
-    first_value = FIRST_ID if Feature.APPEARS in config.declaration.facts.features else 1
+    seeks_numbers = {Feature.APPEARS, Feature.OVERLAPS} & config.declaration.facts.features
+    first_value = FIRST_ID if seeks_numbers else 1
     if topology.key_suffix:
         first_value = SystemRandom().choice(SHARED_VALUES)
     oplog = OperationLog(values=UniqueCounter(first_value))
