@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 import gzip
 import json
+import tracemalloc
 import zipfile
 from collections.abc import Callable
 from email import message_from_bytes
@@ -323,3 +324,35 @@ def test_no_value_of_a_wrong_type_causes_a_traceback() -> None:
             for place[key] in (None, 1e999, "\ud800", [None], {"": 1}):
                 assert read(saved(whole)).exchanges
             place[key] = before
+
+
+@pytest.mark.parametrize(("count", "size"), [(20, 200_000), (1000, 3000)])
+def test_a_file_takes_at_most_four_times_its_size(count: int, size: int) -> None:
+    read(saved(entry()))
+    entries = [entry(content={"text": "🙂" + "x" * size})] * count
+    data = json.dumps({"log": {"entries": entries}}, ensure_ascii=False).encode()
+    Path("large.har").write_bytes(data)
+    tracemalloc.start()
+    try:
+        assert len(read(Path("large.har")).exchanges) == count
+        assert tracemalloc.get_traced_memory()[1] < 4 * len(data)
+    finally:
+        tracemalloc.stop()
+
+
+@pytest.mark.parametrize(
+    ("kind", "field", "sent"),
+    [
+        ("application/x-www-form-urlencoded", {"value": "H%40llo"}, b"a=H%40llo"),
+        ("application/x-www-form-urlencoded", {"value": "5% H@llo"}, b"a=5%25+H%40llo"),
+        (
+            "multipart/form-data",
+            {"value": "R0lG/w==", "fileName": "a", "contentType": "image/gif"},
+            b"GIF\xff",
+        ),
+    ],
+)
+def test_a_tool_may_have_encoded_the_fields(kind: str, field: Entry, sent: bytes) -> None:
+    posted = {"mimeType": kind, "params": [{"name": "a", **field}]}
+
+    assert sent in read(saved(entry(method="POST", posted=posted))).exchanges[0].request.body

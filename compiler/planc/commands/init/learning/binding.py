@@ -15,9 +15,11 @@ from dataclasses import replace
 from typing import Any
 from urllib.parse import unquote, unquote_plus
 
+from planc.commands.init.learning.accounts import AccountFinder, give_own_accounts
 from planc.commands.init.learning.bodies import CONTENT_TYPES, decoded
 from planc.commands.init.learning.credentials import LONG, PASSWORD, SECRET, Credentials
 from planc.commands.init.learning.embedded_values import Embedded, split_document
+from planc.commands.init.learning.lessons import Lesson
 from planc.commands.init.learning.nouns import ID, VERBS, field_noun, path_noun, path_words
 from planc.commands.init.learning.offers import Page
 from planc.commands.init.learning.origins import EarlierSteps, Use
@@ -45,7 +47,8 @@ from planc.commands.init.learning.steps import (
     slots_of,
 )
 from planc.commands.init.recording.exchanges import GRPC, Exchange, SentRequest, header
-from planc.commands.init.recording.survey.request_templates import EFFORT, INTEGER, LOGIN, leaves
+from planc.commands.init.recording.survey.request_templates import EFFORT, INTEGER, leaves
+from planc.commands.init.recording.traffic_filter import is_write
 from planc_runtime.clients.http_encoder import request_target
 from planc_runtime.interfaces.percent_encoding import ANYWHERE, percent_encode
 
@@ -66,18 +69,37 @@ _REPEATED = (307, 308)
 _MAX_STEPS = 2000
 
 
-def script_of(exchanges: Sequence[Exchange], notes: list[str], credentials: Credentials) -> Script:
+def script_of(
+    exchanges: Sequence[Exchange],
+    notes: list[str],
+    credentials: Credentials,
+    shared: Lesson | None = None,
+) -> Script:
+    """With the lesson of the `shared` session, each flow gets users of its own."""
     usable = [
         e for e in exchanges if 200 <= e.answer.status < 400 and e.answer.status not in _REPEATED
     ]
+    notes += _refused_writes(exchanges, usable)
     if usable[_MAX_STEPS:]:
         notes.append(f"only the first {_MAX_STEPS} of {len(usable)} recorded requests are used")
     binder = _Binder(usable := usable[:_MAX_STEPS], credentials)
     for each in usable:
         if not binder.add(each):
-            label = f"{each.request.method} {each.request.target.partition('?')[0]}"
-            notes.append(f"{label} is left out, because its body is too large")
-    return binder.finish()
+            notes.append(f"{_label(each)} is left out, because its body is too large")
+    return binder.finish(shared)
+
+
+def _label(exchange: Exchange) -> str:
+    parts = exchange.request.target.partition("?")[0].split("/")
+    words = (each if is_plain(each) and not each.isdigit() else "{id}" for each in parts)
+    return f"{exchange.request.method} {'/'.join(words)}"
+
+
+def _refused_writes(exchanges: Sequence[Exchange], usable: Sequence[Exchange]) -> Iterator[str]:
+    writes = (each for each in exchanges if is_write(each.request.method))
+    refused = {_label(each): each.answer.status for each in writes if each.answer.status >= 400}
+    for label in sorted(refused.keys() - set(map(_label, usable))):
+        yield f"{label} is left out, because it got {refused[label]} in the recording"
 
 
 class _Binder:
@@ -87,20 +109,20 @@ class _Binder:
         cookies = [value for each in exchanges for _, value in _cookies(each.request)]
         self._credentials = credentials
         credentials.cookies.update(cookies, self._set_cookies.values())
-        self._passwords = [_passwords(each.request) for each in exchanges]
+        self._passwords = [(_passwords(each.request), each) for each in exchanges]
         self._headers = Counter(pair for each in exchanges for pair in each.request.headers)
         logins = (_basic_login(value) for name, value in self._headers if name == "authorization")
         self._basic_passwords = {password for _, password in logins}
         self._literal_paths: set[tuple[str, ...]] = set()
         self._named: dict[tuple[str, ...], Slot] = {}
         """The ids in earlier paths. A path goes on naming the same record until that is deleted."""
-        self._has_written = False
+        self._accounts = AccountFinder(self._script, has_cookies=bool(cookies))
         self._index = 0
         self._use = Use("", "")
 
     def add(self, exchange: Exchange) -> bool:
         request, script = exchange.request, self._script
-        passwords = self._passwords.pop(0)
+        passwords, _ = self._passwords.pop(0)
         if (body := decoded(request)) is None:
             return False
         self._index = index = len(script.steps)
@@ -113,27 +135,41 @@ class _Binder:
             index, door, request.method, segments, [], {}, body.encoding, None, answer, name
         )
         step.body = self._values(body.values, "body", is_body=True)
+        if isinstance(step.body, dict) and {"jsonrpc", "id"} <= step.body.keys():
+            step.body["id"] = 1  # It names the request, and no record.
         if has_query:
             step.query = [self._parameter(e, is_typed=not step.is_read) for e in query.split("&")]
         step.headers = dict(self._header_slots(request, step))
         step.differences = [*filter(None, [body.difference]), *_differences(request)]
         script.steps.append(step)
         self._settle_texts(step)
-        is_reused = any(passwords & each for each in (*self._passwords, self._basic_passwords))
-        is_login = not step.is_read and bool(LOGIN.search(path))
-        if is_login or (passwords and (is_reused or not self._has_written)):
-            script.account.append(index)
-            script.sign_ups |= {index} if is_reused and not is_login else set()
+        is_reused = bool(passwords) and self._is_reused(exchange, passwords)
+        self._accounts.add(step, _cookies(request), passwords, is_reused=is_reused)
         if request.method == "DELETE" or "delete" in map(VERBS.get, path_words(segments)):
             self._named.clear()
-        self._has_written |= step.has_number and index not in script.account
         self._earlier.add(step, is_account=index in script.account)
         return True
 
-    def finish(self) -> Script:
+    def _is_reused(self, exchange: Exchange, passwords: set[str]) -> bool:
+        """A change of the password has a further one, and a second user may choose the same."""
+        later = (each for some, each in self._passwords if some and some <= passwords)
+        own = _operation(exchange)
+        return bool(passwords & self._basic_passwords) or any(_operation(e) != own for e in later)
+
+    def finish(self, shared: Lesson | None) -> Script:
         script = self._script
         self._hide_copies()
+        if shared:
+            script.account += shared.script.account
+            give_own_accounts(script, shared.script.created, has_cookies=shared.has_cookies)
         fold_repetitions(script)
+        if not shared:
+            self._settle_account()
+        script.credentials = list(self._credentials.found.values())
+        return script
+
+    def _settle_account(self) -> None:
+        script = self._script
         for step in script.steps:
             for name in ("authorization", "cookie", *filter(_is_key, step.headers)):
                 givers = (each.origin for each in slots_of(step.headers.get(name, ())))
@@ -148,8 +184,6 @@ class _Binder:
             # A page may have filled in the user, and a route may be called like one.
             if _USER.search(slot.name) and not _CHOICE.fullmatch(slot.name):
                 slot.is_choice = False
-        script.credentials = list(self._credentials.found.values())
-        return script
 
     def _find_sign_ups(self) -> None:
         """Whatever its fields are called, a write whose texts the login repeats is a sign-up."""
@@ -411,6 +445,16 @@ def _cookies(request: SentRequest) -> list[tuple[str, str]]:
     lines = (value for name, value in request.headers if name == "cookie")
     pairs = (each.strip().partition("=") for line in lines for each in line.split(";"))
     return [(name, value) for name, _, value in pairs]
+
+
+def _operation(exchange: Exchange) -> object:
+    """Return the route and the words of a request, by which GraphQL and RPC calls differ."""
+    fields = list(leaves((decoded(exchange.request) or (None, None))[1]))
+    names = (str(place[-1]) if place else "query" for place, _ in fields)
+    return _label(exchange), [
+        (name, value if name == "query" or (_CHOICE.fullmatch(name) and name != "next") else None)
+        for name, (_, value) in zip(names, fields, strict=True)
+    ]
 
 
 def _passwords(request: SentRequest) -> set[str]:

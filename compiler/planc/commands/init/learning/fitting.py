@@ -5,7 +5,7 @@ from __future__ import annotations
 import itertools
 import re
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import ExitStack
 from dataclasses import replace
 from functools import partial
@@ -31,8 +31,8 @@ from planc.commands.init.learning.steps import (
 )
 from planc.commands.init.recording.survey.request_templates import DISRUPTIVE
 
-MAX_WRITES = 8
-_MAX_ATTEMPTS, _MAX_SECONDS = 35, 120.0
+MAX_WRITES = 30
+_MAX_ATTEMPTS, _MAX_SECONDS = 35, 300.0
 _WORD = re.compile(r"[A-Za-z_/+-]+")
 _Change = Callable[[ExitStack], object]
 """Changes a script, and registers how to undo that."""
@@ -63,8 +63,10 @@ class Fitter:
         ):
             if step.index in script.account:
                 self._open(step, own_passwords=own_passwords)
-            elif step.index in script.repeats or _is_disruptive(step):
+            elif step.index in script.repeats:
                 continue
+            elif _is_disruptive(step):
+                self.left_out.append((step, "it may end the session or empty the database"))
             elif self._changes_account(step):
                 self.left_out.append((step, "it may change the account"))
             elif not step.has_number and script.subject(step) is None and not self._is_needed(step):
@@ -79,41 +81,98 @@ class Fitter:
                 self.left_out.append(
                     (step, "it accepts no unique text, and names no recorded record")
                 )
+        # A search may have sent a write that the system now relies on, and that works only once.
+        script.one_time += (
+            e.index for e in self.spare(self.writes) if self._replayer.accepted[e.index] == 1
+        )
         script.one_time = [e for e in script.one_time if any(e < w.index for w in self.writes)]
+
+    def fit_with_own_accounts(self, wanted: Collection[int]) -> None:
+        script = self._script
+        for step in (each for each in script.steps if each.index in wanted):
+            has_user = not script.sign_ups.isdisjoint(script.closure([step.index]))
+            has_time = len(self.writes) < MAX_WRITES and time.monotonic() < self._deadline
+            if has_user and has_time and not _is_disruptive(step) and self._repeats(step):
+                if step.has_number or script.subject(step) is not None:
+                    self.writes.append(step)
+                else:
+                    self.left_out.append((step, "it accepts no unique text"))
+
+    def spare(self, writes: Sequence[Step]) -> list[Step]:
+        """Return the other writes that have prepared the system on which some writes succeeded."""
+        script, last = self._script, max((each.index for each in writes), default=0)
+        sent = script.closure([*script.once, *(each.index for each in writes)])
+        return [
+            step
+            for step in script.steps[:last]
+            if self._replayer.accepted[step.index]
+            and not (step.is_read or step.index in sent or script.has_own_accounts)
+            and script.subject(step) is None
+        ]
 
     @property
     def harmful(self) -> set[Step]:
         """The writes that may end the session, change the account or empty the database."""
         others = (e for e in self._script.steps if not e.is_read and e not in self.writes)
+        if self._script.has_own_accounts:
+            return {each for each in others if not self._outcomes.get(each.index)}
         return {each for each in others if _is_disruptive(each) or self._changes_account(each)}
 
     def _is_needed(self, step: Step) -> bool:
         return any(step.index in each.needs for each in self._script.steps[step.index :])
 
     def _changes_account(self, step: Step) -> bool:
-        account = self._script.account_credentials
-        return any(each.origin in account for each in step.body_slots)
+        script = self._script
+        if any(each.origin in script.account_credentials for each in step.body_slots):
+            return True
+        # With another address or name, the user could no longer log in.
+        logins = (script.steps[each] for each in script.account if each not in script.sign_ups)
+        names = {e.name: e.recorded for login in logins for e in login.body_slots}
+        typed = (e for e in step.body_slots if isinstance(e.options[0], Unique) and e.name in names)
+        is_renamed = any(step.method != "POST" or e.recorded == names[e.name] for e in typed)
+        is_new_key = any(isinstance(each.origin, Unique) for each in slots_of(step.path))
+        return (
+            bool(script.created) and is_renamed and script.subject(step) is None and not is_new_key
+        )
 
     def _open(self, step: Step, *, own_passwords: bool) -> None:
         """Send a step of the account, with a password of planc's own if it creates the account."""
-        script, session = self._script, self._replayer.session
+        script = self._script
         known = {e.origin for i in script.account if i < step.index for e in script.steps[i].slots}
         known |= {e.origin for each in step.headers.values() for e in slots_of(each)}
         new = {e for e in _passwords(step) if e not in known} if own_passwords else set()
+        cookies = self._replayer.session.cookies
+        forms = [script.steps[each].form for each in script.created]
+        is_sign_up = step.index in script.sign_ups or step.form in forms
 
         def attempt() -> Refusal | None:
-            before = (e for e in script.prerequisites(step) if e not in script.account)
-            return self._replayer.run(session, [*before, step.index])
+            visit = self._replayer.session.copy()
+            if step.index in script.visits and cookies:
+                script.begin_visit(step)
+            refusal = self._replayer.run(visit, [*script.prerequisites(step), step.index])
+            if not (refusal and cookies):
+                self._replayer.session = visit
+            return refusal
+
+        def note_creation() -> None:
+            script.created |= {step.index} - script.logins
+            # Without a login, the sign-up has to open each session.
+            script.sign_ups |= script.created if script.logins else set()
+            # The plan's clients have the cookies of the login, and not those of a later sign-up.
+            if step.index in script.sign_ups and any(e < step.index for e in script.logins):
+                self._replayer.session.cookies = cookies
 
         denials = self._replayer.denials
         for each in new:
             each.is_made_up = True
-        may_create = own_passwords and (new or step.index in script.sign_ups)
+        may_create = own_passwords and (new or is_sign_up)
         if may_create and self._concealment and sign_up(script, step, self._concealment, attempt):
+            note_creation()
             return
         # A denial of everything new shows that this is a login, which one more failure may lock.
         is_login = self._replayer.denials > denials and step.index not in script.sign_ups
         if new and not is_login and attempt() is None:
+            note_creation()
             return
         for each in new:
             each.is_made_up = False
@@ -123,8 +182,10 @@ class Fitter:
             is_denied = refusal.page is not None and 0 < refusal.page.status < 500
             advice = "; record the sign-up too, or let the Compose file create the account"
             self.left_out.append(
-                (step, f"{refusal}{advice * (bool(_passwords(step)) and is_denied)}")
+                (step, refusal.described(advice * (bool(_passwords(step)) and is_denied)))
             )
+        elif is_sign_up:
+            note_creation()
 
     def _repeats(self, step: Step) -> bool:
         """Return whether a step can be made to succeed twice. One that succeeds once is set-up."""
@@ -139,10 +200,12 @@ class Fitter:
                 self.left_out.append((step, f"it needs {each.label}"))
                 return False
         for password in (e for e in _passwords(step) if e not in replayer.values):
-            password.is_made_up = True
+            password.is_made_up = step.index not in script.logins
         succeeded = []
 
         def attempt() -> Refusal | None:
+            if step.index in script.visits and script.has_own_accounts:
+                script.begin_visit(step)
             for _ in range(2):
                 visit = replayer.session.copy()
                 if refusal := replayer.run(visit, [*script.prerequisites(step), step.index]):
@@ -158,7 +221,7 @@ class Fitter:
                 is_tried = len(fixed) == 1 and replayer.denials == denials
                 self._vary_again(step, slot, [] if is_tried else [option], attempt)
             return True
-        if succeeded and script.subject(step) is None:
+        if succeeded and script.subject(step) is None and not script.has_own_accounts:
             script.one_time.append(step.index)
             replayer.session, accepted = succeeded[0]
             for slot, options in accepted.items():
@@ -261,6 +324,9 @@ class Fitter:
         if not (refusal.missing or _is_locked(refusal)):
             yield from (*bindings, *headers[:1])
         yield from ([partial(_precede, step, each)] for each in self._neighbours(step))
+        if skipped := self._skipped(step):
+            yield [partial(_precede, step, each) for each in skipped]
+            yield []  # They may have succeeded only the first time.
         for slot, option in others:
             if isinstance(option, Unique) or (slot not in typed and isinstance(option, Fixed)):
                 yield [partial(slot.try_out, option)]
@@ -281,10 +347,18 @@ class Fitter:
         if _is_locked(refusal) and keys != typed:
             yield [partial(_as_recorded, each) for each in typed]
 
+    def _skipped(self, step: Step) -> list[int]:
+        """Return the earlier writes that were never sent, because nothing could check them."""
+        earlier = (each for each, _ in self.left_out if each.door == step.door)
+        unsent = (e for e in earlier if e.index not in self._outcomes and e.method != "DELETE")
+        harmful = self.harmful
+        return [each.index for each in unsent if each.index < step.index and each not in harmful]
+
     def _neighbours(self, step: Step) -> Iterator[int]:
         """Yield the page and the write before a step, on which it may rely without naming them."""
         earlier = [e for e in self._script.steps[: step.index] if not DISRUPTIVE.search(e.route)]
         earlier = [e for e in earlier if e.index not in self._script.once and e.door == step.door]
+        earlier = [each for each in earlier if not self._changes_account(each)]
         for is_read in (True, False):
             yield from [each.index for each in earlier if each.is_read == is_read][-1:]
 

@@ -12,6 +12,11 @@ from planc.commands.init.learning.credentials import Credentials, occurs_in
 from planc.commands.init.learning.fitting import Fitter
 from planc.commands.init.learning.lessons import Lesson, ReadBack, Write
 from planc.commands.init.learning.offers import Page
+from planc.commands.init.learning.own_accounts import (
+    hand_over,
+    keep_login_repeatable,
+    wanted_writes,
+)
 from planc.commands.init.learning.read_back_lists import (
     find_listing,
     is_creation,
@@ -19,7 +24,7 @@ from planc.commands.init.learning.read_back_lists import (
 )
 from planc.commands.init.learning.replay import RATE_WINDOW, Refusal, Replayer, Visit
 from planc.commands.init.learning.shared_session import SessionReplay
-from planc.commands.init.learning.steps import MadeUp, Step
+from planc.commands.init.learning.steps import Fixed, MadeUp, Step
 from planc.commands.init.learning.stores.system_stores import SystemStores
 from planc.commands.init.learning.value_probes import ValueProbes
 from planc.commands.init.learning.write_trials import WriteTrials
@@ -36,6 +41,8 @@ _BURST, _BURST_SECONDS, _LISTED_SECONDS = 300, 4.0, 20.0
 
 def sessions_of(exchanges: Sequence[Exchange]) -> list[list[Exchange]]:
     """Split a recording if several of its ports have logins of their own."""
+    if len({each.door for each in exchanges}) < 2:
+        return [list(exchanges)]
     script = script_of(exchanges, [], Credentials({}))
     doors = list(dict.fromkeys(script.steps[each].door for each in script.account))
     is_shared = any(
@@ -50,7 +57,10 @@ def sessions_of(exchanges: Sequence[Exchange]) -> list[list[Exchange]]:
 
 
 class Learner:
-    """`variables` has the secrets that are named already, and gets the new ones."""
+    """`variables` has the secrets that are named already, and gets the new ones.
+
+    With the learner of the `shared` session, it learns what that one has left to new users.
+    """
 
     def __init__(
         self,
@@ -61,15 +71,25 @@ class Learner:
         variables: dict[str, str] | None = None,
         *,
         is_guessed: bool = False,
+        shared: Learner | None = None,
     ) -> None:
+        variables = {} if variables is None else variables
+        self._shared = shared
+        self._again = partial(Learner, exchanges, send, reach, [], variables, shared=self)
+        self._left_out: dict[int, str] = {}
+
         def fitted(
             notes: list[str], *, is_own: bool
         ) -> tuple[Replayer, Fitter, Concealment | None]:
-            credentials = Credentials({} if variables is None else variables)
-            replayer = Replayer(script_of(exchanges, notes, credentials), send)
+            credentials = Credentials(variables)
+            script = script_of(exchanges, notes, credentials, shared.lesson if shared else None)
+            replayer = Replayer(script, send)
             concealment = None if is_guessed else Concealment(replayer.script, credentials)
             fitter = Fitter(replayer, concealment)
-            fitter.fit(own_passwords=is_own)
+            if shared:
+                fitter.fit_with_own_accounts(wanted_writes(shared.lesson))
+            else:
+                fitter.fit(own_passwords=is_own)
             return replayer, fitter, concealment
 
         self._reach = reach
@@ -78,18 +98,30 @@ class Learner:
         is_renamed = any(isinstance(each.origin, MadeUp) for each in script.slots)
         is_own = is_renamed or any(each.is_made_up for each in script.credentials)
         # A form may answer a wrong password like the right one, and rights may go with a name.
-        if (is_own and not self._fitter.writes) or (is_renamed and self._fitter.was_denied):
+        has_failed = (is_own and not self._fitter.writes) or (
+            is_renamed and self._fitter.was_denied
+        )
+        if has_failed and not shared:
             replayer, fitter, concealment = fitted([], is_own=False)
             if len(fitter.writes) > len(self._fitter.writes):
                 self._replayer, self._fitter, self._concealment = replayer, fitter, concealment
         self._script = self._replayer.script
         self.lesson = Lesson(self._script, is_recorded=not is_guessed)
+        self.lesson.has_cookies = self._replayer.session.had_cookies
         self._trials: WriteTrials
         self._reaches = {each.index: self._reached_by(each) for each in self._fitter.writes}
         self._fitter.drop_constants()
         if self._concealment:
             ValueProbes(self._replayer, self._concealment).probe_stored(self._fitter.writes)
-        self._find_reads()
+        if not shared:
+            self._find_reads()
+
+    def with_own_accounts(self) -> Learner | None:
+        """After `conclude`, begin the lesson in which each flow has its own users, if it can."""
+        if not (self.lesson.is_recorded and self._script.created):
+            keep_login_repeatable(self.lesson)
+            return None
+        return self._again()
 
     @property
     def numbers(self) -> list[int]:
@@ -165,13 +197,18 @@ class Learner:
             # A quota may be used up by now, or a new record no longer on the first page.
             if refusal := refusals.get(step.index) or refusal:
                 left_out.append(
-                    (step, f"{refusal} after many writes; raise the limit, if it has one")
+                    (step, refusal.described(" after many writes; raise the limit, if it has one"))
                 )
             elif write.is_checked:
                 lesson.writes.append(write)
             else:
                 whom = " to another client" * lesson.has_cookies
-                left_out.append((step, f"no table and no recorded read shows its effect{whom}"))
+                reason = f"no table and no recorded read shows its effect{whom}"
+                if places := write.footprint.left_out:
+                    reason = f"it shows only in {'; '.join(places)}"
+                left_out.append((step, reason))
+        if lesson.is_recorded:
+            lesson.preparations = self._fitter.spare([each.step for each in lesson.writes])
         if self._stores.databases:
             repeatable = list(writes.values())
             lesson.session = SessionReplay(
@@ -188,14 +225,33 @@ class Learner:
             or each.answer.status == 202
             or (self._has_worker and not has_update)
         )
-        lesson.left_out = list(dict.fromkeys((step.label, reason) for step, reason in left_out))
         lesson.job_seconds = trials.job_seconds
+        reasons = {step.index: reason for step, reason in left_out}
+        if self._shared:
+            hand_over(self._shared.lesson, lesson)
+        (self._shared or self)._explain(reasons, lesson.writes)
+
+    def _explain(self, reasons: dict[int, str], writes: Sequence[Write]) -> None:
+        """Name each write that neither lesson checks, with the latest reason."""
+        self._left_out |= reasons
+        checked = {each.step.index for each in (*self.lesson.writes, *writes)}
+        found = (
+            (self._script.steps[k].label, v) for k, v in self._left_out.items() if k not in checked
+        )
+        self.lesson.left_out = list(dict.fromkeys(found))
 
     def _conceal(self, concealment: Concealment, private: Sequence[str]) -> None:
         lesson = self.lesson
         probes = ValueProbes(self._replayer, concealment)
         sent = [*lesson.checked_steps, *lesson.reads, *lesson.session.steps]
+        sent += (each.index for each in lesson.preparations)
         probes.probe_rest([each.step for each in lesson.writes], sent)
+        secrets = (
+            {e.recorded for e in self._shared.lesson.script.credentials} if self._shared else ()
+        )
+        for slot in self._script.slots:
+            if slot.origin == Fixed(slot.recorded) and slot.recorded in secrets:
+                concealment.make_secret(slot)
         concealment.finish()
         self._script.credentials = concealment.secrets
         hidden = [*private, *concealment.private_values()]

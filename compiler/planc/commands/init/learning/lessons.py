@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import itertools
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from urllib.parse import unquote
 
@@ -78,8 +78,11 @@ class Acknowledgement:
     location: str = ""
     """The start that all redirects have in common."""
     is_whole_location: bool = False
-    flag: str = ""
-    """A field of the JSON that is true."""
+    status: int = 0
+    signs: tuple[State, ...] = ()
+    """The fields of the JSON."""
+    phrase: str = ""
+    """A part of the text."""
 
 
 @dataclass(eq=False)
@@ -109,11 +112,18 @@ class Write:
             parts = answer.location.split("/")
             start = itertools.takewhile(lambda each: not is_private(unquote(each)), parts)
             self.acknowledgement = Acknowledgement(answer.redirect, "/".join([*start, ""]))
+        elif is_private(answer.phrase):
+            self.acknowledgement = replace(answer, phrase="")
+        else:
+            self.acknowledgement = replace(answer, signs=_public(answer.signs, is_private))
         if self.listing and is_private(self.listing.row):
             self.listing = replace(self.listing, column=None, row="")
         for at, read in enumerate(self.reads):
-            states = (State(e.place, None) if is_private(str(e.value)) else e for e in read.states)
-            self.reads[at] = replace(read, states=tuple(states))
+            self.reads[at] = replace(read, states=_public(read.states, is_private))
+
+
+def _public(states: Sequence[State], is_private: Callable[[str], bool]) -> tuple[State, ...]:
+    return tuple(State(e.place, None) if is_private(str(e.value)) else e for e in states)
 
 
 @dataclass(frozen=True)
@@ -167,6 +177,8 @@ class Lesson:
     """Those that list something before any write. Some servers answer an error with `[]`."""
     left_out: list[tuple[str, str]] = field(default_factory=list)
     """The label of each other write, with the reason."""
+    preparations: list[Step] = field(default_factory=list)
+    """The unchecked writes that a scenario sends first, because the checked ones may need them."""
     doubts: list[str] = field(default_factory=list)
     """What a healthy application would probably have shown, and this one did not."""
     has_cookies: bool = False
@@ -177,6 +189,11 @@ class Lesson:
     """Whether its values are a user's, and not guessed."""
     session: SharedSession = field(default_factory=SharedSession)
     """It is empty without a database whose contents planc can compare."""
+
+    @property
+    def empties_jar(self) -> bool:
+        """Whether its flows replace the cookies of their client."""
+        return self.script.has_own_accounts and self.has_cookies
 
     @property
     def checked_steps(self) -> list[int]:

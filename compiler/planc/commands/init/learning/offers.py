@@ -32,7 +32,7 @@ from planc_runtime.plan.html_forms import field_value, unescaped, with_crlf
 SCHEMES = ("Bearer ", "Token ", "")
 """What may precede a token in the header `Authorization`."""
 _TOKEN_NAME = re.compile(r"(?i)(access|auth|id|jwt|session)?_?(token|jwt)|access|(api_?)?key")
-_MAX_IDS = 3
+_MAX_IDS, _ENVELOPE_FIELDS = 3, 3
 _MAX_DISTANCE, _LABEL_DISTANCE = 3000, 60
 """The most characters between a typed text and the id of its record: in a row, and in an option."""
 _MAX_OCCURRENCES = 20
@@ -232,11 +232,22 @@ class Page:
                     yield Offer(source, "", depth=11)
                     return
 
+    @cached_property
+    def _is_envelope(self) -> bool:
+        names = [str(place[-1]) for place, _ in leaves(self.json) if place]
+        has_id = "jsonrpc" not in names and any(map(ID.fullmatch, set(names) - {"code"}))
+        return len(names) <= _ENVELOPE_FIELDS and not has_id
+
     def _json_offers(self, value: str, anchors: Sequence[Anchor]) -> Iterator[Offer]:
         for place, found in self._places.get(value, ())[:_MAX_OCCURRENCES]:
             keys = [each for each in place if isinstance(each, str)] or ["id"]
             owners = {field_noun(keys[-1])} - {""} or {self._noun, *map(field_noun, keys[-2:-1])}
             nouns = frozenset(owners if ID.fullmatch(keys[-1]) else ())
+            if place == ("id",) and "jsonrpc" in self.json:
+                continue  # It is the id of the request.
+            # An envelope may have nothing but the id in it, as in `{"result": 7}`.
+            if not nouns and type(found) is int and self._is_envelope:
+                nouns = frozenset({self._noun})
             rows = [at for at, key in enumerate(place) if isinstance(key, int)]
             row = json.dumps(part_at(self.json, place[: rows[0] + 1])) if rows else ""
             # Under load, the position of a new record in a list is not that of the recording.

@@ -131,6 +131,12 @@ class EarlierSteps:
                 yield from [offer] if not sent or isinstance(offer.source, JarCookie) else ()
             elif is_word and (sent or not isinstance(offer.source, JsonField)):
                 continue
+            elif (
+                isinstance(offer.source, JsonField)
+                and not (use.is_id or ID.fullmatch(offer.name))
+                and offer.name != use.name
+            ):
+                continue  # Neither side calls the number an id.
             elif offer.is_certain:
                 yield offer
             elif (left := offer.nouns - nouns) and (use.noun in left or use.is_id):

@@ -36,13 +36,35 @@ def fold_repetitions(script: Script) -> None:
         signature = _signature(step, is_account=step.index in script.account)
         if step.is_read:
             # A page that is read again may show what was written in between.
-            signature = signature, len(firsts), tuple(each.origin for each in step.slots)
+            signature = (
+                signature,
+                len(firsts),
+                step.session,
+                tuple(each.origin for each in step.slots),
+            )
+        elif script.has_own_accounts and step.index in script.sign_ups | script.logins:
+            continue
         first = (pages if step.is_read else firsts).setdefault(signature, step)
         if first is not step:
             script.repeats.add(step.index)
+            type_alike(step, first)
+            first.later_answers = [*first.later_answers[:1], step.answer]
+            # A user may not change the record of another.
+            authors = [{same.get(e, e) for e in script.author(each)} for each in (first, step)]
+            if authors[0] != authors[1] and step.index not in script.account:
+                continue
             same[step.index] = first.index
             twins |= zip(step.slots, first.slots, strict=True)
     script.sign_ups -= script.repeats
+
+
+def type_alike(step: Step, first: Step) -> None:
+    """Give a request the templates of its first occurrence, so that both are one operation."""
+    for slot, model in zip(step.body_slots, first.body_slots, strict=False):
+        is_typed = any(isinstance(each, Unique) for each in slot.options)
+        is_given = isinstance(slot.options[0], Given)
+        if is_typed and not is_given and isinstance(shape := model.options[0], Unique):
+            slot.choose(replace(shape, step=step.index))
 
 
 def _folded(

@@ -3,16 +3,20 @@
 from __future__ import annotations
 
 import random
+import re
 import time
 from base64 import b64decode, b64encode
+from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from typing import Any
 from urllib.parse import urlsplit
 
+from planc.commands.init.learning.acknowledgements import is_accepted, new_texts
 from planc.commands.init.learning.bodies import CONTENT_TYPES
-from planc.commands.init.learning.credentials import MADE_UP
+from planc.commands.init.learning.credentials import MADE_UP, pattern_of
 from planc.commands.init.learning.offers import Page
+from planc.commands.init.learning.shapes import is_trivial
 from planc.commands.init.learning.steps import (
     Base64,
     Credential,
@@ -52,7 +56,7 @@ _NUMBERS = range(7_000_000, 9_000_000)
 _QUEUED_SECONDS = 0.9
 RATE_WINDOW = 1.2
 """The seconds after which a limit for each second lets requests pass again."""
-SUCCESS_FLAGS = ("ok", "success")
+_MAX_EXCERPT = 160
 
 
 class MissingValueError(Exception):
@@ -85,6 +89,20 @@ class Refusal:
     missing: Slot | None = None
     limited: int = 0
     """The status of later attempts, if it suggests that they came too fast."""
+    script: Script | None = None
+
+    def _excerpt(self) -> str:
+        """Return what the response says, without the recorded values and without tokens."""
+        if self.script is None or self.page is None or self.page.location:
+            return ""
+        text = " ".join(" ".join(new_texts(self.script, self.page)).split())
+        values = {str(each.recorded) for each in self.script.slots if not each.is_choice}
+        for value in sorted(values, key=len, reverse=True):
+            if not is_trivial(value) and value in text:
+                text = re.sub(pattern_of(value), "***", text)
+        return re.sub(r"(?=[\w+/=%-]*\d)[\w+/=%-]{16,}", "***", text[: 2 * _MAX_EXCERPT])[
+            :_MAX_EXCERPT
+        ]
 
     @property
     def is_denial(self) -> bool:
@@ -95,20 +113,27 @@ class Refusal:
         return self.page.status in (401, 403, 407, 419, 423, 429) or bool(LOGIN.search(place))
 
     def __str__(self) -> str:
+        return self.described()
+
+    def described(self, remark: str = "") -> str:
         if self.page is None:
-            return f"no response had its `{self.missing.name if self.missing else ''}`"
+            return f"no response had its `{self.missing.name if self.missing else ''}`{remark}"
         if not self.page.status:
-            return "it got no response"
+            return f"it got no response{remark}"
         text = f"it got {self.page.status}"
         if self.page.status != self.step.answer.status:
             text += f" instead of {self.step.answer.status}"
+        elif self.page.is_ok:
+            text += ", but not the recorded result"
         if place := urlsplit(self.page.location).path:
             text += f", to {place}"
+        text += remark
         if self.limited:
             text += f"; further attempts got {self.limited}, so raise the rate limit if it has one"
         if self.step.differences:
             text += f"; unlike the recorded request, {' and '.join(self.step.differences)}"
-        return text
+        excerpt = self._excerpt()
+        return f"{text}; the response: {excerpt}" if excerpt.strip("{}[]") else text
 
 
 class Replayer:
@@ -116,6 +141,8 @@ class Replayer:
         self.script, self._send = script, send
         self.session = Visit()
         self.denials = 0
+        self.accepted = Counter[int]()
+        """How often each step has succeeded."""
         self._absent: set[int] = set()
         """The steps for which waiting did not help."""
         self.used: list[int] = []
@@ -141,9 +168,10 @@ class Replayer:
             except MissingValueError as error:
                 return Refusal(step, None, error.slot)
             if not is_accepted(step, page):
-                refusal = Refusal(step, page)
+                refusal = Refusal(step, page, script=self.script)
                 self.denials += refusal.is_denial
                 return refusal
+            self.accepted[step.index] += 1
         return None
 
     def _awaited(self, visit: Visit, step: Step) -> Page:
@@ -262,21 +290,3 @@ class Replayer:
 def numbered(shape: str, number: int) -> str:
     text = shape.replace(DIGITS, str(DIGITS_BASE + number))
     return text.replace(NUMBER, str(number)).replace(INTEGER, str(number))
-
-
-def is_accepted(step: Step, page: Page) -> bool:
-    """Return whether a response says what the recorded one said."""
-    recorded = Page(step.answer)
-    if recorded.is_ok or recorded.status == 304:
-        return page.is_ok and _complaints(page) <= _complaints(recorded)
-    places = [urlsplit(each.location).path for each in (recorded, page)]
-    # A form that is refused leads to the login, or back to itself.
-    is_back = [bool(LOGIN.search(each)) or each == step.route for each in places]
-    return page.status // 100 == 3 and (is_back[0] or not is_back[1])
-
-
-def _complaints(page: Page) -> set[str]:
-    """Return the fields by which a successful status comes with a failure, as in GraphQL."""
-    body = page.json if isinstance(page.json, dict) else {}
-    failed = {name for name in SUCCESS_FLAGS if body.get(name) is False}
-    return failed | {name for name in ("error", "errors") if body.get(name)}

@@ -70,8 +70,23 @@ class _Learning:
         networks.sample()
         facts.links = sorted(networks.links)
         self.workers = [each for each in facts.workers if each not in {e.service for e in doors}]
+        self._concluded: list[Learner] = []
+        self._prepare()
+
+    def _prepare(self) -> None:
         for each in self.learners:
             each.prepare(self._stores, has_worker=bool(self.workers))
+
+    def _end_round(self) -> None:
+        for each in self.learners:
+            each.send(is_held=False)
+            each.conclude()
+        self._concluded += self.learners
+
+    def sign_up(self) -> None:
+        self._end_round()
+        self.learners = [own for each in self.learners if (own := each.with_own_accounts())]
+        self._prepare()
 
     def _send(self, door: Door, request: SentRequest) -> Answer:
         if (address := self._addresses.get(door.service)) is None:
@@ -102,11 +117,9 @@ class _Learning:
     def conclude(self, groups: Sequence[Any]) -> StackFacts:
         facts, order, networks = self.facts, self._order, self._networks
         with self._closing:
-            for each in self.learners:
-                each.send(is_held=False)
-                each.conclude()
-            facts.lessons = [each.lesson for each in self.learners]
-            numbers = [number for each in self.learners for number in each.numbers]
+            self._end_round()
+            facts.lessons = [each.lesson for each in self._concluded]
+            numbers = [number for each in self._concluded for number in each.numbers]
             facts.notes += self._stores.notes
             facts.warnings += self._stores.volume_warnings(order.stack, numbers)
             earlier = networks.sample()
@@ -128,6 +141,13 @@ def begin(order_file: str, *groups: Any) -> list[str]:
     """Fit the recording and prepare its writes. Return the workers."""
     _RUNNING[order_file] = learning = _Learning(pickle.loads(Path(order_file).read_bytes()), groups)
     return learning.workers
+
+
+def sign_up(order_file: str, *_: Any) -> list[str]:
+    """Conclude the shared sessions, and prepare the writes of new users. Return whom to pause."""
+    learning = _RUNNING[order_file]
+    learning.sign_up()
+    return learning.workers if learning.learners else []
 
 
 def write(order_file: str, *_: Any) -> bool:

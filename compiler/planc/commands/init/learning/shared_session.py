@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 
+from planc.commands.init.learning.acknowledgements import acknowledgement_of
 from planc.commands.init.learning.lessons import SessionCall, SharedSession, Write
 from planc.commands.init.learning.nouns import VERBS, path_words
 from planc.commands.init.learning.replay import Replayer
 from planc.commands.init.learning.steps import Given, JarCookie, Source, Step, slots_of
-from planc.commands.init.learning.write_trials import acknowledgement_of
 from planc.commands.init.recording.survey.request_templates import DISRUPTIVE
 
 
@@ -98,7 +98,9 @@ class SessionReplay:
             done.add(step.index)
             write = self._writes.get(step)
             if not (write or step.is_read):
-                write = Write(step, acknowledgement_of([visit.pages[step.index]]))
+                write = Write(
+                    step, acknowledgement_of(self._script, step, [visit.pages[step.index]])
+                )
             found.calls.append(SessionCall(step, write, tuple(pages)))
         found.has_cookies = visit.had_cookies
         return found

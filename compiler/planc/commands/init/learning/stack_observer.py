@@ -73,13 +73,20 @@ class StackObserver:
             stack, services, published, [*exchanges], is_guessed, kept_secrets(self.sessions.root)
         )
         names = StackNames(stack)
-        workers = names.unique("workers")
+        rounds = {
+            names.unique("workers"): session_steps.begin,
+            names.unique("later_workers"): session_steps.sign_up,
+        }
         held = [] if FAULTS["pause"].capability in missing else services
 
         def plan(file: PurePath) -> str:
-            steps = [f"let {workers} = {self._step(session_steps.begin, file)}"]
-            steps += (f"when {literal(e)} in {workers} {{ pause {names.group(e)} }}" for e in held)
-            steps += [self._step(session_steps.write, file), "heal"]
+            steps: list[str] = []
+            for workers, prepare in rounds.items():
+                steps.append(f"let {workers} = {self._step(prepare, file)}")
+                steps += (
+                    f"when {literal(e)} in {workers} {{ pause {names.group(e)} }}" for e in held
+                )
+                steps += [self._step(session_steps.write, file), "heal"]
             return self._plan([*steps, self._step(session_steps.conclude, file)])
 
         result = self.sessions.run(plan, order)

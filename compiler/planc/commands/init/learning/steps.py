@@ -216,6 +216,15 @@ class Step:
     """The cookies that no response has set. They are sent only if the step fails without them."""
     differences: list[str] = field(default_factory=list)
     """Clauses that say how the request of a plan differs from the recorded one."""
+    later_answers: list[Answer] = field(default_factory=list)
+    """Some responses to its repetitions. The first attempt of a person may have failed."""
+    session: int | None = None
+    """The sign-up or the login whose cookies it had."""
+
+    @property
+    def form(self) -> object:
+        """What it has in common with the same request of another user."""
+        return self.door, self.label, tuple(each.name for each in self.body_slots)
 
     def url_before(self, query: str) -> list[str | Slot]:
         """Return the URL up to a further query, which replaces the fields that it has.
@@ -302,6 +311,14 @@ class Script:
     """The steps that sign up and log in."""
     sign_ups: set[int] = field(default_factory=set)
     """Those whose password a later step sends again."""
+    logins: set[int] = field(default_factory=set)
+    """Those that certainly create no account."""
+    created: set[int] = field(default_factory=set)
+    """Those that created an account in a replay."""
+    visits: set[int] = field(default_factory=set)
+    """Those that a browser sent outside any session."""
+    has_own_accounts: bool = False
+    """Whether each flow signs up and logs in by itself. `account` is then empty."""
     one_time: list[int] = field(default_factory=list)
     """The other steps that succeed only once."""
     repeats: set[int] = field(default_factory=set)
@@ -342,7 +359,33 @@ class Script:
 
     def prerequisites(self, step: Step) -> list[int]:
         """Return the steps that each replay of a step sends before it."""
-        return self.closure(step.needs, without=self.once)
+        found = self.closure(step.needs, without=self.once)
+        if not self.has_own_accounts or step.session is None:
+            return found
+        # A flow has one jar, so the other users go first.
+        own = {None, step.session}
+        others = [e for e in found if self.steps[e].session not in own or e in self.visits - own]
+        return list(dict.fromkeys([*self.closure(others), *found]))
+
+    def begin_visit(self, step: Step) -> None:
+        """Let a sign-up or a login begin without cookies, at the first page that it needs."""
+        pages = [self.steps[e] for e in self.prerequisites(step) if self.steps[e].is_read]
+        givers = (self.steps[each] for each in step.needs if not self.steps[each].is_read)
+        earlier = self.closure(each.index for each in givers)
+        first = next((each for each in pages if each.index not in earlier), step)
+        if step.headers.get("cookie") == []:
+            del step.headers["cookie"]
+        members = (each for each in self.steps if each.index not in self.account)
+        is_shared = first is not step and any(first.index in each.needs for each in members)
+        if first.session is None and (self.has_own_accounts or not is_shared):
+            first.headers.setdefault("cookie", [])
+
+    def author(self, step: Step) -> set[int]:
+        """Return the steps that have given a request its cookies and its tokens."""
+        origins = (e.origin for pieces in step.headers.values() for e in slots_of(pieces))
+        givers = {each.step for each in origins if isinstance(each, Given)}
+        entries = {*self.account, *self.logins, *self.sign_ups}
+        return givers & entries or {each for each in entries if each == step.session}
 
     def subject(self, step: Step) -> int | None:
         """Return the write that creates the record which a step names."""

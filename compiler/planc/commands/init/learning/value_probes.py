@@ -183,7 +183,7 @@ class ValueProbes:
     def _keys_among_route_words(self) -> set[str]:
         """Return the long words in paths that are all the authorization that a request has."""
         found: dict[str, bool] = {}
-        if self._script.account or self._concealment.secrets:
+        if self._script.account or self._script.has_own_accounts or self._concealment.secrets:
             return set()
         for step in self._steps:
             for at, word in enumerate(step.path):

@@ -5,17 +5,14 @@ All writes go through each phase together, because most of the time is spent wai
 
 from __future__ import annotations
 
-import itertools
-import re
 import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
-from urllib.parse import urlsplit
 
-from planc.commands.init.learning.lessons import Acknowledgement, Write
-from planc.commands.init.learning.offers import Page
+from planc.commands.init.learning.acknowledgements import acknowledgement_of
+from planc.commands.init.learning.lessons import Write
 from planc.commands.init.learning.read_back import ReadTrial, keyed_reads
-from planc.commands.init.learning.replay import SUCCESS_FLAGS, Refusal, Replayer, Visit
+from planc.commands.init.learning.replay import Refusal, Replayer, Visit
 from planc.commands.init.learning.steps import Step
 from planc.commands.init.learning.stores.footprints import Replays
 from planc.commands.init.learning.stores.system_stores import Snapshot, SystemStores
@@ -58,8 +55,9 @@ class WriteTrials:
         """Return the steps that create what a write needs, and those that go with the write."""
         steps = self._script.prerequisites(step)
         # A form's token may last only until the next page, and a cart only until the next order.
-        writes = [e for e in steps if not self._script.steps[e].is_read and e not in step.after]
-        first = [each for each in steps if writes and each <= writes[-1]]
+        close = step.after - {step.session}
+        writes = [e for e in steps if not self._script.steps[e].is_read and e not in close]
+        first = steps[: steps.index(writes[-1]) + 1] if writes else []
         return first, [*steps[len(first) :], step.index]
 
     def prepare(self) -> None:
@@ -99,7 +97,7 @@ class WriteTrials:
         assert self._before is not None
         trials = [each for each in self._trials if len(each.done) >= _ENOUGH]
         self.left_out += (
-            (e.step, f"{e.refusal} when repeated") for e in self._trials if e not in trials
+            (e.step, f"when repeated, {e.refusal}") for e in self._trials if e not in trials
         )
         busy = self._settle(lambda: self._look(trials), self._quiet)
         # A read may write too, as to a table of visits. The first replay stays unread until the
@@ -116,7 +114,8 @@ class WriteTrials:
                 tuple(each.numbers[subject] for each in trial.done if subject is not None),
                 is_private,
             )
-            write = Write(step, acknowledgement_of([each.pages[step.index] for each in trial.done]))
+            pages = [each.pages[step.index] for each in trial.done]
+            write = Write(step, acknowledgement_of(self._script, step, pages))
             write.footprint = self._stores.footprint(replays, self._before, trial.early, settled)
             found = [each for read in trial.reads for each in read.results()]
             # An update may move its record to another key.
@@ -151,19 +150,3 @@ class WriteTrials:
             if (now := look()) != last:
                 last, changed, quiet = now, time.monotonic(), then or quiet
         return changed - began
-
-
-def acknowledgement_of(pages: Sequence[Page]) -> Acknowledgement:
-    if not pages[0].is_ok:
-        paths = [urlsplit(each.location).path.split("/") for each in pages]
-        # An id may be the same in all replays, and another one in a fresh system.
-        is_same = (
-            len(set(e)) == 1 and not re.search(r"\d", e[0]) for e in zip(*paths, strict=False)
-        )
-        count = len(list(itertools.takewhile(bool, is_same)))
-        is_whole = all(len(each) == count for each in paths)
-        start = "/".join(paths[0][:count]) + "/" * (not is_whole and count > 0)
-        return Acknowledgement(pages[0].status, start, is_whole)
-    bodies = [each.json if isinstance(each.json, dict) else {} for each in pages]
-    flags = (name for name in SUCCESS_FLAGS if all(each.get(name) is True for each in bodies))
-    return Acknowledgement(flag=next(flags, "") if pages[0].status == 200 else "")

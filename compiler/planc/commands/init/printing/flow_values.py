@@ -11,6 +11,7 @@ from planc.commands.init.learning.steps import (
     Given,
     JarCookie,
     Step,
+    TextPart,
     Unique,
     anchor_of,
     slots_of,
@@ -22,7 +23,7 @@ from planc.commands.init.printing.operation_names import (
     operation_name,
     value_name,
 )
-from planc.commands.init.printing.request_printer import RequestPrinter
+from planc.commands.init.printing.request_printer import RequestPrinter, chosen_match
 from planc.syntax import nodes as n
 from planc.syntax.printer import printed
 from planc.syntax.printer.generated_nodes import call, member, value_node
@@ -39,13 +40,15 @@ class FlowValues:
         self.lesson, self.script, self.draft = lesson, lesson.script, draft
         script = self.script
         self.writes = {each.step.index: each for each in (*lesson.session.writes, *lesson.writes)}
-        ends = [*lesson.checked_steps, *(each.index for each in reads)]
+        ends = [*lesson.checked_steps, *(each.index for each in (*reads, *lesson.preparations))]
         ends += lesson.session.steps if lesson.session.writes else ()
         self.repeated = [script.steps[each] for each in script.closure(ends, without=script.once)]
         self.once = [script.steps[each] for each in script.closure(script.once) if ends]
         if lesson.is_recorded:
             draft.recorded_steps += (*self.once, *self.repeated)
         self._names: dict[Given, str] = {}
+        self._proposals: dict[Given, str] = {}
+        self._flows = [set(script.closure([each])) for each in ends]
         for step in (*self.repeated, *self.once):
             self._name_values(step)
         tokens = (e for step in self.repeated for e in _givens_of(step) if e.step in script.once)
@@ -53,12 +56,14 @@ class FlowValues:
         """The values that the login returns."""
 
     def _name_values(self, step: Step) -> None:
-        related = {*self.script.closure([step.index]), *self.script.once}
+        flows = [*self._flows, {each.index for each in self.once}]
         for slot in step.slots:
             given = slot.origin
             if isinstance(given, Given) and given in _givens_of(step) and given not in self._names:
                 giver = self.script.steps[given.step]
                 name = value_name(slot, giver, is_in_path=slot in slots_of(step.path))
+                self._proposals[given] = name
+                related = set(self.script.once).union(*(e for e in flows if given.step in e))
                 taken = {text for each, text in self._names.items() if each.step in related}
                 qualifiers = [f"of_{noun_of(giver)}"] * (noun_of(giver) not in name)
                 qualifiers.append(f"for_{operation_name(self.script, step)}")
@@ -67,7 +72,10 @@ class FlowValues:
     def name(self, step: Step, value: Value) -> str:
         """Return the name of a value within the operation for a step."""
         if isinstance(value, Given):
-            return self._names[value]
+            # The requests of two users are one operation if its parameters have the same names.
+            is_copy = step.index in self.script.sign_ups | self.script.logins | self.script.repeats
+            is_sole = is_copy and _givens_of(step) == [value]
+            return self._proposals[value] if is_sole else self._names[value]
         main = step.index if step.has_number else self.script.subject(step)
         return "n" if value == main and not step.is_read else self._number_name(value)
 
@@ -110,7 +118,29 @@ class FlowValues:
     def in_result(self, given: Given, result: str = "") -> n.Expr:
         """Return a value of a response, as in `result.note_id`, by default within a flow."""
         giver = self.script.steps[given.step]
-        return self._part(result or self.result_name(giver), given, self.gives(giver))
+        part = self._part(result or self.result_name(giver), given, self.gives(giver))
+        source = self._optional_source(given)
+        return chosen_match(source, part) if source else part
+
+    def _optional_source(self, given: Given) -> TextPart | None:
+        """Another flow may open a list for its token, without the record whose id is sought."""
+        if isinstance(source := given.source, TextPart) and source.anchor is not None:
+            flows = (each for each in self._flows if given.step in each)
+            is_optional = any(source.anchor not in each for each in flows)
+            return source if is_optional and self.gives(self.script.steps[given.step])[1:] else None
+        return None
+
+    def _results(self, step: Step) -> dict[Given, n.Expr]:
+        printer, gives, found = self.printer(step), self.gives(step), {}
+        if step.index in self.script.sign_ups and not gives:
+            others = (e for e in self.repeated if e.form == step.form)
+            gives = next(filter(None, map(self.gives, others)), [])
+        for each in gives:
+            source = self._optional_source(each)
+            found[each] = (
+                printer.matches(step, source) if source else printer.extraction(step, each.source)
+            )
+        return found
 
     def _part(self, result: str, given: Given, returned: Sequence[Given]) -> n.Expr:
         return member(name_node(result), [self._names[given]] if returned[1:] else [])
@@ -144,7 +174,7 @@ class FlowValues:
         """Declare the operation for a step, and return its name, such as `create_note`."""
         names = {each: self.name(step, each) for each in self.parameters(step)}
         parameters = [f"other {name}" if e == step.index else name for e, name in names.items()]
-        values = {e: self.printer(step).extraction(step, e.source) for e in self.gives(step)}
+        values = self._results(step)
         name = operation_name(self.script, step)
         earlier = (e for e in self.repeated if e.index < step.index)
         qualifiers = differences(
@@ -162,7 +192,7 @@ class FlowValues:
             if isinstance(given.source, JarCookie):
                 return call("cookie", given.source.name)
             if given not in self.tokens or is_account:
-                return name_node(self._names[given])
+                return name_node(self.name(step, given))
             return self._part("token", given, self.tokens)
 
         return RequestPrinter(number, value, self._secret)

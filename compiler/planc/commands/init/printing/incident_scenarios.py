@@ -224,7 +224,12 @@ class IncidentScenarios:
         ready = [f"ready({self._names.group(each)})" for each in self._services]
         starts = range(0, len(ready), _READY_PER_LINE)
         conditions = [" and ".join(ready[at : at + _READY_PER_LINE]) for at in starts]
-        return _together([*map(self._eventually, (*conditions, *self._exercise.probes))])
+        # The calls of a client share one jar, which has room for one user at a time.
+        calls = (each for each in self._exercise.probes if not isinstance(each, str))
+        alone = [e for e in calls if e.lesson and e.lesson.empties_jar]
+        others = (each for each in self._exercise.probes if each not in alone)
+        together = _together([*map(self._eventually, (*conditions, *others))])
+        return [*together, *map(self._eventually, alone)]
 
     def _dependency_scenario(self) -> Iterator[Line]:
         if not self._callers:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from planc.commands.init.learning.lessons import Lesson
+from planc.commands.init.learning.lessons import Acknowledgement, Lesson, Write
 from planc.commands.init.learning.steps import Script, Step
 from planc.commands.init.printing.check_printer import CheckPrinter, Readers
 from planc.commands.init.printing.draft import Check, Draft, Probe, Workload
@@ -56,6 +56,12 @@ def add_lesson(
         loads.setdefault((step.door, False), []).append(_Share(name, 1, _CLIENTS))
         rows = " has count(json) > 0" if step.index in lesson.filled else ""
         draft.probes.append(Probe(session.client(step.door).call(name) + rows, lesson, step.index))
+    for step in lesson.preparations:
+        write, name = Write(step, Acknowledgement()), f"{session.operation(step)}_flow"
+        name, count = session.flow(write, name, [], [], keeps=False, pauses=False)
+        call = session.client(step.door).call(name, *["unique_number()"] * count)
+        # A fresh system may refuse it, which matters only if a checked write fails as well.
+        draft.set_up.append(f'{call} has outcome in ["ok", "fail", "unknown"]')
     if lesson.session.writes:
         draft.explored += OverlapPrinter(session, names).lines()
     for (door, is_slow), shares in loads.items():
@@ -64,12 +70,15 @@ def add_lesson(
             # More jobs than a worker can do would pile up, and look like lost ones.
             clients = min(clients, _CLIENTS_WITH_FORMS)
             think = _WORKER_RESERVE * clients * lesson.job_seconds
-        name = names.unique(f"{plan_name(door.service)}_{'jobs' if is_slow else 'traffic'}")
+        owner = "newcomer" if script.has_own_accounts else plan_name(door.service)
+        name = names.unique(f"{owner}_{'jobs' if is_slow else 'traffic'}")
         weights = {each.operation: each.weight for each in shares}
         draft.workloads.append(Workload(name, session.client(door), weights, clients, think))
 
 
 def _clients(script: Script, write: Step) -> int:
+    if script.has_own_accounts:
+        return _CLIENTS  # The password hashes of more would leave no time for other requests.
     steps = [script.steps[each] for each in script.prerequisites(write)]
     if any(not each.is_read for each in steps):
         return _CLIENTS_WITH_CHANGES

@@ -23,7 +23,10 @@ def noun_of(step: Step) -> str:
 def operation_name(script: Script, step: Step) -> str:
     """Return a name of at least two words, because the checkers give a meaning to some verbs."""
     if step.index in script.sign_ups:
-        return "sign_up"
+        is_first = script.has_own_accounts or step.index == min(script.sign_ups)
+        return "sign_up" if is_first else "sign_up_another"
+    if step.index in script.logins and not step.is_read:
+        return "log_in"
     if step.index in script.account and not step.is_read:
         is_login = LOGIN.search(step.route) or step.index == script.account[-1]
         return "log_in" if is_login else f"post_{noun_of(step)}"

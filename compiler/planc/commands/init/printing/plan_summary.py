@@ -60,7 +60,10 @@ def _checked(plan: StackPlan, moments: Collection[Moment]) -> Iterator[str]:
 def _exercised(plan: StackPlan) -> Iterator[str]:
     facts = plan.facts
     for lesson in facts.lessons:
-        if once := [lesson.script.steps[each].label for each in lesson.script.once]:
+        steps = [*(lesson.script.steps[each] for each in lesson.script.once), *lesson.preparations]
+        if once := [
+            each.label for each in steps if each in plan.draft.recorded_steps or facts.entries
+        ]:
             yield f"once in each scenario: {_some(once)}"
     if writes := [each.step.label for e in facts.lessons for each in e.session.writes]:
         yield f"requests that overlap or stop half-way, in the first scenario: {_some(writes)}"

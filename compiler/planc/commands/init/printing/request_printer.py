@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass
+from functools import reduce
 from typing import Any
 
 from planc.commands.init.learning.credentials import MADE_UP
@@ -149,11 +150,18 @@ class RequestPrinter:
             case HeaderPart(field, pattern):
                 header = member(name("headers"), [field])
                 return call("first", call("captures", header, pattern)) if pattern else header
-            case TextPart(pattern, anchor, is_last, is_escaped):
-                found = numbered_text(pattern, (anchor is not None and self.number(anchor)) or "n")
-                whole = call("unescape", text_of(step)) if is_escaped else text_of(step)
-                return call("last" if is_last else "first", call("captures", whole, found))
+            case TextPart():
+                return chosen_match(source, self.matches(step, source))
         raise AssertionError(source)
+
+    def matches(self, step: Step, source: TextPart) -> n.Expr:
+        number = (source.anchor is not None and self.number(source.anchor)) or "n"
+        whole = call("unescape", text_of(step)) if source.is_escaped else text_of(step)
+        return call("captures", whole, numbered_text(source.pattern, number))
+
+
+def chosen_match(source: TextPart, matches: n.Expr) -> n.Expr:
+    return call("last" if source.is_last else "first", matches)
 
 
 def _json_field(step: Step, place: Iterable[str | int]) -> n.Expr:
@@ -174,11 +182,17 @@ def doubt(step: Step, acknowledgement: Acknowledgement) -> n.Expr | None:
     if acknowledgement.redirect:
         end = r"(\?|#|$)" if acknowledgement.is_whole_location else ""
         pattern = re.sub(r"[][.+*?()^$|\\]", r"\\\g<0>", acknowledgement.location) + end
+        # Otherwise `/` would also be found in `/login/`, and `/notes` in `/login?next=/notes`.
+        pattern = f"^(?:[^/]*//[^/]*)?{pattern}"
         # A form that is refused is shown again, or leads elsewhere.
         if acknowledgement.location.strip("/") or end:
             location = binary(member(name("headers"), ["location"]), "or", "")
             return binary(call("count", call("captures", location, pattern)), "==", 0)
         return binary(CODE, "!=", acknowledgement.redirect)
-    if acknowledgement.flag:
-        return binary(optional_field(step, [acknowledgement.flag]), "!=", True)
-    return binary(optional_field(step, ["errors"]), "!=", None) if step.graphql else None
+    doubts = [binary(CODE, "!=", acknowledgement.status)] if acknowledgement.status else []
+    for sign in acknowledgement.signs:
+        op = "==" if sign.value is None else "!="
+        doubts.append(binary(optional_field(step, sign.place), op, sign.value))
+    if acknowledgement.phrase:
+        doubts.append(binary(binary(acknowledgement.phrase, "in", name("text")), "==", False))
+    return reduce(lambda left, right: binary(left, "or", right), doubts) if doubts else None

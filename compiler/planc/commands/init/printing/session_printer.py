@@ -36,7 +36,8 @@ class SessionPrinter(FlowValues):
     def client(self, door: Door) -> Client:
         if door not in self._clients:
             names, steps = self._stack_names, [e for e in self.repeated if e.door == door]
-            name = names.unique(f"{plan_name(door.service)}_client")
+            role = "newcomer" if self.script.has_own_accounts else "client"
+            name = names.unique(f"{plan_name(door.service)}_{role}")
             self._clients[door] = client = new_client(self, name, steps, names)
             timeout = min(max(_MIN_TIMEOUT, math.ceil(4 * self.lesson.slowest)), _MAX_TIMEOUT)
             if self._login or self.lesson.has_cookies:
@@ -57,7 +58,7 @@ class SessionPrinter(FlowValues):
             for step in (e for e in steps if name in e.headers or not e.is_read):
                 origins = [each.origin for each in slots_of(step.headers.get(name, ()))]
                 is_own = any(isinstance(e, Unique) or e in self.parameters(step) for e in origins)
-                is_shared = name in step.headers and not is_own and name != "content-type"
+                is_shared = step.headers.get(name) and not is_own and name != "content-type"
                 text = self.printer(step).text(step.headers[name]) if is_shared else None
                 found.setdefault(name, set()).add(text)
         return {k: text for k, texts in found.items() if len(texts) == 1 and (text := texts.pop())}
@@ -67,9 +68,17 @@ class SessionPrinter(FlowValues):
 
     def operation(self, step: Step) -> str:
         """Declare the operation for a step, and return its name."""
-        write, action = self.writes.get(step.index), self.action(step)
+        write, action = self._checked_like(step) or self.writes.get(step.index), self.action(step)
         unknown = doubt(step, write.acknowledgement) if write else None
         return self.declare(self.client(step.door), step, action, unknown_when=unknown)
+
+    def _checked_like(self, step: Step) -> Write | None:
+        """A second user's sign-up is another step, but the same operation."""
+        is_copy = step.index in self.script.sign_ups | self.script.repeats
+        writes = self.lesson.writes
+        return next(
+            (e for e in writes if e.step is step or (is_copy and e.step.form == step.form)), None
+        )
 
     def flow(
         self,
@@ -94,7 +103,7 @@ class SessionPrinter(FlowValues):
         lines = []
         for step in steps:
             # The checks of a write must not see the records that a flow goes on to change.
-            role = " as setup" if self.writes.get(step.index) in self.lesson.writes else ""
+            role = " as setup" if self._checked_like(step) else ""
             lines.append(self.call_step(step, self.operation(step), last) + role)
         is_late = any(self.writes[e.index].is_late for e in steps if e.index in self.writes)
         pause = _AFTER_JOB if is_late else _PAUSE

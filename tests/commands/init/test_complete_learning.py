@@ -1,0 +1,249 @@
+"""Each recorded write is checked, or is named with its true reason."""
+
+from __future__ import annotations
+
+import json
+import re
+import shutil
+import sqlite3
+from pathlib import Path
+from urllib.parse import quote
+
+import pytest
+from tests.commands.init import member_club
+from tests.commands.init.member_club import PASSWORD, Club, use
+from tests.commands.init.recorded_shop import Shop
+from tests.commands.init.test_init_command import planc, require_sandbox
+from tests.commands.init.test_learning import DOOR, Person, basic, learned, sender
+
+from planc.commands.init.learning import learner, offers, replay, write_trials
+from planc.commands.init.learning.acknowledgements import acknowledgement_of, is_accepted
+from planc.commands.init.learning.binding import script_of
+from planc.commands.init.learning.credentials import Credentials
+from planc.commands.init.learning.offers import Page
+from planc.commands.init.learning.stores.footprints import Reader
+from planc.commands.init.learning.stores.sql_store import SqlStore
+from planc.commands.init.learning.stores.sqlite_store import SqliteStore
+from planc.commands.init.learning.stores.system_stores import SystemStores
+from planc.commands.init.printing.plan_summary import summary_lines
+from planc.commands.init.printing.request_printer import doubt
+from planc.commands.init.printing.stack_plan import StackPlan
+from planc.commands.init.recording.exchanges import Answer, Exchange, SentRequest
+from planc.commands.init.starting.stack_facts import StackFacts
+from planc.syntax.printer import printed
+from planc_formats.compose.loader import load_stack
+
+WRITES = ["join", "members/{id}/follow", "posts", "posts/delete", "posts/import", "profile"]
+
+
+@pytest.fixture(autouse=True)
+def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(write_trials, "_QUIET_SECONDS", 0)
+    monkeypatch.setattr(replay, "_QUEUED_SECONDS", 0)
+    monkeypatch.setattr(learner, "_BURST", 10)
+    Path("compose.yaml").write_text("services: {web: {image: x}}\n")
+
+
+class OpenDatabase(SqliteStore):
+    def __init__(self, database: sqlite3.Connection) -> None:
+        SqlStore.__init__(self, Reader("web", "tables", 'sql "sqlite3"'))
+        self._connect = lambda: database
+
+
+def club_plan(style: str, *, logs_in: bool) -> StackPlan:
+    person, club, stores = Person(), Club(), SystemStores({})
+    person.send = sender(Club())
+
+    def record(method, path, headers, body):
+        person.headers = {}
+        answer = person(method, path, body, **headers)
+        return answer.status, answer.headers, answer.text
+
+    use(record, style, logs_in=logs_in)
+    stores._add("club", OpenDatabase(club.database), None, None)
+
+    def concluded(one: learner.Learner) -> learner.Learner:
+        one.prepare(stores, has_worker=False)
+        one.send(is_held=False)
+        one.conclude()
+        return one
+
+    shared = concluded(learner.Learner(person.exchanges, sender(club), lambda: frozenset, []))
+    lessons = [shared.lesson, concluded(shared.with_own_accounts()).lesson]
+    return StackPlan(load_stack(".", ["compose.yaml"]), StackFacts(True, lessons))
+
+
+@pytest.mark.parametrize("logs_in", [True, False])
+@pytest.mark.parametrize("style", ["tokens", "forms"])
+def test_the_writes_of_two_users_are_checked_and_no_login_signs_up(
+    style: str, logs_in: bool
+) -> None:
+    plan = club_plan(style, logs_in=logs_in)
+    text = "\n".join([*map(str, plan.trial_lines('use "compose.yaml"')), *summary_lines(plan)])
+
+    assert sorted(e.step.route.removeprefix("/api")[1:] for e in plan.facts.writes) == WRITES, text
+    assert [each.left_out for each in plan.facts.lessons] == [[], []]
+    assert not re.search(f"annabel|benedict|Older|{PASSWORD}|env[.]", text)
+    assert len(re.findall(r"sign_up\w*\(.*other n\) POST", text)) == 1
+    assert bool(re.search(r"together \{[^}]*call web_newcomer", text)) == (style == "tokens")
+    assert ("auth once" in text) == logs_in
+    assert not re.search(r"open_session\(\) flow [^}]*sign_up", text)
+
+
+@pytest.mark.system
+@pytest.mark.parametrize("style", ["forms", pytest.param("tokens", marks=pytest.mark.nightly)])
+def test_the_plan_for_two_users_passes_its_trial(style: str, tmp_path: Path) -> None:
+    """The service also needs PORT, which its command does not mention."""
+    (root := tmp_path / "club").mkdir()
+    require_sandbox(root)
+    shutil.copy(member_club.__file__, root)
+    command = "python3 member_club.py"
+
+    status, output = planc(root, "init", "--command", command, "--record", f"{command} use {style}")
+
+    checked = re.search(r"(?s)each acknowledged\n(.*?)\n\S", output)[1]
+    assert (status, sorted(re.findall(r"(?m)^  POST (?:/api)?/(\S+)", checked))) == (0, WRITES), (
+        output
+    )
+    assert "inconclusive" not in output
+
+
+def script_for(body: object, answer: Answer):
+    request = SentRequest("POST", "/rpc", (), json.dumps(body).encode())
+    return script_of([Exchange(DOOR, request, answer)], [], Credentials({}))
+
+
+@pytest.mark.parametrize(
+    ("success", "failure", "condition"),
+    [
+        ('{"id": 1, "result": N}', '{"id": 1, "error": {"code": 3}}', "json.result == none"),
+        ('{"gut": true}', '{"gut": false}', "json.gut != true"),
+        ('{"ret": "ok"}', '{"ret": "no", "why": "down"}', 'json.ret != "ok"'),
+        ('{"data": {"add": {"id": N}}}', '{"data": {"add": null}}', "json.data.add.id == none"),
+        ('[{"result": N}]', '[{"error": "down"}]', "json[0].result == none"),
+        ('{"rc": 0, "row": N}', '{"rc": 9, "row": null}', "json.rc != 0 or json.row == none"),
+        ("{}", '{"fehler": "down"}', 'code != 200 or "{{}}" in text == false'),
+    ],
+)
+def test_only_a_response_like_the_successful_ones_acknowledges(
+    success: str, failure: str, condition: str
+) -> None:
+    recorded, *replays = (Answer(200, (), success.replace("N", each)) for each in "1234")
+    script = script_for({"id": 1, "params": {"title": "green tea"}}, recorded)
+    step, pages = script.steps[0], [Page(each) for each in replays]
+
+    found = printed(doubt(step, acknowledgement_of(script, step, pages)))
+
+    assert re.sub(r"[()]| or none", "", found) == condition
+    assert is_accepted(step, pages[0])
+    assert not is_accepted(step, Page(Answer(200, (), failure)))
+
+
+def form(action: str, token: str) -> str:
+    return f'<form action="{action}"><input type="hidden" name="t" value="{token}"></form>'
+
+
+PAGES = {
+    "second form": lambda token: form("/language", "other") + form("/posts", token),
+    "script": lambda token: f'<script>app = {{"t": "{token}"}}</script>'.replace("/", r"\/"),
+    "attribute": lambda token: f'<p data-page="{{&quot;t&quot;:&quot;{token}&quot;}}">',
+    "second link": lambda token: (
+        f'<a href="/a?t=other"><a href="/b?t={quote(token, safe="")}&x=1">'
+    ),
+    "link in JSON": lambda token: json.dumps({"next": f"/b?t={quote(token, safe='')}"}),
+}
+
+
+@pytest.mark.parametrize("place", PAGES)
+@pytest.mark.parametrize("recorded", ["9fK2mQ7xL0pZ4vB8", "9fK2/Q7x+0pZ4vB="])
+def test_a_token_is_found_whatever_characters_the_next_one_has(place: str, recorded: str) -> None:
+    first, second = (Page(Answer(200, (), PAGES[place](e))) for e in (recorded, "/a7+Qw3e5R1t9Y=="))
+
+    assert second.read(next(first.offers(recorded, "t", "", ())).source, {}) == "/a7+Qw3e5R1t9Y=="
+
+
+def test_a_wrapped_value_gets_the_line_ends_of_a_browser() -> None:
+    page = Page(Answer(200, (), form("/", "dDwtMTA4\nMzE0MjEw")))
+
+    assert next(page.offers("dDwtMTA4\r\nMzE0MjEw", "t", "", ())).source.has_lines
+
+
+def test_a_page_is_parsed_once(monkeypatch: pytest.MonkeyPatch) -> None:
+    parsed, parse, person = [], offers.field_value, Person()
+    monkeypatch.setattr(offers, "field_value", lambda *given: parsed.append(1) or parse(*given))
+    for _ in range(40):
+        person.submit("/login", "/login", user="admin")
+
+    script_of(person.exchanges, [], Credentials({}))
+
+    assert len(parsed) == 40
+
+
+@pytest.mark.parametrize(
+    ("body", "is_read"),
+    [
+        ({"query": "fragment F on A { id } query { a { ...F } }"}, True),
+        ({"query": "fragment F on A { id } mutation { add { ...F } }"}, False),
+        ([{"query": "{ a }"}, {"query": "query { b }"}], True),
+        ([{"query": "{ a }"}, {"query": "mutation { add }"}], False),
+    ],
+)
+def test_graphql_without_a_mutation_is_a_read(body: object, is_read: bool) -> None:
+    assert script_for(body, Answer(200)).steps[0].is_read == is_read
+
+
+@pytest.mark.parametrize("is_single", [False, True])
+@pytest.mark.parametrize("fields", [{}, {"theme": "Weekly chores"}])
+def test_an_unchecked_write_that_others_need_is_sent(
+    fields: dict[str, str], is_single: bool
+) -> None:
+    class Closed(Shop):
+        is_open = False
+
+        def api(self, method, path, headers, body):
+            if path == "open" and body == fields and not (is_single and self.is_open):
+                self.is_open = True
+                return 201, {}
+            return super().api(method, path, headers, body) if self.is_open else (400, {})
+
+    person = Person()
+    person.send = sender(Closed())
+    person.api("POST", "open", fields)
+    basic(person)
+    plan = learned(person.exchanges, Closed())
+
+    assert len(plan.facts.writes) == 4
+    assert "POST /api/open" in [each.label for each in plan.draft.recorded_steps]
+
+
+def test_a_reason_quotes_the_response_without_recorded_values() -> None:
+    class Full(Shop):
+        def api(self, method, path, headers, body):
+            return 422, {"why": f"no room for {headers['x-key']}"}
+
+    person = Person()
+    person.headers["x-key"] = "walnut"
+    basic(person)
+
+    reason = learned(person.exchanges, Full()).facts.lessons[0].left_out[0][1]
+
+    assert reason == 'it got 422 instead of 201; the response: {"why": "no room for ***"}'
+
+
+def test_a_media_type_and_the_mark_of_a_script_are_no_secrets() -> None:
+    kind = "application/vnd.ms-excel.sheet.macroEnabled.12"
+
+    class Strict(Shop):
+        def api(self, method, path, headers, body):
+            is_known = (headers["x-requested-with"], headers["x-as"]) == ("XMLHttpRequest", kind)
+            return super().api(method, path, headers, body) if is_known else (403, {})
+
+    person = Person()
+    person.headers = {"x-requested-with": "XMLHttpRequest", "x-as": kind}
+    basic(person)
+
+    assert set(learned(person.exchanges, Strict()).draft.variables) == {
+        "RECORDED_USER",
+        "APP_PASSWORD",
+    }
