@@ -74,7 +74,6 @@ from planc_runtime.linux.netns.network import TESTER
 from planc_runtime.linux.process.child_crash_evidence import confirm_crash
 from planc_runtime.linux.process.procfs import Process
 from planc_vocabulary.disk_outcomes import ChosenOutcome
-from planc_vocabulary.io_steps import AT_STEP
 
 _FIRST_PORT = 20000
 """The first port to assign if a plan requests any port. Each node has its own port space."""
@@ -155,7 +154,7 @@ class DockerWorld(InterceptedWorld):
         directory = self._settings.directory
         faults = interception_needs.supported(self._settings.faults, self.capabilities)
         self._open_watches(faults, self.now, directory)
-        if AT_STEP in faults:
+        if self._steps or self._statements:
             self.host(TESTER)
         self._instrumentation = Instrumentation(
             self._engine,

@@ -55,7 +55,6 @@ from planc_runtime.linux.proxy.network import RedirectNetwork
 from planc_runtime.linux.proxy.route_resolver import PROXY_OCTET
 from planc_runtime.linux.supervisor.client import SupervisorClient
 from planc_vocabulary.disk_outcomes import ChosenOutcome
-from planc_vocabulary.io_steps import AT_STEP
 
 if TYPE_CHECKING:
     from planc_runtime.backends.local.sandbox import LocalSandbox
@@ -103,7 +102,7 @@ class LocalWorld(InterceptedWorld):
         self._started_at = self._loop.time()
         self._faults = interception_needs.supported(settings.faults, self.capabilities)
         self._open_watches(self._faults, self.now, settings.directory)
-        if AT_STEP in self._faults:
+        if self._steps or self._statements:
             self.host(TESTER)
 
     @classmethod

@@ -170,6 +170,7 @@ def test_postgres(backend: str, faults: set[str]) -> None:
         await system.begin_watch("db")
 
         await system.as_client(query_as_planc(address))
+        await query_as_planc(address)
         await system.do(prepared)
         assert system.watch.statements[0].sql == "delete from jars where id = $1"
         await system.do(prepared.replace("a.", "b."))
