@@ -67,6 +67,13 @@ create table blobs (id KEY, content BYTES);
 create table seeded (id KEY, title WORD);
 create table seeded_names (id WORD primary key, title WORD)UNNUMBERED;
 create table seeded_parts (id WORD primary key, name_id WORD)UNNUMBERED;
+create table auditions (id KEY, body WORD);
+create table food_logs (id KEY, data JSON);
+create table queue_tickets (id KEY, message WORD);
+create table walk_logs (id KEY, order_id integer);
+create table trail (id KEY, what WORD);
+create table polls (id KEY, question WORD, votes integer);
+create table old_polls (entry KEY, id integer, question WORD, votes integer);
 create table digits (d integer);
 insert into digits values (0), (1), (2), (3), (4), (5), (6), (7), (8), (9);
 insert into seeded (title) select 'old' from digits a, digits b, digits c, digits d;
@@ -153,6 +160,35 @@ SQL = {
         """insert into tasks (title) values ('wash#N'); insert into tags (name) values ('home#N');
         insert into task_tags select max(tasks.id), max(tags.id) from tasks, tags""",
     ),
+    "name with a part of a log's": Case(
+        ["a row in auditions"], "insert into auditions (body) values ('tea#N')"
+    ),
+    "name of a log": Case(
+        ["a row in food_logs"], """insert into food_logs (data) values ('{"dish": "tea#N"}')"""
+    ),
+    "name of a queue, and a text of its own": Case(
+        ["a row in tags", "a row in queue_tickets"],
+        """insert into queue_tickets (message) values ('tea#N');
+        insert into tags (name) values ('home#N')""",
+    ),
+    "name of a log, and the only effect": Case(
+        ["subject a row in walk_logs"],
+        "insert into walk_logs (order_id) select id from orders where item = 'tea#S'",
+        subject=_ORDER,
+    ),
+    "remark in a log": Case(
+        ["a row in audit_entries", "subject a row in orders where done is TRUE"],
+        f"""insert into audit_entries (message) values ('because#N');
+        update orders set done = true, {_OF_SUBJECT}""",
+        subject=_ORDER,
+    ),
+    "copies with any name": Case(
+        ["a row in polls"],
+        """insert into polls (question, votes) values ('tea#N', 0);
+        insert into old_polls (id, question, votes) select * from polls where question = 'tea#N';
+        insert into trail (what) values ('user 1 added tea#N')""",
+        left_out=("old_polls", "trail"),
+    ),
     "reserved words": Case(["a row in order"], """insert into "order" values ('tea#N', 1)"""),
     "random suffix": Case(["a row in pages"], "insert into pages (slug) values ('tea#N-#R')"),
     "date": Case(["a row in pages"], "insert into pages (slug) values ('2031-05-04/tea#N')"),
@@ -179,6 +215,8 @@ SQL = {
 }
 POSTGRES_SCHEMA = """; create schema "Billing";
 create table "Billing".bills (id serial, names text[]);
+create table vehicles (id serial primary key);
+create table cars (plate text) inherits (vehicles);
 create unlogged table scratch (item text);
 create table parts (item text) partition by hash (item);
 create table parts_0 partition of parts for values with (modulus 1, remainder 0)"""
@@ -194,6 +232,14 @@ SPECIAL = {
         ["a row in pages"],
         "insert into pages (slug) values ('tea#N'); insert into finder values ('tea#N')",
         left_out=("finder_content", "finder_data"),
+    ),
+}
+INDIRECT = {
+    "postgres": Case(["a row in cars"], "insert into cars (plate) values ('tea#N')"),
+    "sqlite": Case(
+        ["a row in finder_content"],
+        "insert into finder values ('tea#N')",
+        left_out=("finder_data",),
     ),
 }
 
@@ -213,7 +259,9 @@ MONGODB = {
         _mongo(
             "insert_one", "orders", {"_id": "$#O", "lines": [{"item": "tea#N"}], "status": "new"}
         )
-        + _mongo("insert_one", "codes", {"item": "tea#N"}),
+        + _mongo(
+            "update_one", "codes", {"item": "tea#N"}, {"$currentDate": {"created": True}}, True
+        ),
         _mongo("update_one", "orders", {"_id": "$#O"}, {"$set": {"status": "shipped"}})
         + _mongo("insert_one", "payments", {"order": "#O"}),
         left_out=("codes",),
@@ -232,7 +280,7 @@ MONGODB = {
     ),
     "soft delete": Case(
         ["subject no a document in orders where deletedAt is null"],
-        _mongo("update_one", "orders", {"item": "tea#S"}, {"$set": {"deletedAt": "#R"}}),
+        _mongo("update_one", "orders", {"item": "tea#S"}, {"$currentDate": {"deletedAt": True}}),
         subject=_DOCUMENT,
     ),
     "counter": Case(
@@ -269,7 +317,7 @@ REDIS = {
 
 
 def cases_of(kind: str) -> dict[str, Case]:
-    special = {"special": SPECIAL[kind]} if kind in SPECIAL else {}
+    special = {"special": SPECIAL[kind], "indirect": INDIRECT[kind]} if kind in SPECIAL else {}
     return {"mongodb": MONGODB, "redis": REDIS}.get(kind, SQL) | special
 
 
@@ -402,6 +450,7 @@ def _mongodb_application(node: Any) -> Callable[[str], None]:
         getattr(database[call[1]], call[0])(*call[2:])
 
     database = MongoClient(node.host, directConnection=True)["shop"]
+    database.orders.create_index("deletedAt", expireAfterSeconds=999)
     database.codes.create_index("created", expireAfterSeconds=999)
     database.seeded.insert_many({"title": "old"} for _ in range(10_000))
     return send

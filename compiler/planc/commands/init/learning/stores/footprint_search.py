@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
 from planc.commands.init.learning.stores import passing_rows, row_states
@@ -45,21 +45,32 @@ class FootprintSearch:
         self._stores = stores
         self._before, self._early, self._settled = before, early, settled
         self._job_states = job_states
-        self._left_out: dict[str, None] = {}
+        self._left_out: dict[str, Table | None] = {}
+        """Each phrase, with its table if it is about a whole one."""
+        self._checked: set[Table] = set()
+        self._is_only_effect = False
+        """Whether the write has left nothing but rows that are linked to the record it names."""
         self._is_private = Replays().is_private
 
     def footprint(self, replays: Replays) -> Footprint:
         self._is_private = replays.is_private
         for serial in self._settled.unread | self._before.unread:
             self._left_out[f"{self._stores[serial].service} (it did not answer)"] = None
-        marks = self._marks(self._of_own(replays.own), replays.own) if replays.own else []
-        if replays.subject and not marks:
+        own = list(self._of_own(replays.own)) if replays.own else []
+        marks = self._marks(own, replays.own)
+        # The text may be only a remark in a log, beside a change of the record that it names.
+        is_doubtful = all(passing_rows.reason_against(e.selection.table, ()) for e in own)
+        if replays.subject and (is_doubtful or not marks):
             found = self._marks(self._of_subject(replays.subject), replays.subject)
-            marks = [replace(each, is_of_subject=True) for each in found]
+            if not (found or marks):
+                self._is_only_effect = True
+                found = self._marks(self._of_subject(replays.subject), replays.subject)
+            marks += (replace(each, is_of_subject=True) for each in found)
         # Late marks have precedence, because they show a lost job.
         marks[1:] = sorted(marks[1:], key=lambda each: not each.is_late)
         beyond = [f"{e.description} (beyond the first {MAX_MARKS})" for e in marks[MAX_MARKS:]]
-        return Footprint(marks[:MAX_MARKS], [*self._left_out, *beyond])
+        left_out = (each for each, table in self._left_out.items() if table not in self._checked)
+        return Footprint(marks[:MAX_MARKS], [*left_out, *beyond])
 
     def _of_own(self, numbers: Sequence[int]) -> Iterator[_Finding]:
         anchors = self._anchors(self._settled, numbers)
@@ -101,6 +112,7 @@ class FootprintSearch:
         anchors = self._anchors(self._before, numbers)
         tables = {each.table for each in anchors}
         # After a deletion, a log may be the only table with the number, and look like the record.
+        tables.update(filter(None, self._left_out.values()))
         anchors += (
             each
             for each in self._anchors(self._settled, numbers)
@@ -154,12 +166,18 @@ class FootprintSearch:
         found = []
         for table, anchor in anchors_of(snapshot, numbers, self._is_private).items():
             if anchor is None:
-                self._leave_out(table, passing_rows.reason_against(table, ()) or _UNSTABLE)
+                self._leave_out(table, table.passing or _UNSTABLE)
             elif table.store not in self._settled.unread | self._before.unread:
                 found.append(anchor)
-        reasons = passing_rows.reasons_against(found, snapshot, numbers[0])
-        found = [each for each in found if each.table not in reasons]
         found.sort(key=lambda each: self._rank(each, snapshot, numbers))
+        reasons: dict[Table, str] = {}
+        # A copy in a cache says nothing about which table has the record.
+        for rivals in (found, [e for e in found if not self._stores[e.table.store].is_secondary]):
+            reasons |= dict.fromkeys((each.table for each in rivals), "")
+            reasons |= passing_rows.reasons_against(
+                rivals, snapshot, numbers[0], lambda each: self._is_late(Selection(each), numbers)
+            )
+        found = [each for each in found if not reasons[each.table]]
         record = next(iter(found), None)
         if record and self._is_partial and self._stores[record.table.store].is_secondary:
             record = None
@@ -223,7 +241,9 @@ class FootprintSearch:
                 ends = self._rows(selection, snapshot, numbers)
                 if link.target in seen or _is_shared(ends):
                     continue
-                reason = passing_rows.reason_against(link.target, ends[0])
+                reason = passing_rows.reason_against(
+                    link.target, ends[0], is_only_effect=self._is_only_effect
+                )
                 if reason := reason or _UNSTABLE * (len(set(map(len, ends))) > 1):
                     self._leave_out(link.target, reason)
                 else:
@@ -231,13 +251,18 @@ class FootprintSearch:
                     found.append(selection)
         return found
 
-    def _marks(self, findings: Iterator[_Finding], numbers: Sequence[int]) -> list[Mark]:
+    def _marks(self, findings: Iterable[_Finding], numbers: Sequence[int]) -> list[Mark]:
         found = []
         for finding in findings:
             selection, store = finding.selection, self._stores[finding.selection.table.store]
+            part = "the status of " if selection.condition else ""
             can_count = selection.times == 1 or not selection.anchor.is_part
             if not can_count or (queries := store.queries(selection)) is None:
-                self._leave_out(selection.table, "no query of a plan can select it")
+                self._leave_out(selection.table, "no query of a plan can select it", part)
+                continue
+            stored = selection.rows(self._settled, numbers[0])
+            if reason := passing_rows.certain_reason(selection.table, stored):
+                self._leave_out(selection.table, reason, part)
                 continue
             rows = f"a {store.noun}" if selection.times == 1 else f"{selection.times} {store.noun}s"
             where = f" where {selection.condition.phrase}" if selection.condition else ""
@@ -250,6 +275,7 @@ class FootprintSearch:
                 is_late=finding.is_job or self._is_late(selection, numbers),
             )
             found.append(mark)
+            self._checked.add(selection.table)
         return found
 
     def _is_late(self, selection: Selection, numbers: Sequence[int]) -> bool:
@@ -270,7 +296,7 @@ class FootprintSearch:
     def _leave_out(self, table: Table, reason: str, part: str = "") -> None:
         service = self._stores[table.store].service
         name = f"the keys that match `{table.name}`" if table.is_pattern else table.name
-        self._left_out[printable(f"{part}{name} in {service} ({reason})")] = None
+        self._left_out[printable(f"{part}{name} in {service} ({reason})")] = None if part else table
 
 
 def _is_shared(rows: Sequence[Sequence[Row]]) -> bool:

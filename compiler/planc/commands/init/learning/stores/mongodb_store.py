@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from contextlib import suppress
+from typing import Any
 
 from pymongo import DESCENDING
 from pymongo.errors import OperationFailure, PyMongoError
@@ -33,7 +34,6 @@ class MongodbStore(Store):
         super().__init__(server.service)
         self._server, self._login, self._database = server, login, database
         self._connection: Connection | None = None
-        self._tables: dict[str, Table] = {}
         self._seeds: dict[str, int] | None = None
         """The number of documents that each collection had at first."""
 
@@ -80,11 +80,23 @@ class MongodbStore(Store):
             # The natural order is that of insertion. The margin makes up for deletions.
             with suppress(OperationFailure):
                 latest = list(collection.find(sort=[("$natural", DESCENDING)], limit=added + SMALL))
-                if latest and name not in self._tables:
-                    settings = (options[name], *collection.list_indexes())
-                    expires = any("expireAfterSeconds" in each for each in settings)
-                    passing = "its documents expire" * expires
-                    passing = passing or "it is capped" * bool(options[name].get("capped"))
-                    self._tables[name] = Table(self.serial, "", name, passing, key=("_id",))
-                found += (Row(self._tables[name], plain(each)) for each in reversed(latest))
+                passing = "its documents expire" * ("expireAfterSeconds" in options[name])
+                passing = passing or "it is capped" * bool(options[name].get("capped"))
+                table = Table(self.serial, "", name, passing, key=("_id",))
+                expiring = _expiring(collection, [e.get("_id") for e in latest]) if latest else ()
+                found += (
+                    Row(table, plain(e), repr(e.get("_id")) in expiring) for e in reversed(latest)
+                )
         return found
+
+
+def _expiring(collection: Any, ids: list[Any]) -> set[str]:
+    """Return the ids that a TTL index covers. It skips documents without a date in its field."""
+    covered = [
+        {"$and": [{field: {"$type": "date"}}, index.get("partialFilterExpression", {})]}
+        for index in collection.list_indexes()
+        if "expireAfterSeconds" in index
+        for field in index["key"]
+    ]
+    found = collection.find({"_id": {"$in": ids}, "$or": covered}, ["_id"]) if covered else ()
+    return {repr(each["_id"]) for each in found}

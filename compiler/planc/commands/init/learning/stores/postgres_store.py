@@ -29,8 +29,13 @@ join pg_attribute a on a.attrelid = t.oid and a.attnum > 0 and not a.attisdroppe
 {}
 where t.relkind in ('r', 'p') and t.relpersistence <> 't'
 and s.nspname !~ '^(pg_|information_schema$|_timescaledb)'
-and t.oid not in (select inhrelid from pg_inherits)
+and exists (select from pg_attribute where attrelid = t.oid and attnum > 0 and attinhcount = 0
+  and not attisdropped) and not row_security_active(t.oid)
 and has_schema_privilege(s.oid, 'usage') and has_table_privilege(t.oid, 'select')"""
+"""A table without a column of its own, such as a partition, is read through its parent."""
+_FORBIDDEN = """select relname from pg_stat_user_tables where schemaname !~ '^(pg_|_timescaledb)'
+and relid not in (select inhrelid from pg_inherits)
+and (row_security_active(relid) or not has_table_privilege(relid, 'select')) order by 1"""
 _VERSION = "select count(*), sum(t.oid::bigint) " + _TABLES.format("")
 _COLUMNS = """select t.oid, s.nspname, t.relname, t.relpersistence = 'u', a.attname, y.typname,
 y.typcategory::text, pg_get_expr(d.adbin, d.adrelid) {} order by t.oid, a.attnum""".format(
@@ -79,7 +84,8 @@ class PostgresStore(SqlStore):
             if type_name not in _DERIVED_TYPES:
                 columns[oid][column] = Column(kind, default, type_name)
         if not names and self._fetch("select 1 from pg_stat_user_tables limit 1"):
-            raise RefusedLogin("the user may read none of its tables")
+            raise RefusedLogin("the user may read none of its tables in full")
+        self.forbidden = [name for (name,) in self._fetch(_FORBIDDEN)]
         keys, foreign_keys = {}, defaultdict(list)
         for oid, parent, own, targets in self._fetch(_KEYS):
             if not parent:

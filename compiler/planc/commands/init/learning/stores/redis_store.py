@@ -8,7 +8,6 @@ from contextlib import closing, suppress
 
 from planc.commands.init.learning.stores.footprints import Query
 from planc.commands.init.learning.stores.library_queries import library_queries
-from planc.commands.init.learning.stores.passing_rows import QUEUE
 from planc.commands.init.learning.stores.selections import Selection
 from planc.commands.init.learning.stores.store import Store
 from planc.commands.init.learning.stores.tables import SMALL, ForeignKey, Row, Table, words_of
@@ -19,8 +18,11 @@ from planc_vocabulary.products import REDIS
 _ID = re.compile(r"([a-z]{3,}[_.-])?(?:.*[\d*].*|(?=.*[A-Z].*[A-Z])(?=.*[a-z]).{5,}|[A-Za-z]{20,})")
 _TRIMMED = {"recent", "latest", "last", "feed", "timeline", "top"}
 _VERSION = re.compile(r"v\d")
-_QUEUES = re.compile(r"\{?(bull|bullmq|bq|rq|arq|saq|machinery|horizon|unacked\w*)[:}]|unacked")
-"""The starts of the keys of job libraries whose names are too short to tell by themselves."""
+_QUEUES = re.compile(
+    r"\{?(bull|bullmq|bq|rq|arq|saq|machinery|horizon|asynq|resque|dramatiq)[:}]"
+    r"|unacked|celery-task|_kombu|huey\."
+)
+"""The namespaces that job libraries reserve."""
 
 
 def stores_of(server: Server, login: Login) -> dict[str, Store]:
@@ -107,9 +109,10 @@ class RedisStore(Store):
 
     def _table_of(self, key: Key, schema: str) -> Table:
         pattern = _pattern_of(key.name)
-        passing = "its keys expire" * key.expires or QUEUE * bool(_QUEUES.match(key.name))
+        passing = "its keys expire" * key.expires or "a job library owns it" * bool(
+            _QUEUES.match(key.name)
+        )
         passing = passing or "the server evicts keys" * self._evicts
-        passing = passing or "it may be trimmed" * bool(_TRIMMED & set(words_of(pattern)))
         has_id, is_one = "*" in pattern, isinstance(key.content, str) or key.type == "hash"
         # `order:17:payment` belongs to `order:17`.
         parent = pattern[: pattern.rfind("*") + 1]
@@ -128,6 +131,7 @@ class RedisStore(Store):
             key=identity,
             foreign_keys=links,
             is_pattern=has_id,
+            doubt="its name suggests a trimmed copy" * bool(_TRIMMED & set(words_of(pattern))),
         )
 
 

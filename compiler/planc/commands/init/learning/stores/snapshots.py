@@ -144,7 +144,9 @@ class Snapshot:
             shares = Counter(row for rows in reached.values() for row in rows)
             reached = {n: {e for e in rows if shares[e] == 1} for n, rows in reached.items()}
         rows = found.union(*reached.values())
-        return self.unread, Counter((e.table, e.text) for e in rows if not e.table.passing)
+        return self.unread, Counter(
+            (e.table, e.text) for e in rows if not (e.table.passing or e.expires)
+        )
 
     def _neighbours(self, rows: Iterable[Row]) -> set[Row]:
         return {e for row in rows for link in self.links_of(row) for e in self.follow(link, row)}

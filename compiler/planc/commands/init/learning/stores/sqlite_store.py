@@ -11,15 +11,15 @@ from pathlib import PurePosixPath
 from typing import Any
 
 from planc.commands.init.learning.stores.footprints import Reader
-from planc.commands.init.learning.stores.passing_rows import SEARCH_INDEX
 from planc.commands.init.learning.stores.sql_store import SqlStore, json_path
 from planc.commands.init.learning.stores.tables import Column, ForeignKey, Kind, Place, Row, Table
 from planc.syntax.printer import literal, printed
 from planc.syntax.printer.generated_nodes import text, verbatim
 from planc_libraries import sqlite_copy
 from planc_runtime.databases.servers import Host
+from planc_runtime.databases.sqlite import TABLES, is_virtual, shadow_tables
 
-_TABLES = "select name, sql from sqlite_master where type = 'table' and name not like 'sqlite_%'"
+_INDEX = "a full-text index"
 
 
 class SqliteStore(SqlStore):
@@ -48,13 +48,13 @@ class SqliteStore(SqlStore):
             return cursor.connection
 
     def _begin(self) -> object:
-        return self._fetch(_TABLES)
+        return self._fetch(TABLES)
 
     def _catalog(self) -> list[Table]:
-        declared = dict(self._fetch(_TABLES))
+        declared = dict(self._fetch(TABLES))
         # A virtual table may need an extension. Other tables with its name hold its contents.
-        virtual = [e for e, sql in declared.items() if sql.upper().startswith("CREATE VIRTUAL")]
-        described = {name: self._columns(name) for name in declared if name not in virtual}
+        shadows = shadow_tables(declared)
+        described = {e: self._columns(e) for e, sql in declared.items() if not is_virtual(sql)}
         keys = {
             name: tuple(each[1] for each in sorted(rows, key=lambda e: e[5]) if each[5])
             for name, rows in described.items()
@@ -64,10 +64,11 @@ class SqliteStore(SqlStore):
                 self.serial,
                 "",
                 name,
-                SEARCH_INDEX * any(name.startswith(f"{each}_") for each in virtual),
+                _INDEX if name in shadows and not name.endswith("_content") else "",
                 {each[1]: Column(_kind(each[2].upper()), each[4]) for each in rows},
                 keys[name],
                 self._foreign_keys(name, keys),
+                doubt=_INDEX if name in shadows else "",
             )
             for name, rows in described.items()
         ]

@@ -21,6 +21,8 @@ class Store(ABC):
     def __init__(self, service: str) -> None:
         self.service = service
         self.serial = next(_SERIALS)
+        self.forbidden: list[str] = []
+        """The tables of which the login may not see all rows."""
 
     @abstractmethod
     def read(self, numbers: Collection[int]) -> list[Row]:

@@ -7,7 +7,7 @@ from collections.abc import Collection, Mapping, Sequence
 from importlib import import_module
 from typing import Any
 
-from planc.commands.init.learning.stores import passing_rows, volume_checks
+from planc.commands.init.learning.stores import volume_checks
 from planc.commands.init.learning.stores.footprint_search import FootprintSearch
 from planc.commands.init.learning.stores.footprints import Footprint, Replays
 from planc.commands.init.learning.stores.selections import Condition
@@ -24,6 +24,7 @@ from planc_runtime.databases.servers import (
     Server,
     Unreadable,
 )
+from planc_runtime.databases.tables import Omission
 
 __all__ = ["Snapshot", "SystemStores"]
 
@@ -117,8 +118,8 @@ class SystemStores(Discovery[Store]):
     @staticmethod
     def _lasting(snapshot: Snapshot, numbers: Collection[int]) -> list[int]:
         """Return the databases that keep a number."""
-        tables = dict.fromkeys(row.table for each in numbers for row in snapshot.rows_with(each))
-        return [*dict.fromkeys(e.store for e in tables if not passing_rows.certain_reason(e))]
+        rows = (row for each in numbers for row in snapshot.rows_with(each))
+        return [*dict.fromkeys(e.table.store for e in rows if not (e.table.passing or e.expires))]
 
     def _databases_of(self, server: Server, login: Login) -> Mapping[str, Store]:
         module = import_module(f"{__package__}.{server.product.name}_store")
@@ -133,5 +134,8 @@ class SystemStores(Discovery[Store]):
         except Unreadable:
             database.close()
             raise
+        if database.forbidden:
+            names, (reason, fix) = ", ".join(database.forbidden), Omission.FORBIDDEN.value
+            self._notes[database] = f"{host.service} was read without {names} ({reason}): {fix}"
         self._stores[database.serial] = database
         self._places[database.serial] = host, path

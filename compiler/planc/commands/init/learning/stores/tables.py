@@ -57,6 +57,8 @@ class Table:
     foreign_keys: tuple[ForeignKey, ...] = field(default=(), compare=False)
     is_pattern: bool = field(default=False, compare=False)
     """Whether its name stands for many keys, as `order:*` does."""
+    doubt: str = field(default="", compare=False)
+    """Why it is left out if another table has the record, as a phrase."""
 
 
 class Hex(str):
@@ -76,6 +78,7 @@ class Row:
     table: Table
     values: Mapping[str, Any]
     """JSON values. A text that holds JSON is decoded if a query can descend into it."""
+    expires: bool = False
 
     @cached_property
     def text(self) -> str:
