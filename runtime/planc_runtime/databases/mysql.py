@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
-from contextlib import ExitStack, closing, contextmanager
+from contextlib import ExitStack, closing, contextmanager, suppress
 from typing import Any
 
 import pymysql
@@ -95,9 +95,17 @@ class MysqlDatabase(ServerDatabase):
 
     @contextmanager
     def _transaction(self, *, writes: bool) -> Iterator[object]:
+        if self._version is None and self._doubt is None:
+            self._repair_tables()
         self._fetch(f"start transaction read {'write' if writes else 'only'}")
         yield self._fetch(_VERSION), self._fetch("show tables")
         self._fetch("commit")
+
+    def _repair_tables(self) -> None:
+        # After a crash, a query repairs a MyISAM table, but not in a read-only transaction.
+        for name in (name for name, _, is_local in self._fetch(_TABLES) if is_local is None):
+            with suppress(pymysql.Error):
+                self._fetch(f"select 1 from {_quoted(name)} limit 1")
 
     def _catalog(self) -> Iterator[Table]:
         columns, keys, forbidden = defaultdict(list), defaultdict(list), set()

@@ -19,7 +19,7 @@ from planc_runtime.databases.discovery import Discovery
 from planc_runtime.databases.ownership import Ownership
 from planc_runtime.databases.servers import LOGIN_FIX, Host, Login, Server, Unreadable
 from planc_runtime.databases.sqlite import SqliteDatabase
-from planc_runtime.databases.tables import RowPool, Table
+from planc_runtime.databases.tables import Omission, RowPool, Table
 from planc_vocabulary.products import EMBEDDED, PRODUCTS, Product, product_named
 
 States = dict[int, bytes]
@@ -67,9 +67,8 @@ class ScenarioDatabases(Discovery[Database]):
         self._tables: dict[tuple[Database, Table], int] = {}
         self._names: dict[tuple[Database, str, str], str] = {}
         self._client_logins: list[tuple[Server, Login]] = []
-        self._failed: set[tuple[Host, str]] = set()
-        self._late: list[Database] = []
-        """The databases that could not be read at first, so that earlier reads lack their rows."""
+        self._failed: dict[str, Database] = {}
+        """The databases whose rows some reads lack, because they could not be read at first."""
         self._products = [(each.host, each.product) for each, *_ in self._servers]
         self._products += (e for (host,) in self._hosts.values() for e in _brokers(host))
         # No login is guessed for a server that somebody else runs.
@@ -84,13 +83,18 @@ class ScenarioDatabases(Discovery[Database]):
 
     def overview(self) -> Overview:
         obstacles = (self._ownership.veto, *(each.restore_obstacle for each in self._databases))
-        late = (f"{each} could not be read at first" for each in self._late)
+        # A file that stays unreadable is mostly one that the service does not use.
+        missing = (
+            f"{name} could not be read"
+            for name, each in self._failed.items()
+            if each in self._databases or not isinstance(each, SqliteDatabase)
+        )
         return Overview(
             [*dict.fromkeys(host.node.machine for host, each in self._products if each.is_sql)],
             [*dict.fromkeys(host.node.machine for host, _ in self._products)],
             [*self._notes.values(), *(e for each in self._databases for e in _omissions(each))],
             next(
-                filter(None, (*obstacles, *late)),
+                filter(None, (*obstacles, *missing)),
                 None if self._databases else "no database was read",
             ),
         )
@@ -194,18 +198,18 @@ class ScenarioDatabases(Discovery[Database]):
 
     def _adopt(self, database: Database, host: Host, path: str | None) -> None:
         try:
-            if not database.read() and database.omitted:
-                raise DatabaseError(next(iter(database.omitted.values())).value[0])
+            if not database.read() and Omission.FORBIDDEN in database.omitted.values():
+                raise DatabaseError(Omission.FORBIDDEN.value[0])
         except DatabaseError as error:
             database.close()
-            self._failed.add((host, database.name))
+            self._failed[str(database)] = database
             is_file = isinstance(database, SqliteDatabase)
             raise Unreadable(
                 str(error), "use a smaller database without extensions" if is_file else LOGIN_FIX
             ) from None
         self._databases.append(database)
-        if self._tables and (host, database.name) in self._failed:
-            self._late.append(database)
+        if self._failed.pop(str(database), None) and self._tables:
+            self._failed[str(database)] = database
 
 
 _SESSIONS: dict[int, ScenarioDatabases] = {}

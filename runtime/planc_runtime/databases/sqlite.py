@@ -11,11 +11,12 @@ from pathlib import PurePosixPath
 from typing import Any
 
 from planc_libraries import sqlite_copy
-from planc_runtime.databases.contents import Row
+from planc_runtime.databases.contents import DatabaseError, Row
 from planc_runtime.databases.database import LOCK_TIMEOUT, Database
 from planc_runtime.databases.ownership import Ownership
 from planc_runtime.databases.servers import Host
 from planc_runtime.databases.tables import (
+    MAX_BYTES,
     Change,
     Column,
     Handle,
@@ -76,6 +77,9 @@ class SqliteDatabase(Database):
         yield self._fetch(TABLES)
 
     def _catalog(self) -> Iterator[Table]:
+        size = self._fetch("pragma page_count")[0][0] * self._fetch("pragma page_size")[0][0]
+        if size > MAX_BYTES:
+            raise DatabaseError(Omission.LARGE.value[0])
         definitions = dict(self._fetch(TABLES))
         shadows = shadow_tables(definitions)
         for name, definition in definitions.items():
@@ -92,7 +96,6 @@ class SqliteDatabase(Database):
             yield Table("", name, tuple(columns), key, part_of=shadows.get(name, ""))
 
     def _size(self, table: Table) -> tuple[int, int]:
-        # The copy has a limit of its own on the bytes.
         return self._fetch(f"select count(*) from {quoted(table.name)}")[0][0], 0
 
     def _stamps(self, tables: Sequence[Table]) -> Sequence[object]:

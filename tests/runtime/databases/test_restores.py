@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import json
+import os
 import shutil
+import socket
 import sqlite3
 import subprocess
 import sys
@@ -12,7 +14,7 @@ from pathlib import Path
 
 import pytest
 
-from support.docker import require_engine
+from support.docker import python_image, require_engine
 from support.sandboxes import as_user
 
 pytestmark = [pytest.mark.system, pytest.mark.deterministic]
@@ -90,8 +92,6 @@ def test_a_login_that_is_no_superuser_restores_its_tables(folder):
         "alter role postgres nologin",
     )
     foreign = "create server s foreign data wrapper file_fdw; create foreign table far (a int) "
-    client = 'client own over sql "psycopg" on port sql {\n'
-    client += 'connect host node.ip, user "shop", dbname "postgres"\none() query "select 1"\n}\n'
     steps = [
         connect(*LOGINS["postgres"]),
         step("run", "\n".join(setup)),
@@ -102,8 +102,13 @@ def test_a_login_that_is_no_superuser_restores_its_tables(folder):
         step("leaves_out", "far (the rows are stored elsewhere)", False),
         step("run", "alter table jars enable row level security, force row level security"),
         step("leaves_out", "jars (the login may not read all rows)", True),
+        step("is_named_by_init", "without jars (the login may not read all rows)"),
     ]
-    check(folder, server("postgres") + application() + client, steps)
+    check(
+        folder,
+        server("postgres") + application('env DATABASE_URL = "postgres://shop:x@db/postgres"'),
+        steps,
+    )
 
 
 @pytest.mark.parametrize("journal", ["wal", pytest.param("delete", marks=nightly)])
@@ -133,5 +138,106 @@ def test_the_users_sqlite_file_is_only_read(folder):
         (folder / name).touch()
     links = 'setup once "ln -s {project}/soft soft"\nsetup once "ln {project}/hard hard"'
     paths = (folder / "app.db", "DATA/soft", "DATA/hard")
+    held = [sqlite("DATA/app.db"), step("hold"), step("only_reads", "the cluster is held")]
     refused = step("only_reads", "may outlast the scenario")
-    check(folder, application(links), *([sqlite(each), refused] for each in paths))
+    check(folder, application(links), *([sqlite(each), refused] for each in paths), held)
+
+
+@pytest.fixture
+def users_postgres(folder):
+    """The command of a server with the user's own data directory, and the account to run it."""
+    programs = max(Path("/usr/lib/postgresql").glob("*/bin"), default=None)
+    if programs is None:
+        pytest.skip("PostgreSQL is not installed")
+    account = {"user": "postgres"} if os.geteuid() == 0 else {}
+    folder.chmod(0o777)
+    create = [programs / "initdb", "-N", "-U", "postgres", "-A", "trust", folder / "pg"]
+    subprocess.run(create, check=True, capture_output=True, cwd=folder, **account)
+    (folder / "pg/pg_hba.conf").write_text("host all all all trust")
+    return f"{programs}/postgres -c unix_socket_directories= -c fsync=off", account
+
+
+def test_a_server_on_the_users_data_directory_is_only_read(folder, users_postgres):
+    service = f"""service own {{
+      command "{users_postgres[0]} -h {{node.ip}} -D {{node.data}}/pg"
+      setup once "ln -s {folder}/pg pg"
+      user "postgres"
+      ports sql 5432
+      ready log "ready to accept connections" within 60s
+    }}
+    cluster db {{ nodes 1 of own }}
+    """
+    steps = [connect(*LOGINS["postgres"]), step("only_reads", f"{folder}/pg may outlast")]
+    check(folder, service + application(), steps)
+
+
+def test_an_external_server_is_only_read_with_the_plans_client(folder, users_postgres):
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        port = listener.getsockname()[1]
+    system = f"""service own {{ ports sql 5432 }}
+    cluster db {{
+      nodes 1 of own
+      addresses "127.0.0.1:{port}"
+    }}
+    client tables over sql "psycopg" on port sql {{
+      connect host node.ip, port node.port, user "postgres"
+      one() query "select 1"
+    }}"""
+    login = connect("psycopg", f'{{user: "postgres", port: {port}}}').replace("app", "db")
+    command, account = users_postgres
+    argv = f"{command} -h 127.0.0.1 -p {port} -D pg".split()
+    with subprocess.Popen(argv, cwd=folder, stderr=subprocess.PIPE, **account) as process:
+        try:
+            assert any(b"ready to accept" in line for line in process.stderr)
+            steps = [login, step("only_reads", "was running before")]
+            check(folder, system, steps, backend="external")
+        finally:
+            process.terminate()
+
+
+def test_a_server_behind_a_proxy_is_only_read(folder, users_postgres):
+    """The proxy even has the name of the server, and a working directory that planc has made."""
+    service = f"""service proxy {{
+      command "{sys.executable} {folder}/proxy.py {users_postgres[0]} -D {folder}/pg -h ''"
+      user "postgres"
+      ports sql 5432
+    }}
+    cluster db {{ nodes 1 of proxy }}
+    """
+    steps = [connect(*LOGINS["postgres"]), step("only_reads", "not a process of that node")]
+    (folder / "pg/pg_hba.conf").write_text("local all all trust")
+    check(folder, service + application(), steps)
+
+
+@nightly
+def test_only_the_private_files_of_a_container_are_restored(folder):
+    import docker
+
+    require_engine()
+    (folder / "bound").mkdir()
+    with closing(docker.from_env()) as engine:
+        volume = engine.volumes.create()
+        app = {
+            "image": python_image(),
+            "command": "python3 /application.py",
+            "expose": [7000],
+            "volumes": [
+                "./application.py:/application.py:ro",
+                "./bound:/bound",
+                "new:/new",
+                "old:/old",
+            ],
+        }
+        volumes = {"new": {}, "old": {"external": True, "name": volume.name}}
+        stack = {"services": {"app": app}, "volumes": volumes}
+        (folder / "compose.yaml").write_text(json.dumps(stack))
+        (folder / "planc.yaml").write_text("compose: {allow: [external-volumes]}")
+        private = [
+            [sqlite(f"{e}/app.db"), step("restores_exactly")] for e in ("", "/new", "/bound")
+        ]
+        external = [sqlite("/old/app.db"), step("only_reads", "/old/app.db may outlast")]
+        try:
+            check(folder, 'use "compose.yaml"', *private, external, backend="docker")
+        finally:
+            volume.remove()
+    assert not any((folder / "bound").iterdir())

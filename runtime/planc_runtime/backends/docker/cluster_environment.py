@@ -442,7 +442,8 @@ class DockerWorld(InterceptedWorld):
 
     async def _inspect(self, name: str, operation: Callable[..., Any], arguments: list[Any]) -> Any:
         node = self._nodes[name]
-        subject = InspectedNode(node.pid, node.volumes())
+        data = node.placement.data
+        subject = InspectedNode(node.pid, {str(data): data.resolve(), **node.volumes()})
         return await node.files.access.in_thread(operation, subject, *arguments)
 
     async def close(self) -> None:

@@ -24,18 +24,28 @@ def execute(session, driver, settings, statement):
     return cursor.fetchall() if cursor.description else []
 
 
+def answer(session, driver, settings, statements):
+    try:
+        return [sorted(map(repr, execute(session, driver, settings, e))) for e in statements]
+    except Exception as error:
+        return repr(error)
+
+
 class Handler(socketserver.StreamRequestHandler):
     def handle(self):
         for line in self.rfile:
-            *target, statements = json.loads(line)
-            try:
-                answer = [sorted(map(repr, execute(*target, each))) for each in statements]
-            except Exception as error:
-                answer = repr(error)
-            self.wfile.write(json.dumps(answer).encode() + b"\n")
+            self.wfile.write(json.dumps(answer(*json.loads(line))).encode() + b"\n")
+
+
+def notes_of_init(nodes):
+    from planc.commands.init.learning.stores.system_stores import SystemStores
+
+    return SystemStores(nodes).notes
 
 
 def send(node, *request):
+    if node.external:
+        return answer(*request)
     with socket.create_connection((node.host, 7000)) as connection:
         connection.sendall(json.dumps(request).encode() + b"\n")
         return json.loads(connection.makefile().readline())

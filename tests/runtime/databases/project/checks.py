@@ -3,6 +3,7 @@
 import asyncio
 import runpy
 import sys
+from dataclasses import replace
 from pathlib import Path
 
 from schemas import JAR_QUERIES, JAR_WRITES, JARS, SCHEMAS
@@ -45,6 +46,12 @@ async def connect(system, apps, driver, settings):
     else:
         system.settings["host"] = system.clients.topology.nodes_of("db")[0].host
         system.settings["directConnection" if driver == "pymongo" else "autocommit"] = True
+
+
+async def hold(system):
+    config = system.clients.config
+    held = replace(config, options=replace(config.options, hold_fd=-1))
+    system.clients = replace(system.clients, config=held)
 
 
 async def run(system, script):
@@ -101,6 +108,7 @@ async def meets_locks(system):
 
 async def restores_again(system):
     assert await system.databases.read() != system.first
+    assert not system.databases.unread, system.databases.unread
     await system.databases.restore(system.first)
     assert await system.databases.read() == system.first
 
@@ -124,6 +132,12 @@ async def only_reads(system, reason):
     await databases.close()
 
 
+async def is_named_by_init(system, phrase):
+    nodes = {name: list(each) for name, each in system.clients.topology.clusters.items()}
+    notes = await system.clients.user_code.call("application:notes_of_init", [nodes])
+    assert phrase in " ".join(notes), notes
+
+
 def main(backend):
     from planc.cli.main import main as planc
     from planc_runtime.engine.options import Options, Test
@@ -145,7 +159,9 @@ def main(backend):
 
     requests.ClientFactory, UserCode.call = kept_factory, call_here
     assert planc(["compile", "checks.plan"]) == 0
-    options = Options(backend=backend, reports=Path("reports").absolute())
+    options = Options(
+        backend=backend, reports=Path("reports").absolute(), allow_hosts=("127.0.0.1",)
+    )
     for name, test in runpy.run_path(str(Path("generated/test_checks.py").absolute())).items():
         if name.startswith("test_"):
             summary, _ = run_scenario(test.planc_scenario, {}, options, Test(name))
