@@ -33,6 +33,7 @@ module.exports = grammar({
       $.client,
       $.workload,
       $.fault_declaration,
+      $.steps_declaration,
       $.mock,
       $.machine,
       $.schedule,
@@ -446,11 +447,14 @@ module.exports = grammar({
 
     _flow_step: $ => choice(
       $.flow_call,
+      $.flow_setup_call,
       $.flow_expect,
       $.flow_wait,
     ),
 
     flow_call: $ => seq(optional(seq('let', $.name, '=')), 'call', $.name, '(', optional($.arguments), ')', optional(seq('until', $._expr, optional(seq('every', $._expr)), 'within', $._expr))),
+
+    flow_setup_call: $ => seq(optional(seq('let', $.name, '=')), 'call', $.name, '(', optional($.arguments), ')', 'as', 'setup'),
 
     flow_expect: $ => seq('expect', $._expr, optional($.known_bug)),
 
@@ -574,6 +578,8 @@ module.exports = grammar({
     mix_part: $ => seq($.name, $._expr),
 
     fault_declaration: $ => seq('fault', $.name, optional(seq('(', optional($.parameters), ')')), $.block),
+
+    steps_declaration: $ => seq('steps', $.name, optional(seq('(', optional($.parameters), ')')), $.block),
 
     mock: $ => seq('mock', $.name, '{', items($, $._mock_item), '}'),
 

@@ -8,6 +8,7 @@ import pytest
 from tests.commands.cli.conftest import Planc, planc, project
 from tests.tools.diff.test_weaker_edits import verdicts
 
+from planc.execution.live.statement_compiler import CompileError, PlanSnapshot
 from planc.tools.diff import Verdict
 
 __all__ = ["planc", "project"]
@@ -119,3 +120,11 @@ def test_a_weaker_edit(old: str, new: str, tmp_path: Path) -> None:
 )
 def test_another_edit(old: str, new: str, found: set[Verdict], tmp_path: Path) -> None:
     assert verdicts(tmp_path, PLAN, PLAN.replace(old, new)) == found
+
+
+def test_a_cluster_that_is_up_refuses_it(tmp_path: Path) -> None:
+    (tmp_path / "jars.plan").write_text(PLAN)
+    compiler = PlanSnapshot(tmp_path, "jars.plan").starting(["app"])
+    compiler.compile("call shop.show(1)")
+    with pytest.raises(CompileError, match="already up"):
+        compiler.compile(BLOCK)

@@ -110,3 +110,11 @@ def test_the_other_scenarios_are_hunted_too(planc: Planc) -> None:
     assert done.status == 1, done.out
     assert "1 base scenario " in done.out
     assert "1 schedule, " in done.out
+
+
+@pytest.mark.nightly
+def test_a_finding_counts_although_the_hunt_ends_before_its_scenario(planc: Planc) -> None:
+    Path("plans/jars.plan").write_text(PLAN.removesuffix("}\n") + "  wait 5min\n}\n")
+    done = planc("hunt", "--for", "40s")
+    assert done.status == 1, done.out
+    assert "did not fit into the hunt" in done.out

@@ -10,7 +10,7 @@ from planc.commands.hunt.plurals import plural
 from planc.execution.runner.violation_classification import SAFETY
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 
-NO_TIME = "its trials did not fit into the hunt; allow more time with `--for`"
+NO_TIME = "the scenario did not fit into the hunt; allow more time with `--for`"
 _UNDECIDED = (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE, ScenarioVerdict.ERROR)
 
 

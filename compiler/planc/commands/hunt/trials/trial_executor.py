@@ -48,7 +48,6 @@ from planc_host.host_admission import Priority
 from planc_host.host_load import HostLoad
 from planc_host.system_calls.paths import relative_path
 from planc_runtime.results.failure_points import Exploration
-from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.session_request import ANY_CHECK
 from planc_vocabulary.module_header import read_module
 
@@ -126,6 +125,8 @@ class LocalTrialExecutor(TrialExecutor, SilentObserver):
 
         `seconds` gives the time for its trials, once it is the scenario's turn.
         """
+        from planc_runtime.report import read_run  # Only this stage needs the report package.
+
         plan, admission = scenario.plan, self._admission
         assert admission is not None
         request = self._compiled(plan, plan.path, planted_bug)
@@ -135,8 +136,8 @@ class LocalTrialExecutor(TrialExecutor, SilentObserver):
                 return [], ""
             request = replace(request, overlap_seconds=seconds())
             result = self._executor.run(request, self, self._sampling(admission, cancel), OVERLAPS)
-        folders = [request.reports / each.folder for each in result.outcomes]
-        folders = [each for each in folders if ScenarioSummary.find(each)]
+        # An interrupted case has no outcome, but it may have findings.
+        folders = [each.folder for each in read_run(request.reports).scenarios]
         if result.interrupted or 0 < len(folders) == len(result.outcomes):
             return folders, ""
         return folders, result.progress.error or "pytest could not run"
