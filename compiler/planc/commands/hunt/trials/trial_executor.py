@@ -48,6 +48,7 @@ from planc_host.host_admission import Priority
 from planc_host.host_load import HostLoad
 from planc_host.system_calls.paths import relative_path
 from planc_runtime.results.failure_points import Exploration
+from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.session_request import ANY_CHECK
 from planc_vocabulary.module_header import read_module
 
@@ -138,6 +139,7 @@ class LocalTrialExecutor(TrialExecutor, SilentObserver):
             result = self._executor.run(request, self, self._sampling(admission, cancel), OVERLAPS)
         # An interrupted case has no outcome, but it may have findings.
         folders = [each.folder for each in read_run(request.reports).scenarios]
+        folders = list(filter(ScenarioSummary.find, folders))
         if result.interrupted or 0 < len(folders) == len(result.outcomes):
             return folders, ""
         return folders, result.progress.error or "pytest could not run"
