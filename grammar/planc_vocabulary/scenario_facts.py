@@ -35,6 +35,8 @@ class Feature(StrEnum):
     """A fault that an I/O step triggers."""
     OVERLAPS = "overlaps"
     """`explore together`."""
+    AIMED_LOAD = "aimed load"
+    """A function that steers the loads, such as `writes_held`."""
     STEP_LATENCY = "step latency"
     """The field `latency` of a result."""
     HOST_PROGRAM = "host program"

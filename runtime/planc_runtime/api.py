@@ -33,6 +33,7 @@ from planc_runtime.plan.actions import sequence as sequence
 from planc_runtime.plan.actions import together as together
 from planc_runtime.plan.actions import weight as weight
 from planc_runtime.plan.actions import when as when
+from planc_runtime.plan.builtin_functions import aimed_writes as aimed_writes
 from planc_runtime.plan.builtin_functions import all_ as all_
 from planc_runtime.plan.builtin_functions import amount as amount
 from planc_runtime.plan.builtin_functions import any_ as any_
@@ -80,6 +81,10 @@ from planc_runtime.plan.builtin_functions import unique_number as unique_number
 from planc_runtime.plan.builtin_functions import upper as upper
 from planc_runtime.plan.builtin_functions import url as url
 from planc_runtime.plan.builtin_functions import without as without
+from planc_runtime.plan.builtin_functions import write_acknowledged as write_acknowledged
+from planc_runtime.plan.builtin_functions import writes_answered as writes_answered
+from planc_runtime.plan.builtin_functions import writes_held as writes_held
+from planc_runtime.plan.builtin_functions import writes_sent as writes_sent
 from planc_runtime.plan.call_conditions import answers as answers
 from planc_runtime.plan.call_conditions import fails as fails
 from planc_runtime.plan.call_conditions import succeeds as succeeds

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from planc import model as m
+from planc.vocabulary.functions import AIMING
 from planc_vocabulary.scenario_facts import (
     COMPUTED_LIMIT,
     DELIVERY_LATENCY,
@@ -91,6 +92,8 @@ def _features(part: m.Part) -> Iterator[Feature]:
             yield Feature.FIND_LARGEST
         case m.Member() if part.field == LATENCY_FIELD:
             yield Feature.STEP_LATENCY
+        case m.Apply() if part.function in AIMING:
+            yield Feature.AIMED_LOAD
         case m.PythonCall():
             yield Feature.PYTHON
         case m.Cluster():

@@ -46,6 +46,16 @@ SCHEMA_FILE = "schema_file"
 
 COOKIE = "cookie"
 
+_AIMING = (
+    _function("aimed_writes", "", "list", needs="world", fetches=True),
+    _function("writes_held", "", "bool", needs="world", fetches=True),
+    _function("writes_sent", "", "bool", needs="world", fetches=True),
+    _function("writes_answered", "", "bool", needs="world", fetches=True),
+    _function("write_acknowledged", "text", "bool", needs="world", fetches=True),
+)
+AIMING = frozenset(each.name for each in _AIMING)
+"""The functions that steer the loads of their scenario."""
+
 FUNCTIONS: dict[str, FunctionDefinition] = {
     function.name: function
     for function in (
@@ -91,6 +101,7 @@ FUNCTIONS: dict[str, FunctionDefinition] = {
         _function("upper", "text", "text"),
         _function("ready", "nodes", "bool", needs="world", fetches=True),
         _function("failed_over", "nodes", "bool", needs="world", fetches=True),
+        *_AIMING,
         _function("role", "nodes", "text", needs="world"),
         _function("status", "nodes", "any", needs="world"),
         _function("log", "nodes", "text", needs="world"),

@@ -6,11 +6,11 @@ Usage: `python -m planc.vocabulary.incident_library DIRECTORY` writes incidents.
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from planc.vocabulary import incidents
+from planc.vocabulary import aimed_incidents, incidents
 from planc.vocabulary.faults import FAULTS
 from planc.vocabulary.incident_steps import ENDS, steps_in_turn
 from planc.vocabulary.incidents import Incident, IncidentFault, Peer, Victim, duration_text
@@ -59,6 +59,16 @@ fault {REPAIR}(services, patience) {{
     }}
   }}
 }}
+
+# The other incidents steer the load: they hold each write of its `mix` until the fault is there.
+# This waits for the answers. It is no `wait until`, because a write may hang during a fault.
+fault await_answers(polls) {{
+  repeat polls times {{
+    when not writes_answered() {{
+      wait 50ms
+    }}
+  }}
+}}
 """
 
 
@@ -70,29 +80,25 @@ class LibraryFault:
     incident: Incident
     finds: str
 
-    @property
-    def kinds(self) -> list[str]:
-        return [each.kinds[0] for each in self.incident.faults]
-
     def lasting(self, milliseconds: int) -> LibraryFault:
         """Return it with another length of its first fault."""
         first, *rest = self.incident.faults
         faults = (replace(first, length=milliseconds), *rest)
         return replace(self, incident=replace(self.incident, faults=faults))
 
-    def lines(self, service: str = "service", callers: str = "callers") -> Iterator[str]:
+    def lines(self) -> Iterator[str]:
         """The steps follow each other, because a stop can take its whole grace period."""
         if self.incident.faults[0].peer is not None:
             yield from _among_peers(self)
             return
         is_dependency = self.incident.victim is Victim.DEPENDENCY
-        yield f"fault {self.name}({f'{service}, {callers}' if is_dependency else service}) {{"
-        steps = [step for each in self.incident.faults for step in _steps(each, service, callers)]
+        yield f"fault {self.name}({'service, callers' if is_dependency else 'service'}) {{"
+        steps = [step for each in self.incident.faults for step in _steps(each)]
         now = -_FLOW
         for at, step in sorted(steps, key=lambda each: each[0]):
             if at > now:
-                yield f"  wait {duration_text(at - now)}"
-            yield f"  {step}"
+                yield f"wait {duration_text(at - now)}"
+            yield step
             now = at
         yield "}"
 
@@ -104,8 +110,12 @@ def _among_peers(entry: LibraryFault) -> Iterator[str]:
         steps = ["for one_member in nodes(members) {", *steps, "}"]
     if faults[0].peer is Peer.ALL:
         steps.insert(-1, "eventually within 30s  ready(members)")
+    yield from (f"fault {entry.name}(members) {{", f"wait {duration_text(_FLOW)}", *steps, "}")
+
+
+def _indented(lines: Iterable[str]) -> Iterator[str]:
     depth = 0
-    for line in (f"fault {entry.name}(members) {{", f"wait {duration_text(_FLOW)}", *steps, "}"):
+    for line in lines:
         depth -= line == "}"
         yield "  " * depth + line
         depth += line.endswith("{")
@@ -119,9 +129,9 @@ def _of_peer(fault: IncidentFault) -> str:
     return FAULTS[fault.kinds[0]].render(lambda slot: sides.pop(0) if slot == "nodes" else "")
 
 
-def _steps(fault: IncidentFault, service: str, callers: str) -> Iterator[tuple[int, str]]:
-    kind, target = fault.kinds[0], callers if fault.hits_callers else service
-    sides = iter((target, callers))
+def _steps(fault: IncidentFault) -> Iterator[tuple[int, str]]:
+    kind, target = fault.kinds[0], "callers" if fault.hits_callers else "service"
+    sides = iter((target, "callers"))
     slots = {"links": f"links of {target}", "delay": duration_text(fault.delay)}
     if kind in _STARTS:
         yield fault.at, _STARTS[kind].format(target=target)
@@ -196,11 +206,15 @@ OF_PEERS = (
     LibraryFault("all_crash", incidents.ALL_CRASH, "a log or a vote that is only in memory"),
 )
 ALL = (GRACEFUL_RESTART, BUSY_CRASH, SUDDEN_CRASH, NEW_CONTAINER, *OF_DEPENDENCIES, *OF_PEERS)
+NAMES = (REPAIR, "await_answers", *(e.name for e in ALL), *(e.name for e in aimed_incidents.ALL))
+
+
+def _block(fault: LibraryFault | aimed_incidents.AimedIncident) -> str:
+    return "\n".join((f"\n# Finds {fault.finds}.", *_indented(fault.lines()), ""))
 
 
 def text() -> str:
-    blocks = ("\n".join((f"\n# Finds {each.finds}.", *each.lines(), "")) for each in ALL)
-    return "".join((_HEAD, *blocks, _TAIL))
+    return "".join((_HEAD, *map(_block, ALL), _TAIL, *map(_block, aimed_incidents.ALL)))
 
 
 if __name__ == "__main__":

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Coroutine, Sequence
+from functools import partial
 from typing import Any
 
 from planc_runtime.clients.flow_steps import CallStep, Steps, flow_steps
@@ -18,6 +19,7 @@ from planc_runtime.interfaces.client import (
     HasFastPath,
     OperationObserver,
     Reply,
+    RequestGate,
     RequestJournal,
 )
 from planc_runtime.interfaces.operation_outcome import Outcome
@@ -40,21 +42,25 @@ class FlowConnection:
         self._inner = inner
         self._runner = _FlowRunner(spec, inner, clock, cluster_tag)
         self._flows: Connection = spec.intercept(self._runner) if spec.intercept else self._runner
-        self._names = {name for name, each in spec.operations.items() if each.flow is not None}
+        self._specs = {name: each.flow for name, each in spec.operations.items() if each.flow}
 
     def record_requests(self, journal: RequestJournal) -> None:
         """See `RunsFlows`."""
         self._runner.journal = journal
 
+    def gate_request(self, flow: str, place: int, gate: RequestGate) -> None:
+        """See `GatesRequests`."""
+        self._runner.gated = self._specs[flow].steps[place], gate
+
     async def prepare(self) -> None:
         await self._inner.prepare()
 
     def invoke(self, operation: str, args: Sequence[Any]) -> Coroutine[Any, Any, Reply]:
-        return (self._flows if operation in self._names else self._inner).invoke(operation, args)
+        return (self._flows if operation in self._specs else self._inner).invoke(operation, args)
 
     def sender(self, operation: str, observer: OperationObserver) -> FastSender | None:
         """See `HasFastPath`."""
-        if operation in self._names or not isinstance(self._inner, HasFastPath):
+        if operation in self._specs or not isinstance(self._inner, HasFastPath):
             return None
         return self._inner.sender(operation, observer)
 
@@ -77,6 +83,8 @@ class _FlowRunner:
         self._inner = inner
         self._clock = clock
         self.journal: RequestJournal | None = None
+        self.gated: tuple[object, RequestGate] | None = None
+        """A step, and the gate through which its request is sent."""
         self._senders: dict[str, FastSender | None] = {}
         self._steps: Steps
         self._step: CallStep
@@ -143,6 +151,11 @@ class _FlowRunner:
         else:
             self._pending.set_result(rest)
 
+    async def _send_gated(self, name: str, args: tuple[Any, ...]) -> Reply:
+        if self.journal is not None:
+            self.journal.begin(name, args, self._clock())
+        return await self._inner.invoke(name, args)
+
     def _advance(self, reply: Reply | None, now: float) -> None:
         try:
             action = self._steps.send(reply)
@@ -157,6 +170,9 @@ class _FlowRunner:
             return
         self._step, args = action
         name = self._step.operation
+        if self.gated is not None and self.gated[0] is self._step:
+            self._pending.set_result(self.gated[1](partial(self._send_gated, name, args)))
+            return
         if self.journal is not None:
             self.journal.begin(name, args, now)
         if name not in self._senders:

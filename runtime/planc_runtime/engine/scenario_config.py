@@ -23,6 +23,7 @@ from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.redaction import Redactor
 from planc_vocabulary.additions import Added
 from planc_vocabulary.hunt_faults import IN_ROUNDS
+from planc_vocabulary.scenario_facts import Feature
 from planc_vocabulary.scenario_runs import Run
 
 if TYPE_CHECKING:
@@ -94,6 +95,10 @@ class ScenarioConfig:
     usual_refusals: frozenset[Refusal] = frozenset()
     """The refusals in which a control run has ended too."""
     fallback: TriggerFallback | None = field(default=None, kw_only=True, compare=False)
+
+    @property
+    def is_aimed(self) -> bool:
+        return Feature.AIMED_LOAD in self.declaration.facts.features
 
     @property
     def omits_measures(self) -> bool:

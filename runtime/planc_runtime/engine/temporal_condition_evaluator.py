@@ -53,6 +53,7 @@ _SILENCE_GRACE = 2.0
 """Seconds to wait for a node that did not respond to a poll."""
 _CALL_RETRY_INTERVAL = 0.1
 """Seconds between two attempts of a call."""
+_LONGEST_BACKOFF = 0.5
 _IMMEDIATE_THRESHOLD = 0.0005
 """Waits shorter than this many seconds are reported as immediate."""
 EXTENDED_BY = "extended_by"
@@ -76,6 +77,8 @@ class Conditions:
     fanout: Fanout
     controls: Controller
     dead_nodes: Callable[[], DeadNodes]
+    backs_off: bool = False
+    """Whether a call is repeated less often as it keeps failing."""
 
     def why_in_vain(self, condition: Any) -> str:
         """Return the dead nodes because of which a false condition stays so, or ""."""
@@ -145,13 +148,15 @@ class Conditions:
         """
         began = self.context.now()
         last = Sample(None, [f"{condition.step.describe()} had not completed"])
+        pause = _CALL_RETRY_INTERVAL
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(within):
                 while True:
                     last = await self.sample_call(condition, since)
                     if last.holds:
                         return self.context.now() - began, last
-                    await asyncio.sleep(_CALL_RETRY_INTERVAL)
+                    await asyncio.sleep(pause)
+                    pause = min(2 * pause, _LONGEST_BACKOFF) if self.backs_off else pause
         return None, last
 
     async def sample_call(

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Coroutine, Sequence
+from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Protocol, runtime_checkable
 
@@ -161,3 +161,14 @@ class RunsFlows(Protocol):
     """A connection on which one operation can consist of several requests."""
 
     def record_requests(self, journal: RequestJournal) -> None: ...
+
+
+RequestGate = Callable[[Callable[[], Awaitable[Reply]]], Coroutine[Any, Any, Reply]]
+"""Takes the function that sends a request, and calls it when the request is due."""
+
+
+@runtime_checkable
+class GatesRequests(Protocol):
+    """A connection that can pass one step of a flow through a gate."""
+
+    def gate_request(self, flow: str, place: int, gate: RequestGate) -> None: ...

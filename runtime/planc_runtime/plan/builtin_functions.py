@@ -446,6 +446,31 @@ def failed_over(target: Any) -> Expr:
     return Probe("failed_over", (target,))
 
 
+def aimed_writes() -> Expr:
+    """Return the names of the writes of the aimed loads that are running."""
+    return Probe("aimed_writes")
+
+
+def writes_held() -> Expr:
+    """Return true once each write of the aimed loads waits to be sent, or has failed."""
+    return Probe("writes_held")
+
+
+def writes_sent() -> Expr:
+    """Send each operation of the aimed loads, and return true."""
+    return Probe("writes_sent")
+
+
+def writes_answered() -> Expr:
+    """Return whether all that `writes_sent` has sent is answered or has timed out."""
+    return Probe("writes_answered")
+
+
+def write_acknowledged(name: Any) -> Expr:
+    """Send one write alone, and return true at the moment of its acknowledgement."""
+    return Probe("write_acknowledged", (name,))
+
+
 def children(target: Any) -> Expr:
     """Return how many processes of a node `crash child` could kill now."""
     return Probe("children", (target,))

@@ -106,6 +106,11 @@ class OperationGenerator:
         kind = self.kind()
         return self._adjusted((kind, kind.arguments(process)), process)
 
+    def named(self, name: str, process: int) -> GeneratedOperation:
+        """Return one operation of the mix, whatever its share is."""
+        kind = next(each for each in self._kinds if each.name == name)
+        return self._adjusted((kind, kind.arguments(process)), process)
+
     def independent_arguments(self, name: str, process: int) -> Iterator[tuple[Any, ...]] | None:
         """Return endless arguments for one operation, or None if they need earlier replies."""
         kind = next(each for each in self._kinds if each.name == name)

@@ -92,7 +92,7 @@ def write(
     root: Path, exercise: Exercise = EXERCISE, *, is_trial: bool = False, **known: Any
 ) -> tuple[str, list[str]]:
     """Write a project, and return its plan and the summary."""
-    facts = StackFacts(**{"is_observed": True, "links": LINKS, **known})
+    facts = StackFacts(**{"is_observed": True, "links": LINKS, "published": {"web"}, **known})
     services: dict[str, Any] = {"web": {"image": "web", "ports": ["80:80"]}}
     for client, server in facts.links:
         services.setdefault(server, {"image": "postgres" if server == "db" else "other"})
@@ -141,23 +141,39 @@ def test_each_shape_of_stack_gets_a_clean_plan_and_one_hunt(
 def test_stores_do_not_crash_and_callers_start_after_their_dependencies(tmp_path: Path) -> None:
     text, summary = write(tmp_path, links=[("web", "api"), ("api", "db"), ("worker", "db")])
     assert "restart_if_failed([api, web, worker], patience)" in text
-    assert summary[:2] == [
-        "incidents of api, web, worker: busy_crash",
-        "incidents of db, web, worker: new_container",
+    assert summary[:4] == [
+        "incidents of web: crash_after_each_write",
+        "incidents of api, web: crash_mid_write",
+        "incidents of worker: crash_mid_job",
+        "incidents of db, web, worker: replace_mid_write",
     ]
     assert summary[-1].startswith("no crash of db, because")
 
 
 def test_a_fault_that_the_engine_lacks_is_left_out_with_the_reason(tmp_path: Path) -> None:
     text, summary = write(tmp_path, missing={FAULTS["slow"].capability: "no netem"})
-    assert "slow_links" not in text
-    assert "no slow_links, which this engine cannot inject: no netem" in summary
+    assert "drop_later_replies" not in text
+    assert "no drop_later_replies, which this engine cannot inject: no netem" in summary
 
 
 def test_a_dependency_stays_away_until_its_slowest_caller_needs_it(tmp_path: Path) -> None:
-    text, _ = write(tmp_path, start_work={"web": 8.0})
-    assert "  start callers\n  wait 11900ms\n  start target\n" in text
-    assert "[callers_crash, callers_start_alone_slowly, " in text
+    text, _ = write(tmp_path, start_work={"web": 8.0, "worker": 1.0})
+    assert "crash_in_outage(target, callers, 13s)" in text
+
+
+def test_only_what_the_overlaps_cover_is_dropped(tmp_path: Path) -> None:
+    exercise = replace(EXERCISE, explored=frozenset({"db"}), job_seconds=0)
+    text, summary = write(tmp_path, exercise, links=[("web", "db")])
+    assert not re.search("drop_replies|crash_mid_write", text)
+    assert any(each.startswith("no drop_replies of db, because") for each in summary)
+
+    text, _ = write(tmp_path, exercise, links=[("web", "db"), ("web", "redis")])
+    assert re.search(r"(?s)when redis fails.*drop_replies.*crash_mid_write\(web\)", text)
+
+
+def test_a_worker_crashes_while_each_of_its_dependencies_blocks_a_job(tmp_path: Path) -> None:
+    text, _ = write(tmp_path, links=[*LINKS, ("worker", "cache")])
+    assert re.findall(r"crash_with_blocked_job\((\w+), \[worker\]", text) == ["db", "cache"]
 
 
 def test_a_hunt_keeps_the_set_up_the_login_and_each_check_once(tmp_path: Path) -> None:
@@ -203,5 +219,4 @@ def test_only_an_sql_database_crashes(tmp_path: Path) -> None:
     exercise = replace(EXERCISE, transactional=frozenset({"db"}))
     text, _ = write(tmp_path, exercise, links=[("web", "db"), ("web", "redis")])
 
-    assert re.search(r"for target in \[db, web\] \{\s+busy_crash", text)
-    assert re.search(r"for target in \[db, db, db\] \{\s+sudden_crash", text)
+    assert re.findall(r"crash_after_commit\((.*)\)", text) == ["db"]

@@ -360,8 +360,13 @@ def test_a_fault_that_the_engine_lacks_is_left_out(
     kind: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     text = observed(monkeypatch, {}, {kind: "no kernel module"})
-    incidents = {"cut": "lost_replies", "slow": "slow_links", "pause": "stall"}
-    assert [each for each, name in incidents.items() if name not in text] == [kind]
+    incidents = {
+        "drop_replies": {"cut"},
+        "drop_later_replies": {"cut", "slow"},
+        "lasting_stall": {"pause"},
+    }
+    for name, needs in incidents.items():
+        assert (name not in text) == (kind in needs)
 
 
 def test_the_files_of_planc_are_no_reason_to_build_an_image() -> None:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 import shutil
 from pathlib import Path
 
@@ -97,9 +96,8 @@ def test_each_api_gets_its_verdict(half: int) -> None:
         text = plan_for(traits).text(SERVICE.replace("TRAITS", traits))
         text = text.replace("patience = 30s", "patience = 6s")
         text = text.replace("think   100ms", "think   400ms")
-        # One restart is enough, and an upgrade takes no time on `sim`.
-        text = re.sub(r"(?s) *for target in \S+ \{\s*busy_crash.*?\}\n", "", text)
-        text = text.replace("new_container", "graceful_restart")
+        # An upgrade takes no time on `sim`.
+        text = text.replace("replace_mid_write", "restart_mid_write")
         Path(f"plans/p{index}.plan").write_text(text.replace('scenario "', f'scenario "{traits}: '))
     assert main(["lint"]) == 0
 

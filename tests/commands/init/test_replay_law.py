@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import asyncio
 import json
-import re
 import shutil
 import socket
 import threading
@@ -120,10 +119,11 @@ def test_the_replay_and_the_plan_send_the_recorded_bytes(
         plan = learned(recorded(seed), seed, variables=variables, is_guessed=bool(seed % 2))
         checked = [each.step.path[0] for each in plan.facts.writes]
         assert checked == list(KINDS), f"seed {seed}: {summary_of(plan)}"
-        # One restart is enough, and a new container takes no time on `sim`.
+        # A new container takes no time on `sim`.
         text = plan.text(SERVICE.replace("CASE", str(seed)))
-        text = re.sub(r"(?s) *for target in \S+ \{\s*busy_crash.*?\}\n", "", text)
-        Path(f"plans/p{seed}.plan").write_text(text.replace("new_container", "graceful_restart"))
+        Path(f"plans/p{seed}.plan").write_text(
+            text.replace("replace_mid_write", "restart_mid_write")
+        )
     for name, value in variables.items():
         monkeypatch.setenv(name, value)
 

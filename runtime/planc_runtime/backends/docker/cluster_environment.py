@@ -211,7 +211,7 @@ class DockerWorld(InterceptedWorld):
         )
         self._name_host(name, address, address6, is_node=True)
         self._holders.add(name)
-        fault_calls = HostFaultCalls(self._send_state, self._forget)
+        fault_calls = HostFaultCalls(self._send_state, self._forget, self._kill)
         node = DockerNode(
             placement,
             self._engine,
@@ -313,6 +313,12 @@ class DockerWorld(InterceptedWorld):
 
     async def count_connections(self, node: str) -> int:
         return int(self._on_processes("count_connections", node))
+
+    def _kill(self, pid: int) -> bool:
+        # At the end of a scenario the server may be gone, and the engine's signal suffices.
+        with contextlib.suppress(CannotRun):
+            return pid > 0 and bool(self.network.rpc.request("kill", pid=pid))
+        return False
 
     def _on_processes(self, request: str, node: str) -> Any:
         """Send the netns server a request about a node's processes."""

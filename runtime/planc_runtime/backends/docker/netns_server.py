@@ -102,6 +102,16 @@ class ContainerNetnsServer(NetnsServer):
         found = (procfs.listening(each.pid) for each in procfs.descendants(tree_root(pid)))
         return sorted({endpoint for endpoints in found for endpoint in endpoints}), []
 
+    def _do_kill(self, pid: int) -> Reply:
+        process = procfs.read(pid)
+        if process is None or process.state in procfs.GONE:
+            return False, []
+        try:
+            os.kill(pid, signal.SIGKILL)
+        except OSError:
+            return False, []
+        return True, []
+
     def _do_crash_child(self, pid: int) -> Reply:
         return self._children.kill_oldest(procfs.descendants(tree_root(pid))), []
 

@@ -73,6 +73,8 @@ class HostFaultCalls(NamedTuple):
     """Applies or removes a fault and returns the values that were read back."""
     forget: Callable[[int], Awaitable[State]]
     """Releases a container that has exited and returns its effect counters."""
+    kill: Callable[[int], bool]
+    """Sends SIGKILL to a container's first process. Returns False if it could not."""
 
 
 class DockerNode:
@@ -330,7 +332,9 @@ class DockerNode:
         await self.coverage.save(incarnation.pid, name, is_paused=bool(self.pauses))
         started = time.monotonic()
         incarnation.asked = end_state
-        if not await container.signal(name):
+        # The engine takes many milliseconds, in which a service saves what it has just answered.
+        is_killed = end_state is NodeState.CRASHED and self._fault_calls.kill(incarnation.pid)
+        if not await container.signal(name) and not is_killed:
             incarnation.asked = None
             status = await asyncio.shield(incarnation.ended)
             return skipped(f"{self._placement.name} had already exited with status {status}")

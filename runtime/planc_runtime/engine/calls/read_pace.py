@@ -23,7 +23,6 @@ Results = dict[str, Any]
 CONCURRENCY = 4
 """The number of keys that are read at a time."""
 FEW_KEYS = 50
-"""With more keys than this, those that are right are not read again before the deadline."""
 _POLLS = 10
 """The number of the longest pauses that fit into the bound."""
 _FIRST_PAUSES = (1 / 8, 1 / 4, 1 / 2)
@@ -50,6 +49,8 @@ class ReadPace:
     now: Callable[[], float]
     is_on: bool
     """False on the simulator, where a seed must keep its history and waiting costs nothing."""
+    is_sparing: bool = False
+    """True after an aimed load, which shows the records that deserve the reads."""
     _slots: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(CONCURRENCY))
     _nodes: dict[str, ReadPace] = field(default_factory=dict)
     _waits: bool = field(init=False)
@@ -60,7 +61,12 @@ class ReadPace:
 
     def of_node(self, node: str) -> ReadPace:
         """Return the pace of the reads of one node, which must not hold up others if it hangs."""
-        return self._nodes.setdefault(node, ReadPace(self.now, self.is_on)) if node else self
+        pace = ReadPace(self.now, self.is_on, self.is_sparing)
+        return self._nodes.setdefault(node, pace) if node else self
+
+    def polls_all(self, keys: int) -> bool:
+        """Return whether the keys that are right are read again before the deadline."""
+        return keys <= (1 if self.is_sparing else FEW_KEYS)
 
     def slot(self) -> AbstractAsyncContextManager[object]:
         """Return the permission to read one key."""

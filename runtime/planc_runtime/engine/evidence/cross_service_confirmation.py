@@ -15,7 +15,7 @@ from planc_runtime.engine.calls.read_pace import ReadPace, Results
 from planc_runtime.engine.calls.source_reader import SourceReader, errors_in, values_in
 from planc_runtime.plan.actions import Step
 
-_SERIES = 6
+_SERIES, _SPARING_SERIES = 6, 3
 """The number of consecutive reads of a call."""
 _SERIES_AFTER_RELAPSE = 8
 """The number of good series that clear a source which has gone from right to wrong."""
@@ -78,7 +78,7 @@ class Confirmation:
     async def _series(self, step: Step) -> list[Results]:
         """Return the results of consecutive reads, up to the first that fails."""
         series = []
-        for _ in range(_SERIES):
+        for _ in range(_SPARING_SERIES if self.pace.is_sparing else _SERIES):
             async with self.pace.slot():
                 results = await self.reader.read(step)
             if errors_in(results):

@@ -11,7 +11,7 @@ from collections.abc import Collection, Hashable, Iterator, Mapping
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from planc_runtime.engine.calls.read_pace import CONCURRENCY, FEW_KEYS, ReadPace, Results
+from planc_runtime.engine.calls.read_pace import CONCURRENCY, ReadPace, Results
 from planc_runtime.engine.calls.source_reader import SourceReader, errors_in
 from planc_runtime.plan.actions import Step
 
@@ -105,7 +105,7 @@ class Lookups:
                 unread.append(key)
             elif not last.is_final:
                 (wrong if key in awaited or errors_in(last.results) else right).append(key)
-        reads_all = is_due or (watches and len(steps) <= FEW_KEYS)
+        reads_all = is_due or (watches and self.pace.polls_all(len(steps)))
         return [*wrong, *unread, *(right if reads_all else ())]
 
     def _workers(self, steps: Mapping[Hashable, Step]) -> int:

@@ -15,6 +15,7 @@ from planc_runtime.controls.controller import Controller
 from planc_runtime.controls.controls_for_flows import FlowCheck
 from planc_runtime.engine.calls.target_node_resolver import wait_for_nodes
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
+from planc_runtime.engine.loads.aim import Aim
 from planc_runtime.engine.loads.flow_expectations import (
     ALL_TOO_SLOW,
     are_judged_later,
@@ -75,6 +76,7 @@ class LoadRunner:
     reserved_keys: ReservedKeys
     recovery_watcher: RecoveryWatcher
     policy: LoadPolicy
+    aim: Aim
 
     def subscribed(self, workloads: Sequence[Workload]) -> AbstractAsyncContextManager[None]:
         """See `SubscriptionRunner.subscribed`."""
@@ -164,6 +166,12 @@ class LoadRunner:
         nodes = await self.target_nodes(workload)
         nodes = served_by(workload.client, nodes) or nodes
         parts = self._processes(workload, spec.clients)
+        if self.config.is_aimed:
+            if seconds is None and spec.rate is None and spec.limit is None:
+                (spec, sender), parts = self.aim.prepare(workload.client, spec), 1
+            else:
+                reason = "it has a duration, a `rate` or a number of `operations`"
+                self.aim.remark(f"`{workload.name}` meets the faults only by chance, as {reason}")
         worker = self._worker(workload, spec, nodes, parts, direct=workload.nodes is not None)
         worker = replace(worker, sender=sender, faults=self.policy.fault_state)
         await self.faults.extend_to_new_hosts()

@@ -267,7 +267,7 @@ class BlockRunner:
                         record.start = load_start.result()
                         running.injector.end_at(record.start + seconds)
                 loads = []
-                if any(map(self._starts_slowly, workloads)):
+                if any(self._config.is_aimed or self._starts_slowly(each) for each in workloads):
                     # No fault may come before the load.
                     loads = drive(start := asyncio.Barrier(len(workloads) + 1))
                     self._phases.load_since = None

@@ -24,17 +24,13 @@ from planc_runtime.checkers.cross_service.appearances import (
     shown_effects,
 )
 from planc_runtime.checkers.cross_service.evidence import tolerance
+from planc_runtime.checkers.cross_service.read_back_sample import read_back_sample
 from planc_runtime.checkers.cross_service.remarks import SLOW_PASS, Effect, unmet_faults
 from planc_runtime.checkers.cross_service.repeats_across_restarts import has_appeared, to_repeat
 from planc_runtime.checkers.cross_service.row_values import as_record
 from planc_runtime.checkers.durability_coverage_check import Fault
 from planc_runtime.engine.calls.dead_nodes import DeadNodes
-from planc_runtime.engine.calls.read_pace import (
-    FEW_KEYS,
-    ReadPace,
-    pauses_for,
-    retry_pause,
-)
+from planc_runtime.engine.calls.read_pace import ReadPace, pauses_for, retry_pause
 from planc_runtime.engine.calls.replica_finder import ReplicaFinder
 from planc_runtime.engine.calls.source_reader import SourceReader, Unreadable, errors_in, values_in
 from planc_runtime.engine.clients.sent_operations import sent_operations
@@ -110,6 +106,8 @@ class CrossServiceChecks:
     """False for the additional check of a single node."""
     as_written: asyncio.Future[Verdict] | None = None
     """For such a check, the verdict on the calls as written."""
+    sample: Sequence[Operation] | None = None
+    """The operations to which a check is limited."""
 
     @property
     def _may_add_reads(self) -> bool:
@@ -132,7 +130,9 @@ class CrossServiceChecks:
         if isinstance(selection, Operations) and self._workloads(selection) & self.oplog.forked:
             reason = "the operations of a workload with `processes` are known only after its run"
             return Verdict(Result.INCONCLUSIVE, f"{reason}; move the check after the block")
-        verdict = await self._on_all_nodes(wanted, since, within, is_timed)
+        sample, note = self._sample(wanted, selection)
+        verdict = await replace(self, sample=sample)._on_all_nodes(wanted, since, within, is_timed)
+        verdict = replace(verdict, measured=verdict.measured + note)
         if verdict.result is Result.INCONCLUSIVE and (dead := self.dead_source(wanted)):
             measured = f"{verdict.measured}; the check ended early, because {dead}"
             return replace(verdict, measured=measured)
@@ -141,6 +141,22 @@ class CrossServiceChecks:
             remark = unmet_faults(name, sent, self.oplog.history, self._faults())
             self.notes.remark(("unmet faults", name), remark)
         return verdict
+
+    def _sample(
+        self, wanted: Appears | Agrees, selection: Any
+    ) -> tuple[list[Operation] | None, str]:
+        """Limit a check that reads once for each operation. Also return what its result adds."""
+        needs_all = isinstance(wanted, Appears) and (
+            not is_lookup(wanted) or wanted.shared_ids or wanted.nothing_else
+        )
+        is_after_aim = self.pace.is_sparing and self.phases.load_since is None
+        if needs_all or not is_after_aim or not isinstance(selection, Operations):
+            return None, ""
+        sent = self._operations(selection)
+        if len(sample := read_back_sample(sent, self._faults())) == len(sent):
+            return None, ""
+        share = f"{len(sample):,} of {len(sent):,} operations"
+        return sample, f"; read back {share}: those that met a fault, and a sample of the rest"
 
     async def _on_all_nodes(
         self, wanted: Appears | Agrees, since: float, within: float, is_timed: bool
@@ -481,7 +497,7 @@ class CrossServiceChecks:
         rounds = Rounds(self.reader, self.pace, since, within, keyed)
         pending, pauses = compared, pauses_for(within)
         while pending:
-            every = len(subjects) <= FEW_KEYS or self.context.now() >= since + within
+            every = self.pace.polls_all(len(subjects)) or self.context.now() >= since + within
             await rounds.read([e for e in pending if every or _is_unsettled(e.comparison)])
             if self.dead_source(wanted):
                 for pair in pending:
@@ -577,6 +593,8 @@ class CrossServiceChecks:
 
     def _operations(self, selection: Operations) -> list[Operation]:
         """Return the selected operations of workloads and calls, in order of invocation."""
+        if self.sample is not None:
+            return list(self.sample)
         names = self._workloads(selection)
         found = [o for o in self.oplog.history if o.workload in names and o.f == selection.name]
         # A repeat of a workload's operation is a call that has the workload's name.

@@ -59,6 +59,7 @@ def build_checks(
         requests.fanout,
         requests.controls,
         dead_nodes,
+        backs_off=run.config.is_aimed,
     )
     explorer = StateMachineExplorer(topology, context, observer, requests.executor, conditions)
     overload_check = OverloadCheck(phases, run.overload)
@@ -131,7 +132,7 @@ def _cross_service_checks(
         evidence.sources,
         evidence.replicas,
         run.simulator,
-        ReadPace(run.context.now, is_on=run.simulator is None),
+        ReadPace(run.context.now, is_on=run.simulator is None, is_sparing=run.config.is_aimed),
         CrossServiceNotes(run.recorder.summary),
         dead_nodes(),
         # A simulation waits for free, and its seeds must keep their histories.

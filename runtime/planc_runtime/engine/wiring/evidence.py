@@ -51,6 +51,7 @@ def build_evidence(run: RunState, monitoring: Monitoring, requests: Requests) ->
         reserved_keys,
         RecoveryWatcher(context, faults, monitoring.readiness),
         load_policy,
+        monitoring.aim,
     )
     final_reads = FinalReads(
         config, run.world, run.recorder, oplog, phases, clients, requests.absent_keys, reserved_keys

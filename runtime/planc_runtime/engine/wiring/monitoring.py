@@ -6,6 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from planc_runtime.engine.clients.factory import ClientFactory
+from planc_runtime.engine.loads.aim import Aim
 from planc_runtime.engine.monitor.log_timestamp_recorder import LogTimestamps
 from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
 from planc_runtime.engine.monitor.monitors import Monitors
@@ -25,6 +26,7 @@ from planc_runtime.engine.wiring.state import RunState
 
 @dataclass(frozen=True, slots=True)
 class Monitoring:
+    aim: Aim
     user_code: UserCode
     commands: NodeCommands
     readiness: Readiness
@@ -63,7 +65,10 @@ def build_monitoring(run: RunState, clients: Callable[[], ClientFactory]) -> Mon
     scraper = MetricsScraper(config, context, user_code, commands, recorder.window_boundary)
     monitors = Monitors(config, world, run.overload, log_timestamps, observer, gauges, scraper)
     readers = ValueReaders(topology, user_code, readiness, scraper, run.faults, run.oplog).by_name()
+    aim = Aim(recorder.summary)
+    readers |= aim.functions()
     return Monitoring(
+        aim,
         user_code,
         commands,
         readiness,

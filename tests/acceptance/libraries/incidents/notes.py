@@ -21,6 +21,8 @@ async def store(node):
     notes = json.loads(file.read_text()) if file.exists() else {}
 
     async def answer(verb, *words):
+        if verb == "get":
+            return notes.get(words[0])
         if verb != "all":
             notes[words[0] if verb == "set" else f"row{len(notes)}"] = int(words[1])
             file.write_text(json.dumps(notes))
@@ -41,18 +43,27 @@ class Api:
             reader, writer = await asyncio.open_connection("db", 7000)
             try:
                 writer.write(f"{line}\n".encode())
+                if self.bug == "skips_confirmation":
+                    self.later.add(writer)
+                    return True
                 return json.loads(await reader.readuntil())
             finally:
-                writer.close()
+                if writer not in self.later:
+                    writer.close()
 
-    async def commit_later(self, line):
-        await asyncio.sleep(0.1)
+    async def commit_later(self, line, seconds):
+        await asyncio.sleep(seconds)
         await self.ask(line)
 
     async def answer(self, verb, *words):
         line = " ".join((verb, *words))
         if self.bug == "answers_early" and verb == "set":
-            self.later.add(asyncio.create_task(self.commit_later(line)))
+            self.later.add(asyncio.create_task(self.commit_later(line, 0.1)))
+            return True
+        is_update = verb == "set" and words[0] != words[1]
+        if self.bug == "saves_updates_late" and is_update:
+            await self.ask("all")
+            self.later.add(asyncio.create_task(self.commit_later(line, 0.005)))
             return True
         try:
             return await self.ask(line)
@@ -60,7 +71,7 @@ class Api:
             if self.bug == "exits":
                 raise SystemExit(os.EX_UNAVAILABLE) from None
             self.is_broken |= self.bug == "never_reconnects"
-            if self.bug == "drops_updates" and words and words[0] != words[1]:
+            if self.bug == "drops_updates" and is_update:
                 return True
             raise
 

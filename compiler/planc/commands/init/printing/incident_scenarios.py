@@ -5,22 +5,23 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
+from itertools import groupby
+from typing import NamedTuple
 
 from planc.commands.init.printing.draft import Line, ListedWrite
 from planc.commands.init.printing.stack_names import StackNames
 from planc.commands.init.recording.survey.api_discovery import is_database
 from planc.commands.init.starting.stack_facts import StackFacts, has_containers, long_running
+from planc.vocabulary import aimed_incidents as aimed
 from planc.vocabulary import incident_library as library
+from planc.vocabulary.aimed_incidents import AimedIncident
 from planc.vocabulary.faults import FAULTS
-from planc.vocabulary.incident_library import LibraryFault
 from planc_formats.compose.stack import Stack, plan_name
 
 MAX_TARGETS, MAX_DEPENDENCIES = 10, 4
 """The most services that are restarted, and the most that get a scenario as a dependency."""
 _MIN_PATIENCE, _UNOBSERVED_PATIENCE, _MAX_PATIENCE = 30, 60, 300
-_MAX_OUTAGE = 20
-_SUDDEN_CRASHES = 3
-"""One crash often falls just after a database has written its log."""
+_MIN_START, _UNOBSERVED_START, _MAX_START = 2, 6, 20
 _TRIAL_LOAD = "4s"
 _RECONNECT = "3s"
 """Until a caller has reconnected, it reads past its cache."""
@@ -55,7 +56,13 @@ class Exercise:
     transactional: frozenset[str] = frozenset()
     """The SQL databases with a footprint. Other stores may lose a write in a crash by default."""
     explored: frozenset[str] = frozenset()
-    """Those whose answers `explore together` loses for each checked write."""
+    """The databases whose answers `explore together` loses, at each statement that changes data."""
+
+
+class _Injection(NamedTuple):
+    incident: AimedIncident
+    services: Sequence[str]
+    arguments: str
 
 
 class IncidentScenarios:
@@ -82,25 +89,21 @@ class IncidentScenarios:
         )
         self._callers = {each: callers[each] for each in self._dependencies[:MAX_DEPENDENCIES]}
         self._crashed = [e for e in self._targets if e in self._own or e in exercise.transactional]
-        # A long outage and a new container both include a graceful restart.
+        # An outage and a new container both include a graceful restart.
         others = [each for each in self._targets if each not in self._callers]
         replaced = [e for e in self._targets if e in others or self._may_hold_data(e)]
         self._replaced = replaced if facts.is_observed and has_containers(stack) else []
-        self._restarted = (
-            [] if self._replaced and not self._lacks(library.NEW_CONTAINER) else others
-        )
+        self._restarted = [] if self._replaced and not self._lacks(aimed.REPLACE) else others
 
-        is_free = names.reserve([library.REPAIR, *(each.name for each in library.ALL)])
+        is_free = names.reserve(library.NAMES)
         alias = "" if is_free else names.unique("incidents")
         self.use = f'use "{library.PATH}"' + (f" as {alias}" if alias else "")
         self._prefix = alias and f"{alias}."
         self._patience, self._set_up = names.unique("patience"), names.unique("set_up")
-        self._recovery = names.unique("everything_works")
-        self._checks = names.unique("no_write_is_lost")
+        self._recovery, self._checks = map(names.unique, ("everything_works", "no_write_is_lost"))
         self._service, self._incident = names.unique("target"), names.unique("incident")
         self._callers_name = names.unique("callers")
         self._load = ", ".join(exercise.workloads)
-        self._own_faults = self._longer_faults()
 
     # --- what happens to which service ------------------------------------------------------------
 
@@ -118,36 +121,64 @@ class IncidentScenarios:
         is_leaf = all(service != client for client, _ in self._facts.links)
         return is_leaf or has_volume or service in self._exercise.writers
 
-    def _lacks(self, fault: LibraryFault) -> str:
+    def _lacks(self, fault: AimedIncident) -> str:
         """Return why the engine cannot inject a fault, or an empty string."""
         reasons = (self._facts.missing.get(FAULTS[each].capability) for each in fault.kinds)
         return next(filter(None, reasons), "")
 
-    def _possible(self, faults: Iterable[LibraryFault]) -> list[LibraryFault]:
-        return [each for each in faults if not self._lacks(each)]
+    def _of_dependency(self, service: str) -> Iterator[AimedIncident]:
+        """A restart reconnects a caller and empties a cache, so those with restarts come first."""
+        exercise = self._exercise
+        has_jobs = exercise.job_seconds or {*self._callers[service]} & {*self._facts.workers}
+        yield aimed.CRASH_IN_OUTAGE
+        if service in exercise.transactional and not has_jobs:
+            # SQL drivers connect when a request needs it, so the answers show the whole effect.
+            yield from (aimed.OUTAGE, aimed.STALL)
+        else:
+            yield from (aimed.LASTING_OUTAGE, aimed.LASTING_STALL)
+        yield aimed.RESET_AFTER_EACH
+        if has_jobs or service not in exercise.explored:
+            yield from (aimed.DROP_REPLIES, aimed.DROP_LATER_REPLIES)
+        yield aimed.DROP_REQUESTS
 
-    def _longer_faults(self) -> dict[LibraryFault, LibraryFault]:
+    def _start_seconds(self, callers: Iterable[str]) -> int:
         """Callers must get far enough to need their dependency while it is still away."""
-        fault, work = library.START_ALONE, self._facts.start_work
-        longest = max((work.get(e, 0) for some in self._callers.values() for e in some), default=0)
-        outage, crash = fault.incident.faults
-        needed = crash.at + 1000 * min(math.ceil(1.5 * longest), _MAX_OUTAGE)
-        if needed <= outage.length:
-            return {}
-        name = self._names.unique(f"{fault.name}_slowly")
-        return {fault: replace(fault.lasting(needed), name=name)}
+        work = (self._facts.start_work.get(each) for each in callers)
+        longest = max(math.ceil(1.5 * each) + 1 if each else _UNOBSERVED_START for each in work)
+        return min(max(_MIN_START, longest), _MAX_START)
 
-    @property
-    def _loops(self) -> list[tuple[LibraryFault, list[str]]]:
+    def _of_services(self) -> Iterator[_Injection]:
         """A new container can lose everything, so it comes last."""
-        databases = [each for each in self._crashed if each not in self._own]
-        loops = (
-            (library.BUSY_CRASH, self._crashed),
-            (library.SUDDEN_CRASH, databases * _SUDDEN_CRASHES),
-            (library.GRACEFUL_RESTART, self._restarted),
-            (library.NEW_CONTAINER, self._replaced),
-        )
-        return [(fault, some) for fault, some in loops if some]
+        exercise, groups = self._exercise, self._names.groups
+        own = [each for each in self._crashed if each in self._own]
+        workers = [e for e in own if e in self._facts.workers]
+        servers = [each for each in own if each not in workers]
+        writers = [each for each in servers if each in exercise.writers]
+        if writers:
+            arguments = f"[{groups(writers)}], {self._patience}"
+            yield _Injection(aimed.CRASH_AFTER_EACH, writers, arguments)
+        # A worker with a single dependency takes no job without it.
+        fed = [each for each in workers if len(self._used_by(each)) > 1]
+        for service, callers in self._callers.items():
+            if blocked := [each for each in fed if each in callers]:
+                arguments = f"{groups([service])}, [{groups(blocked)}]"
+                yield _Injection(aimed.BLOCKED_JOB, blocked, arguments)
+        for incident, services in (
+            (aimed.CRASH_MID_WRITE, [e for e in servers if not self._is_explored(e)]),
+            (aimed.CRASH_MID_JOB, workers),
+            (aimed.CRASH_AFTER_COMMIT, [each for each in self._crashed if each not in own]),
+            (aimed.RESTART, self._restarted),
+            (aimed.REPLACE, self._replaced),
+        ):
+            yield from (_Injection(incident, [each], groups([each])) for each in services)
+
+    def _is_explored(self, service: str) -> bool:
+        """Return whether the crashes between commits cover all that a service's writes do."""
+        used, exercise = self._used_by(service), self._exercise
+        return service in exercise.writers and bool(used) and used <= exercise.explored
+
+    def _used_by(self, service: str) -> set[str]:
+        return {server for client, server in self._facts.links if client == service}
 
     def _patience_seconds(self) -> int:
         """Return twice the longest start that was seen or that a healthcheck announces."""
@@ -168,7 +199,7 @@ class IncidentScenarios:
 
     def lines(self) -> Iterator[Line]:
         exercise = self._exercise
-        yield from (*self._dependency_scenario(), *self._service_scenario(), "")
+        yield from self._scenarios()
         yield from self.patience_lines()
         if self._set_up_steps()[1:]:
             yield from (f"steps {self._set_up} {{", *self._set_up_steps(), "}", "")
@@ -189,8 +220,6 @@ class IncidentScenarios:
                 yield "# `planc init` did not see the following, so a run is inconclusive."
                 yield "# Fix that and generate the plan again, or delete a line to accept its gap."
             yield from (*exercise.gaps, "}", "")
-        for each in self._own_faults.values():
-            yield from (*each.lines(self._service, self._callers_name), "")
 
     def trial_lines(self) -> Iterator[Line]:
         """Yield a scenario without faults, in which no failure hides another."""
@@ -231,27 +260,30 @@ class IncidentScenarios:
         together = _together([*map(self._eventually, (*conditions, *others))])
         return [*together, *map(self._eventually, alone)]
 
-    def _dependency_scenario(self) -> Iterator[Line]:
-        if not self._callers:
-            return
-        groups, faults = self._names.groups, self._possible(library.OF_DEPENDENCIES)
-        table = ['allow idle-faults "a dependency may get no request during a fault"']
-        rows = [(groups([e]), f"[{groups(some)}]") for e, some in self._callers.items()]
-        service, callers = (self._service, self._callers_name) if rows[1:] else rows[0]
-        if rows[1:]:
-            table += ["cases", *(f"| {a} | {b} |" for a, b in ((service, callers), *rows))]
-        injection = f"{self._incident}({service}, {callers})"
-        loop = self._loop(self._incident, ", ".join(map(self._name_of, faults)), injection)
-        name = f"{{{service}}}" if rows[1:] else _listed(self._callers)
-        title = f"the dependency {name} fails"
-        yield from (*self._scenario(title, len(faults), table, [loop]), "")
+    def _scenarios(self) -> Iterator[Line]:
+        alike: dict[tuple[AimedIncident, ...], list[str]] = {}
+        for each in self._callers:
+            alike.setdefault(tuple(self._of_dependency(each)), []).append(each)
+        for incidents, services in alike.items():
+            yield from self._dependency_scenario(incidents, services)
+        title = "no write is lost when services restart"
+        yield from self._scenario(title, self._of_services(), (), [*self._missed_writes()])
 
-    def _service_scenario(self) -> Iterator[Line]:
-        loops = [(fault, some) for fault, some in self._loops if not self._lacks(fault)]
-        steps = [self._for_each(fault, some) for fault, some in loops]
-        count = sum(len(some) for _, some in loops)
-        title = "services go down and come back"
-        yield from self._scenario(title, count, (), steps, [*self._missed_writes()])
+    def _dependency_scenario(
+        self, incidents: Sequence[AimedIncident], services: Sequence[str]
+    ) -> Iterator[Line]:
+        groups = self._names.groups
+        rows = [(groups([each]), f"[{groups(self._callers[each])}]") for each in services]
+        name, table = _listed(services), []
+        if services[1:]:
+            rows.insert(0, (self._service, self._callers_name))
+            name, table = f"{{{self._service}}}", ["cases", *(f"| {a} | {b} |" for a, b in rows)]
+        start = self._start_seconds(e for each in services for e in self._callers[each])
+        more = {aimed.CRASH_IN_OUTAGE: f", {start}s"}
+        injections = [
+            _Injection(e, services, ", ".join(rows[0]) + more.get(e, "")) for e in incidents
+        ]
+        yield from self._scenario(f"no write is lost when {name} fails", injections, table)
 
     def _missed_writes(self) -> Iterator[str]:
         """Under load, the next write would repair a cached list before any check could see it."""
@@ -266,62 +298,70 @@ class IncidentScenarios:
                 check = f"eventually {within} {each.count} has value == 1"
                 yield from (f'when sent.outcome == "ok" {{ {check} }}', f"{self._recovery}()", "}")
 
-    def _for_each(self, fault: LibraryFault, services: Sequence[str]) -> list[str]:
-        name, groups = self._name_of(fault), self._names.groups(services)
-        if not services[1:]:
-            return [f"{name}({groups})", f"{self._recovery}()"]
-        return self._loop(self._service, groups, f"{name}({self._service})")
-
-    def _name_of(self, fault: LibraryFault) -> str:
-        own = self._own_faults.get(fault)
-        return own.name if own else self._prefix + fault.name
-
-    def _loop(self, variable: str, values: str, injection: str) -> list[str]:
-        return [f"for {variable} in [{values}] {{", injection, f"{self._recovery}()", "}"]
-
-    def _under_load(self, loops: Sequence[Sequence[str]]) -> list[str]:
-        """The load also runs during each recovery, so flows are under way at the next incident."""
-        steps = [line for each in loops for line in each]
-        if not (self._load and steps):
-            return steps
-        # Without `at`, the steps would start together.
-        is_one = not loops[1:] and steps[-1] == "}"
-        return [f"run {self._load} {{", *(steps if is_one else ["at 0s {", *steps, "}"]), "}"]
+    def _steps(self, injections: Sequence[_Injection]) -> Iterator[str]:
+        """Neighbours that differ only in the incident, or only in the service, share a loop."""
+        recovery = f"{self._recovery}()"
+        for _, group in groupby(injections, _loop_of):
+            alike = list(group)
+            names = [self._prefix + each.incident.name for each in alike]
+            arguments = [each.arguments for each in alike]
+            if not alike[1:]:
+                yield from (f"{names[0]}({arguments[0]})", recovery)
+            elif names[0] == names[1]:
+                yield f"for {self._service} in [{', '.join(arguments)}] {{"
+                yield from (f"{names[0]}({self._service})", recovery, "}")
+            else:
+                yield f"for {self._incident} in [{', '.join(names)}] {{"
+                yield from (f"{self._incident}({arguments[0]})", recovery, "}")
 
     def _scenario(
         self,
         title: str,
-        incidents: int,
+        injections: Iterable[_Injection],
         table: Sequence[str],
-        loops: Sequence[Sequence[str]],
         idle: Sequence[str] = (),
     ) -> Iterator[Line]:
-        # A stress run holds operations back until a fault, so no flow would be waiting then.
+        possible = [each for each in injections if not self._lacks(each.incident)]
+        # The incidents aim the load, so a stress run would only repeat the scenario.
         yield from (f'scenario "{title}" {{', "stress off")
-        patience = self._patience_seconds()
-        timeout = _FINAL_SECONDS + 2 * patience + (_SECONDS_PER_INCIDENT + patience) * incidents
+        patience, count = self._patience_seconds(), len(possible)
+        if any(each.incident is aimed.CRASH_AFTER_EACH for each in possible):
+            count += len(self._facts.writes)
+        timeout = _FINAL_SECONDS + 2 * patience + (_SECONDS_PER_INCIDENT + patience) * count
         if timeout > _DEFAULT_TIMEOUT:
             yield f"timeout {math.ceil(timeout / 60)}min"
+        if any({"slow", "cut"}.intersection(each.incident.kinds) for each in possible):
+            yield 'allow idle-faults "a service may get no request during a fault"'
         yield from table
         yield from [f"{self._set_up}()"] if self._set_up_steps()[1:] else self._set_up_steps()
-        yield f"{self._recovery}()"
-        yield from (*idle, *self._under_load(loops))
+        yield from (f"{self._recovery}()", *idle)
+        steps = list(self._steps(possible))
+        # Without `at`, the steps would start together.
+        is_loaded = self._load and steps
+        yield from [f"run {self._load} {{", "at 0s {", *steps, "}", "}"] if is_loaded else steps
         yield from [f"{self._checks}()"] if self._has_checks else ()
-        yield "}"
+        yield from ("}", "")
 
     # --- the output of `planc init` ---------------------------------------------------------------
 
     def summary(self) -> list[str]:
         """Return what happens to which service, and then what was left out."""
-        pairs = [*self._loops]
-        pairs += ((each, list(self._callers)) for each in library.OF_DEPENDENCIES if self._callers)
+        targets: dict[AimedIncident, list[str]] = {}
+        for incident, services, _ in self._of_services():
+            targets.setdefault(incident, []).extend(services)
+        for service in self._callers:
+            for incident in self._of_dependency(service):
+                targets.setdefault(incident, []).append(service)
         by_services: dict[str, list[str]] = {}
         left_out = []
-        for fault, some in pairs:
+        for fault, some in targets.items():
             if reason := self._lacks(fault):
                 left_out.append(f"no {fault.name}, which this engine cannot inject: {reason}")
             else:
                 by_services.setdefault(_listed(some), []).append(fault.name)
+        if skipped := [e for e in self._callers if e not in targets.get(aimed.DROP_REPLIES, ())]:
+            reason = "`explore together` loses each of its answers"
+            left_out.append(f"no {aimed.DROP_REPLIES.name} of {_listed(skipped)}, because {reason}")
         if skipped := [each for each in self._targets if each not in self._crashed]:
             reason = "a store is crashed only if its SQL tables hold a checked write"
             left_out.append(f"no crash of {_listed(skipped)}, because {reason}")
@@ -334,6 +374,11 @@ class IncidentScenarios:
 
 
 _ADD = "the scenarios' lists are yours to extend"
+
+
+def _loop_of(injection: _Injection) -> object:
+    incident = injection.incident
+    return incident if incident.parameters == "service" else injection.arguments
 
 
 def _listed(services: Iterable[str]) -> str:

@@ -1,0 +1,230 @@
+"""The incidents of `planc/incidents` that steer the load, so that each write meets their faults."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+
+@dataclass(frozen=True)
+class AimedIncident:
+    name: str
+    parameters: str
+    finds: str
+    kinds: tuple[str, ...]
+    """The faults that a backend must be able to inject."""
+    steps: tuple[str, ...]
+
+    def lines(self) -> Iterator[str]:
+        yield from (f"fault {self.name}({self.parameters}) {{", *self.steps, "}")
+
+
+_HOLD = "wait until writes_held() within 1min"
+_SEND = "wait until writes_sent() within 1s"
+OF_DEPENDENCY = "service, callers"
+
+
+def _answers(seconds: float) -> str:
+    return f"await_answers({round(20 * seconds)})"
+
+
+def _block(head: str, *steps: str) -> tuple[str, ...]:
+    return f"{head} {{", *steps, "}"
+
+
+def _after_each_write(*steps: str) -> tuple[str, ...]:
+    acknowledged = _block("when write_acknowledged(one_write)", *steps)
+    each = _block("for one_write in aimed_writes()", *acknowledged)
+    return _block("when count(aimed_writes()) > 0", *each)
+
+
+CRASH_AFTER_EACH = AimedIncident(
+    "crash_after_each_write",
+    "services, patience",
+    "a write that is saved only after its answer",
+    ("crash",),
+    _after_each_write(
+        "crash services",
+        *_block(
+            "for service in services", "start service", "eventually within patience  ready(service)"
+        ),
+    ),
+)
+CRASH_AFTER_COMMIT = AimedIncident(
+    "crash_after_commit",
+    "service",
+    "a database that writes its log only after its answer",
+    ("crash",),
+    (
+        _HOLD,
+        _SEND,
+        *_block("repeat 1000 times", *_block("when not writes_answered()", "wait 1ms")),
+        "crash service",
+        "start service",
+    ),
+)
+CRASH_MID_WRITE = AimedIncident(
+    "crash_mid_write",
+    "service",
+    "data that an interrupted write has damaged",
+    ("crash",),
+    (_HOLD, _SEND, "wait 5ms", "crash service", "start service"),
+)
+CRASH_MID_JOB = AimedIncident(
+    "crash_mid_job",
+    "service",
+    "a job that is not done again. Jobs pile up, and slow links make each of them last",
+    ("pause", "slow", "crash"),
+    (
+        "pause service",
+        *_block("repeat 5 times", _SEND, "wait 400ms"),
+        "slow links of service by 25ms",
+        "resume service",
+        "wait 400ms",
+        "crash service",
+        "heal service",
+    ),
+)
+RESTART = AimedIncident(
+    "restart_mid_write",
+    "service",
+    "data or a job that is only in memory",
+    ("restart",),
+    (_HOLD, _SEND, "stop service", "start service"),
+)
+REPLACE = AimedIncident(
+    "replace_mid_write",
+    "service",
+    "data outside a volume",
+    ("upgrade",),
+    (_HOLD, _SEND, 'upgrade service with env PLANC_REPLACED = "1" all at once'),
+)
+CRASH_IN_OUTAGE = AimedIncident(
+    "crash_in_outage",
+    f"{OF_DEPENDENCY}, start_time",
+    "a write that waits in a caller's memory, or a caller that connects only at its start",
+    ("restart", "crash"),
+    (
+        _HOLD,
+        "stop service",
+        _SEND,
+        _answers(1.5),
+        "crash callers",
+        "start callers",
+        "wait start_time",
+        "start service",
+    ),
+)
+BLOCKED_JOB = AimedIncident(
+    "crash_with_blocked_job",
+    "service, workers",
+    "a job that leaves its queue before its result is stored",
+    ("pause", "partition", "crash", "cut"),
+    (
+        _HOLD,
+        "pause workers",
+        _SEND,
+        _answers(2),
+        "partition service | workers",
+        "resume workers",
+        "wait 1s",
+        "crash workers",
+        "cut connections of service",
+        "heal service",
+        "start workers",
+    ),
+)
+# Further errors drain a pool that leaks a connection with each.
+_ERRORS = _block("repeat 5 times", *_block("when writes_answered()", _SEND, _answers(0.2)))
+OUTAGE = AimedIncident(
+    "brief_outage",
+    OF_DEPENDENCY,
+    "a dropped write, or a client that never reconnects",
+    ("restart",),
+    (_HOLD, "stop service", _SEND, _answers(6), *_ERRORS, "start service"),
+)
+LASTING_OUTAGE = AimedIncident(
+    "lasting_outage",
+    OF_DEPENDENCY,
+    "the same, and a client that gives up reconnecting in the background",
+    ("restart",),
+    (_HOLD, "stop service", _SEND, "wait 10s", "start service"),
+)
+STALL = AimedIncident(
+    "brief_stall",
+    OF_DEPENDENCY,
+    "a retry after a timeout",
+    ("pause",),
+    (_HOLD, "pause service", _SEND, _answers(6), "resume service"),
+)
+LASTING_STALL = AimedIncident(
+    "lasting_stall",
+    OF_DEPENDENCY,
+    "the same in work that follows the answer",
+    ("pause",),
+    (_HOLD, "pause service", _SEND, "wait 6s", "resume service"),
+)
+RESET_AFTER_EACH = AimedIncident(
+    "reset_after_each_write",
+    OF_DEPENDENCY,
+    "an answer just before the commit. The delay keeps the commit on its way",
+    ("slow", "cut"),
+    (
+        "slow links callers -> service by 25ms",
+        *_after_each_write("cut connections of service"),
+        "heal service",
+    ),
+)
+_RESET = ("cut connections of service", "heal service")
+DROP_REPLIES = AimedIncident(
+    "drop_replies",
+    OF_DEPENDENCY,
+    "a retry without a key",
+    ("partition_one_way", "cut"),
+    (_HOLD, "partition service -> callers", _SEND, "wait 1s", *_RESET),
+)
+DROP_LATER_REPLIES = AimedIncident(
+    "drop_later_replies",
+    OF_DEPENDENCY,
+    "the same in the second, third and fourth round trip of a write",
+    ("slow", "cut"),
+    _block(
+        "for into_reply in [280ms, 440ms, 600ms]",
+        *(_HOLD, "slow links of service by 80ms", _SEND, "wait into_reply", *_RESET),
+        # These writes replace the broken connections of a pool.
+        *(_answers(1), _SEND),
+    ),
+)
+DROP_REQUESTS = AimedIncident(
+    "drop_requests",
+    OF_DEPENDENCY,
+    "a lost message, such as the invalidation of a cache",
+    ("isolate", "cut"),
+    (
+        _HOLD,
+        "isolate service",
+        _SEND,
+        "wait 500ms",
+        "cut connections of service",
+        _answers(1),
+        "heal service",
+    ),
+)
+ALL = (
+    CRASH_AFTER_EACH,
+    CRASH_AFTER_COMMIT,
+    CRASH_MID_WRITE,
+    CRASH_MID_JOB,
+    RESTART,
+    REPLACE,
+    CRASH_IN_OUTAGE,
+    BLOCKED_JOB,
+    OUTAGE,
+    LASTING_OUTAGE,
+    STALL,
+    LASTING_STALL,
+    RESET_AFTER_EACH,
+    DROP_REPLIES,
+    DROP_LATER_REPLIES,
+    DROP_REQUESTS,
+)

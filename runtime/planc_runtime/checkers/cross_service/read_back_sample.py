@@ -1,0 +1,28 @@
+"""The choice of the operations of an aimed load whose records are read back one by one."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+
+from planc_runtime.history.operation import Operation
+from planc_runtime.history.verdict import FaultWindow
+
+_SAMPLE = 5
+
+
+def read_back_sample(
+    operations: Sequence[Operation], faults: Sequence[FaultWindow]
+) -> list[Operation]:
+    """Return those that met a fault or failed, and an even sample of the rest, in their order."""
+    served = [each for each in operations if each.succeeded]
+    met: set[int] = set()
+    for fault in faults:
+        before = [e for e in served if (e.completed or e.invoked) < fault.start]
+        after = [e for e in served if fault.end is not None and e.invoked > fault.end]
+        # The last may have unfinished work, and the next may use a broken connection.
+        distant = {*map(id, before[:-1]), *map(id, after[1:])}
+        met |= set(map(id, served)) - distant
+    rest = [id(each) for each in served if id(each) not in met]
+    omitted = set(rest) - set(rest[:: math.ceil(len(rest) / _SAMPLE) or 1])
+    return [each for each in operations if id(each) not in omitted]

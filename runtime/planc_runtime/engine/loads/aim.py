@@ -1,0 +1,107 @@
+"""The functions of plans by which an incident aims the writes of the loads at its faults."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass, field, replace
+from typing import TYPE_CHECKING, Any
+
+from planc_runtime.engine.clients.sent_operations import is_read
+from planc_runtime.errors import StepFailed
+from planc_runtime.faults.active_fault_registry import DECLARED_FAULT
+from planc_runtime.plan.entities import Client
+from planc_runtime.plan.flows import Flow, FlowCall
+from planc_runtime.results.summary import ScenarioSummary
+from planc_runtime.workloads.drive import Sender
+from planc_runtime.workloads.spec import LoadSpec
+
+if TYPE_CHECKING:
+    from planc_runtime.workloads.aimed_scheduler import AimedOperation
+
+
+@dataclass(slots=True)
+class Aim:
+    summary: ScenarioSummary
+    _operations: list[AimedOperation] = field(default_factory=list)
+
+    def prepare(self, client: Client, spec: LoadSpec) -> tuple[LoadSpec, Sender]:
+        """Return the settings and the sender of a load that these functions steer."""
+        from planc_runtime.workloads.aimed_scheduler import AimedSender
+
+        places = {name: _place_of_write(client, name) for name in spec.mix if spec.mix[name]}
+        return replace(spec, clients=len(places)), AimedSender(places, self._operations)
+
+    def functions(self) -> dict[str, Callable[..., Awaitable[Any]]]:
+        return {
+            "aimed_writes": self._names,
+            "writes_held": self._hold,
+            "writes_sent": self._send,
+            "writes_answered": self._are_answered,
+            "write_acknowledged": self._acknowledge,
+        }
+
+    @property
+    def _writes(self) -> dict[str, AimedOperation]:
+        return {each.label: each for each in self._operations if each.is_write}
+
+    async def _names(self) -> list[str]:
+        return list(self._writes)
+
+    async def _hold(self) -> bool:
+        self._reserve(True)
+        writes = list(self._writes.values())
+        await asyncio.gather(*(each.hold() for each in writes))
+        for each in writes:
+            if not each.is_held:
+                self._note_miss(each)
+        return True
+
+    async def _send(self) -> bool:
+        self._reserve(False)
+        # Reads that hang must not take the threads of a server before the writes arrive.
+        for each in sorted(self._operations, key=lambda each: not each.is_write):
+            each.send()
+        return True
+
+    async def _are_answered(self) -> bool:
+        return not any(each.is_awaited for each in self._operations)
+
+    async def _acknowledge(self, name: Any) -> bool:
+        if (write := self._writes.get(str(name))) is None:
+            raise StepFailed(f"no running load has the write {name!r}; use one of `aimed_writes()`")
+        # The save of another write could also save this one.
+        self._reserve(True)
+        try:
+            await asyncio.gather(*(each.finish() for each in self._operations))
+            if await write.acknowledge():
+                return True
+        finally:
+            self._reserve(False)
+        self._note_miss(write)
+        return False
+
+    def _reserve(self, is_reserved: bool) -> None:
+        for each in self._operations:
+            each.is_reserved = is_reserved
+
+    def _note_miss(self, write: AimedOperation) -> None:
+        incident = f"`{block[0]}`" if (block := DECLARED_FAULT.get()) else "a fault"
+        self.remark(f"`{write.label}` did not meet {incident}, as it failed before: {write.error}")
+
+    def remark(self, text: str) -> None:
+        if text not in self.summary.remarks:
+            self.summary.remarks.append(text)
+
+
+def _place_of_write(client: Client, name: str) -> int | None:
+    """Return the last step that neither reads nor polls. Without parameters, nothing is checked."""
+    operation = client.operations[name]
+    if not isinstance(operation.action, Flow):
+        return None if is_read(client, name) or not operation.parameters else 0
+    places = (
+        place
+        for place, step in enumerate(operation.action.steps)
+        if isinstance(step, FlowCall) and step.until is None and not is_read(client, step.operation)
+    )
+    return max(places, default=None)
