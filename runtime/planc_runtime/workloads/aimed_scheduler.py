@@ -55,8 +55,10 @@ class AimedOperation:
 
         if self.is_held:
             return True
-        # An earlier request must renew the session and the connection that a fault has broken.
-        return (self._has_prerequisites or await self.acknowledge()) and await self._retry(attempt)
+        # An earlier request must renew the session and the connection that a fault has broken,
+        # and the first fault needs an acknowledged write that it could lose.
+        is_warm = self._has_prerequisites and self._client.served_ok
+        return (is_warm or await self.acknowledge()) and await self._retry(attempt)
 
     def send(self) -> None:
         """Release a held write, or else start the operation unless it is under way."""

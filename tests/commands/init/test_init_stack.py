@@ -124,7 +124,7 @@ def test_services_and_dependencies_get_faults_and_jobs_do_not(
     services = ["web_app", "search", "queue", "postgres", "db", "worker"]
     links = {("web_app", "search"), ("web_app", "db"), ("web_app", "queue"), ("worker", "db")}
     assert set(re.findall(r"ready\((\w+)\)", text)) == set(services)
-    rows = re.findall(r"\| (\w+) \| \[(.*)\] \|", text)
+    rows = re.findall(r"dependency_fails\((\w+), \[(.*)\]\)", text)
     assert {(client, server) for server, each in rows for client in each.split(", ")} == links
     assert "extend seed_data {" in text
     assert "secret" not in text

@@ -235,6 +235,9 @@ class InconclusiveReasons:
         """Yield a reason for each fault under load during which no operation was attempted."""
         # A triggered fault has met its step, even if that came long after the last response.
         triggered = {(each.name, each.start) for each in self._triggered()}
+        if self.config.is_aimed:
+            # An aimed incident may follow its write, and names the writes that it has missed.
+            triggered |= {(e.record.name, e.record.start) for e in self.faults.all if e.part_of}
         for window in self.faults.windows():
             block = self._block_at(window.start)
             if block is None or (window.name, window.start) in triggered:

@@ -104,6 +104,15 @@ class IncidentScenarios:
         self._service, self._incident = names.unique("target"), names.unique("incident")
         self._callers_name = names.unique("callers")
         self._load = ", ".join(exercise.workloads)
+        self._alike: dict[tuple[AimedIncident, ...], list[str]] = {}
+        for each in self._callers:
+            possible = tuple(e for e in self._of_dependency(each) if not self._lacks(e))
+            self._alike.setdefault(possible, []).append(each)
+        self._shared = {
+            some: names.unique("database_fails" if aimed.OUTAGE in some else "dependency_fails")
+            for some, services in self._alike.items()
+            if services[1:]
+        }
 
     # --- what happens to which service ------------------------------------------------------------
 
@@ -261,29 +270,29 @@ class IncidentScenarios:
         return [*together, *map(self._eventually, alone)]
 
     def _scenarios(self) -> Iterator[Line]:
-        alike: dict[tuple[AimedIncident, ...], list[str]] = {}
-        for each in self._callers:
-            alike.setdefault(tuple(self._of_dependency(each)), []).append(each)
-        for incidents, services in alike.items():
-            yield from self._dependency_scenario(incidents, services)
+        """Dependencies with the same incidents share a block, which follows the scenarios."""
+        groups, blocks = self._names.groups, list[str]()
+        for incidents, services in self._alike.items():
+            if name := self._shared.get(incidents):
+                parameters = f"{self._service}, {self._callers_name}"
+                steps = self._steps(self._with_arguments(incidents, services, parameters))
+                blocks += (f"steps {name}({parameters}) {{", *steps, "}", "")
+            for each in services:
+                arguments = f"{groups([each])}, [{groups(self._callers[each])}]"
+                injections = self._with_arguments(incidents, [each], arguments)
+                title = f"no write is lost when {plan_name(each)} fails"
+                yield from self._scenario(title, injections, f"{name}({arguments})" if name else "")
+        injections = [each for each in self._of_services() if not self._lacks(each.incident)]
         title = "no write is lost when services restart"
-        yield from self._scenario(title, self._of_services(), (), [*self._missed_writes()])
+        yield from self._scenario(title, injections, "", [*self._missed_writes()])
+        yield from blocks
 
-    def _dependency_scenario(
-        self, incidents: Sequence[AimedIncident], services: Sequence[str]
-    ) -> Iterator[Line]:
-        groups = self._names.groups
-        rows = [(groups([each]), f"[{groups(self._callers[each])}]") for each in services]
-        name, table = _listed(services), []
-        if services[1:]:
-            rows.insert(0, (self._service, self._callers_name))
-            name, table = f"{{{self._service}}}", ["cases", *(f"| {a} | {b} |" for a, b in rows)]
+    def _with_arguments(
+        self, incidents: Sequence[AimedIncident], services: Sequence[str], arguments: str
+    ) -> list[_Injection]:
         start = self._start_seconds(e for each in services for e in self._callers[each])
         more = {aimed.CRASH_IN_OUTAGE: f", {start}s"}
-        injections = [
-            _Injection(e, services, ", ".join(rows[0]) + more.get(e, "")) for e in incidents
-        ]
-        yield from self._scenario(f"no write is lost when {name} fails", injections, table)
+        return [_Injection(each, services, arguments + more.get(each, "")) for each in incidents]
 
     def _missed_writes(self) -> Iterator[str]:
         """Under load, the next write would repair a cached list before any check could see it."""
@@ -315,30 +324,28 @@ class IncidentScenarios:
                 yield from (f"{self._incident}({arguments[0]})", recovery, "}")
 
     def _scenario(
-        self,
-        title: str,
-        injections: Iterable[_Injection],
-        table: Sequence[str],
-        idle: Sequence[str] = (),
+        self, title: str, injections: Sequence[_Injection], shared: str, idle: Sequence[str] = ()
     ) -> Iterator[Line]:
-        possible = [each for each in injections if not self._lacks(each.incident)]
+        """`shared` is the call of a block that has the injections, if there is one."""
         # The incidents aim the load, so a stress run would only repeat the scenario.
         yield from (f'scenario "{title}" {{', "stress off")
-        patience, count = self._patience_seconds(), len(possible)
-        if any(each.incident is aimed.CRASH_AFTER_EACH for each in possible):
+        patience, count = self._patience_seconds(), len(injections)
+        if any(each.incident is aimed.CRASH_AFTER_EACH for each in injections):
             count += len(self._facts.writes)
         timeout = _FINAL_SECONDS + 2 * patience + (_SECONDS_PER_INCIDENT + patience) * count
         if timeout > _DEFAULT_TIMEOUT:
             yield f"timeout {math.ceil(timeout / 60)}min"
-        if any({"slow", "cut"}.intersection(each.incident.kinds) for each in possible):
+        if any({"slow", "cut"}.intersection(each.incident.kinds) for each in injections):
             yield 'allow idle-faults "a service may get no request during a fault"'
-        yield from table
         yield from [f"{self._set_up}()"] if self._set_up_steps()[1:] else self._set_up_steps()
         yield from (f"{self._recovery}()", *idle)
-        steps = list(self._steps(possible))
-        # Without `at`, the steps would start together.
-        is_loaded = self._load and steps
-        yield from [f"run {self._load} {{", "at 0s {", *steps, "}", "}"] if is_loaded else steps
+        steps = [shared] if shared else list(self._steps(injections))
+        if self._load and steps:
+            # Without `at`, the steps would start together.
+            steps = [f"run {self._load} {{", *(steps if shared else ["at 0s {", *steps, "}"]), "}"]
+        yield from steps
+        # A hunt drops the block with its faults, and must still check the recovery.
+        yield from [f"{self._recovery}()"] if shared else ()
         yield from [f"{self._checks}()"] if self._has_checks else ()
         yield from ("}", "")
 
