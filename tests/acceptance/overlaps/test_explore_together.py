@@ -72,7 +72,11 @@ EVERYTHING = [
     "call api.programme()",
 ]
 ON_SERVERS = ["call api.advertise(show)", "call api.tip()"]
-PRODUCTS = ["sqlite", "postgres", pytest.param("mariadb", marks=pytest.mark.nightly)]
+
+
+def products(daily):
+    others = (each for each in ("sqlite", "postgres", "mariadb") if each != daily)
+    return [daily, *(pytest.param(each, marks=pytest.mark.nightly) for each in others)]
 
 
 def explore(folder, mode, block, product="sqlite", *, arguments=("run",), **others):
@@ -107,7 +111,7 @@ def findings(summary):
     return sorted(" ".join(each.evidence[-1].split()[1:-1]) for each in races(summary))
 
 
-@pytest.mark.parametrize("product", PRODUCTS)
+@pytest.mark.parametrize("product", products("postgres"))
 def test_each_bug_is_one_finding(tmp_path, product):
     block = EVERYTHING
     expected = [
@@ -129,7 +133,7 @@ def test_each_bug_is_one_finding(tmp_path, product):
     assert findings(explore(tmp_path, "buggy", block, product)) == sorted(expected)
 
 
-@pytest.mark.parametrize("product", PRODUCTS)
+@pytest.mark.parametrize("product", products("sqlite"))
 def test_the_healthy_service_passes(tmp_path, product):
     block = [*EVERYTHING, "call api.tip()", "call api.cancel(show)"]
 
@@ -164,7 +168,7 @@ def test_a_known_race_that_is_fixed_fails(tmp_path):
 
 
 @pytest.mark.parametrize(("mode", "verdict"), [("single", "inconclusive"), ("mutex", "passed")])
-def test_one_worker_proves_nothing_but_a_mutex_does(tmp_path, mode, verdict):
+def test_one_worker_is_inconclusive_but_a_mutex_passes(tmp_path, mode, verdict):
     summary = explore(tmp_path, f"buggy {mode}", [BOOK])
 
     assert summary.verdict == verdict

@@ -113,10 +113,10 @@ class Conclusion:
         )
 
     def _advisories(self, findings: Sequence[Alarm]) -> Iterator[str]:
-        told = list(findings)
+        reported = list(findings)
         for alarm in sorted(self.search.alarms, key=lambda each: each.kind is Advisory.REMAINDER):
-            if isinstance(alarm.kind, Advisory) and not any(map(alarm.has_cause_of, told)):
-                told.append(alarm)
+            if isinstance(alarm.kind, Advisory) and not any(map(alarm.has_cause_of, reported)):
+                reported.append(alarm)
                 text = finding_text.headline(alarm)
                 yield text if alarm.kind is Advisory.REMAINDER else f"advisory: {text}"
 

@@ -16,13 +16,14 @@ from planc_runtime.engine.overlaps.points import mentions
 from planc_runtime.engine.overlaps.runs import Run
 from planc_runtime.engine.overlaps.trials import Advisory, Alarm, Method
 from planc_runtime.interfaces.sql_statements import SqlStatement
-from planc_runtime.plan.excerpts import excerpt
+from planc_runtime.plan.excerpts import EXAMINED, excerpt
 from planc_vocabulary.overlaps import Harm
 
 _WIDTH = 74
 """What a terminal of 80 columns leaves for evidence."""
 _SHOWN_STATEMENTS, _STORED_STATEMENTS, _SHOWN_COLUMNS = 10, 200, 4
 _COLUMN_LIST = re.compile(r"(?is)(?<=^select ).{24,}?(?= from )")
+_COMMENT = re.compile(r"(?ms)^[ \t]*--[^\n]*|/\*.*?\*/")
 _REMEDIES = {
     Harm.LOST_UPDATE: "read the row with FOR UPDATE, or change only its own columns in one UPDATE",
     Harm.DUPLICATE: "add a unique index, or lock the row that the check reads with FOR UPDATE",
@@ -134,7 +135,8 @@ def _telling(alarm: Alarm) -> list[tuple[int, SqlStatement]]:
 
 
 def _sql(statement: SqlStatement, *, is_whole: bool) -> str:
-    text = _COLUMN_LIST.sub("…", " ".join((statement.sql or statement.label).split()))
+    text = _COMMENT.sub("", statement.sql[:EXAMINED] or statement.label)
+    text = _COLUMN_LIST.sub("…", " ".join(text.split()))
     return excerpt(text if is_whole else re.sub(r'(["`]\w+["`]\.)|["`]', "", text))
 
 

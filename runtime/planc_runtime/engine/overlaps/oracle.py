@@ -46,7 +46,7 @@ def judge_overlap(trial: Outcome, serial: Serial) -> Difference | None:
     stores_one = all(trial.acknowledged) and ab == a and ba == b
     is_refused = stores_one and not (serial.ab.acknowledged[1] or serial.ba.acknowledged[0])
     if is_refused and (contested := _contested(a, b)) and now in (a, b):
-        # Two users have claimed one seat, and both were told that they have it.
+        # Two users have claimed one seat, and both claims were acknowledged.
         return Difference(Harm.LOST_UPDATE, contested, (a, b).index(now))
     # A call that has failed may leave nothing, as after a deadlock.
     allowed = [ab, ba, *(e for e, ok in zip((b, a), trial.acknowledged, strict=True) if not ok)]

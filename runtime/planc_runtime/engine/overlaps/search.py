@@ -148,7 +148,9 @@ class Search:
                 session.reads = [each for each in session.reads if each not in alarm.broken]
 
     def _is_known(self, alarm: Alarm) -> bool:
-        return any(each.kind is alarm.kind and each.has_cause_of(alarm) for each in self.alarms)
+        # Each call and kind keeps its own alarm, because an `xfail` line may name any of them.
+        own = (each for each in self.alarms if each.culprit.call.name == alarm.culprit.call.name)
+        return any(each.kind is alarm.kind and each.has_cause_of(alarm) for each in own)
 
     async def _confirmed(self, subject: Subject, alarm: Alarm) -> Alarm | None:
         """Repeat the serial runs and the trial, with more time for late work."""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import re
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
@@ -15,7 +16,11 @@ from planc_runtime.engine.overlaps.runs import Run
 from planc_runtime.engine.overlaps.session import Entry
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.sql_statements import AnswerHold, SqlStatement
+from planc_runtime.plan.expr import describe
+from planc_runtime.plan.requests import Http
 from planc_vocabulary.overlaps import Harm
+
+_LITERAL = re.compile(r"'[^']*'|\b\d+\b")
 
 
 class Method(Enum):
@@ -78,7 +83,19 @@ class Alarm:
         """Return whether one call has harmed the same table, in the same kind of trial."""
         is_alike = self.trial.method.is_overlap == other.trial.method.is_overlap
         shares_table = self.tables == other.tables or not set(self.tables).isdisjoint(other.tables)
-        return is_alike and shares_table and self.culprit.call.name == other.culprit.call.name
+        return is_alike and shares_table and _run_same_code(self.culprit, other.culprit)
+
+
+def _run_same_code(one: Entry, other: Entry) -> bool:
+    """Two operations with the same route and SQL, such as edits of two fields, have one handler."""
+    first, second = ([_LITERAL.sub("?", s.sql) for s in e.statements] for e in (one, other))
+    has_same_sql = any(first) and first == second
+    return one.call.name == other.call.name or (has_same_sql and _route(one) == _route(other))
+
+
+def _route(entry: Entry) -> object:
+    action = entry.call.client.operations[entry.call.operation].action
+    return (describe(action.method), describe(action.path)) if isinstance(action, Http) else entry
 
 
 class Void(Exception):
