@@ -51,8 +51,8 @@ class OpenDatabase(SqliteStore):
         self._connect = lambda: database
 
 
-def club_plan(style: str, *, logs_in: bool) -> StackPlan:
-    person, club, stores = Person(), Club(), SystemStores({})
+def club_plan(style: str, club: Club, *, logs_in: bool = True) -> StackPlan:
+    person, stores = Person(), SystemStores({})
     person.send = sender(Club())
 
     def record(method, path, headers, body):
@@ -79,7 +79,7 @@ def club_plan(style: str, *, logs_in: bool) -> StackPlan:
 def test_the_writes_of_two_users_are_checked_and_no_login_signs_up(
     style: str, logs_in: bool
 ) -> None:
-    plan = club_plan(style, logs_in=logs_in)
+    plan = club_plan(style, Club(), logs_in=logs_in)
     text = "\n".join([*map(str, plan.trial_lines('use "compose.yaml"')), *summary_lines(plan)])
 
     assert sorted(e.step.route.removeprefix("/api")[1:] for e in plan.facts.writes) == WRITES, text
@@ -89,6 +89,22 @@ def test_the_writes_of_two_users_are_checked_and_no_login_signs_up(
     assert bool(re.search(r"together \{[^}]*call web_newcomer", text)) == (style == "tokens")
     assert ("auth once" in text) == logs_in
     assert not re.search(r"open_session\(\) flow [^}]*sign_up", text)
+
+
+def test_a_new_users_write_that_uses_up_a_stock_is_left_out(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    class Scarce(Club):
+        def write(self, path, user, fields):
+            is_over = "follow" in path and self.one("select count(*) from follows") > 25
+            return None if is_over else super().write(path, user, fields)
+
+    monkeypatch.setattr(learner, "_BURST", 120)
+
+    [(label, reason)] = club_plan("tokens", Scarce()).facts.lessons[0].left_out
+
+    assert label.endswith("/follow")
+    assert "after many writes" in reason
 
 
 @pytest.mark.system

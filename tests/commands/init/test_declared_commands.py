@@ -67,6 +67,7 @@ def test_a_procfile_however_it_was_saved(repository, encoding, end):
 @pytest.mark.parametrize(
     ("files", "source", "command", "builds", "setups"),
     [
+        ({"Procfile": "web: app\nconsole: sh\npostdeploy: seed"}, "Procfile", "app", [], ["seed"]),
         ({"Procfile": "api: shop --serve"}, "Procfile", "shop --serve", [], []),
         (
             {**DJANGO, **PYTHON, "Procfile": "web: gunicorn x"},

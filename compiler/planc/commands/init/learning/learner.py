@@ -35,6 +35,8 @@ from planc.commands.init.recording.survey.request_templates import DISRUPTIVE
 Reach = Callable[[], Callable[[], frozenset[str]]]
 """Starts to count packets. Its result returns the services that have received any since."""
 _MAX_READS = 12
+_OWN_SHARE = 4
+"""How many times fewer writes the flows with their own users send."""
 _BURST, _BURST_SECONDS, _LISTED_SECONDS = 300, 4.0, 20.0
 """More writes than a scenario sends, and the time for them: with footprints, and without."""
 
@@ -113,8 +115,7 @@ class Learner:
         self._fitter.drop_constants()
         if self._concealment:
             ValueProbes(self._replayer, self._concealment).probe_stored(self._fitter.writes)
-        if not shared:
-            self._find_reads()
+        self._find_reads()
 
     def with_own_accounts(self) -> Learner | None:
         """After `conclude`, begin the lesson in which each flow has its own users, if it can."""
@@ -279,15 +280,18 @@ class Learner:
         self, results: Sequence[tuple[Write, list[Visit]]]
     ) -> tuple[dict[int, Refusal], dict[int, list[int]]]:
         """Send each creation many times, and find its list. Return its refusal and its numbers."""
-        creations = [each for each in results if is_creation(self._script, each[0].step)]
+        # Any write of a new user may use up a stock, or a limit on logins.
+        is_own = self._script.has_own_accounts
+        creations = [e for e in results if is_own or is_creation(self._script, e[0].step)]
+        count = _BURST // _OWN_SHARE if is_own else _BURST
         reads = [self._script.steps[each] for each in self.lesson.reads]
         refusals, bursts = {}, {}
         for write, visits in creations:
             step, needs_list = write.step, bool(reads) and not write.footprint.marks
-            seconds = (_LISTED_SECONDS if needs_list else _BURST_SECONDS) / len(creations)
+            seconds = (_LISTED_SECONDS if needs_list or is_own else _BURST_SECONDS) / len(creations)
             deadline = time.monotonic() + seconds
             numbers = [each.numbers[step.index] for each in visits]
-            while len(numbers) < _BURST and time.monotonic() < deadline:
+            while len(numbers) < count and time.monotonic() < deadline:
                 visit, refusal = self._replay(step)
                 if refusal and (refusal := self._replay(step)[1]):
                     refusals[step.index] = refusal

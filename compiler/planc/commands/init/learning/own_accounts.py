@@ -28,6 +28,8 @@ def hand_over(shared: Lesson, own: Lesson) -> None:
     taken = {each.step.index for each in own.writes}
     shared.writes = [each for each in shared.writes if each.step.index not in taken]
     keep_login_repeatable(shared)
+    lists = {each.listing.step.index for each in own.writes if each.listing}
+    own.reads = {index: each for index, each in own.reads.items() if index in lists}
     explored = (
         e.step.index for e in own.session.writes if e.step.index not in shared.session.steps
     )

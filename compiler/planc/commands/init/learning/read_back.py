@@ -32,8 +32,10 @@ def keyed_reads(script: Script, write: Step) -> list[Step]:
     for step in (e for e in script.steps if e.is_read and e.door == write.door):
         needs = set(script.prerequisites(step))
         has_key = any(not script.steps[each].is_read for each in needs)
-        # The session of a flow's own user may be lost before the final checks.
-        has_key &= not (script.has_own_accounts and script.author(step))
+        # The session of a flow's own user may be lost before the final checks. Only a token
+        # that no login renews has to last.
+        may_be_lost = step.session is not None or (script.logins and script.author(step))
+        has_key &= not (script.has_own_accounts and may_be_lost)
         if has_key and needs <= flow and not DISRUPTIVE.search(step.route):
             found.setdefault((step.label, step.graphql, *(e.origin for e in step.slots)), step)
     own, noun = {write.index, script.subject(write)}, path_noun(write.path)
