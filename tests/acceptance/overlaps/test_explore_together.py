@@ -2,8 +2,10 @@
 
 import shlex
 import shutil
+import sqlite3
 import subprocess
 import sys
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -154,7 +156,7 @@ def test_a_finding_shows_its_statements_and_its_replay_passes_on_the_fix(tmp_pat
     assert text.index("select seats") < text.index("(held here)") < text.index("set seats")
     assert "A, then B: seats = 49" in text
     assert "now:       seats = 50" in text
-    report = (tmp_path / "reports/office/report.html").read_text()
+    report = (tmp_path / "reports/office/index.html").read_text()
     assert "<td>update shows set hall" in report
     assert races(explore(tmp_path, "buggy", block, "mariadb", arguments=replay))
     assert explore(tmp_path, "", block, "mariadb", arguments=replay).verdict == "passed"
@@ -182,6 +184,17 @@ def test_a_cache_that_outlasts_a_restore_gets_fresh_records(tmp_path, mode, coun
     assert summary.verdict == ("failed" if count else "passed")
     assert len(races(summary)) == count
     assert any("fresh records" in each for each in summary.remarks)
+
+
+def test_a_database_of_the_user_is_never_restored(tmp_path):
+    file = tmp_path / "own.db"
+
+    summary = explore(tmp_path, "buggy", [VOTE, "call api.programme()"], file=file)
+
+    assert findings(summary) == ['duplicate by api.vote in "votes"']
+    with closing(sqlite3.connect(file)) as database:
+        # A restore would leave only the show that the scenario has created itself.
+        assert database.execute("select count(*) from shows").fetchone()[0] > 5
 
 
 def test_a_refusal_with_the_status_200_is_no_acknowledgement(tmp_path):

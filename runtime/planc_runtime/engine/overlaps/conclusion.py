@@ -133,6 +133,8 @@ class Conclusion:
                 f"not tried, because they work neither after a restore nor on fresh records: "
                 f"{_listed(names)}; create their records with `unique_number()` in the scenario"
             )
+        if not tally.has_first_round:
+            yield f"the time ended before each write had overlapped once: write `{TEXT} for 5min`"
         if not session.writes:
             yield "no call of the block has changed a table that planc can read"
         elif not tally.done and not (names or tally.single_workers):
@@ -145,9 +147,10 @@ class Conclusion:
         tally, session = self.search.tally, self.search.runner.session
         observer = self.search.runner.observer
         if tally.left_out:
-            yield f"left out for lack of time: {plural(tally.left_out, 'trial')}; `planc hunt` runs them"
+            count = plural(tally.left_out, "trial")
+            yield f"left out for lack of time: {count}; `planc hunt` runs them"
         if tally.void:
-            yield f"{plural(tally.void, 'trial')} tested nothing, because no call was held or accepted"
+            yield f"{plural(tally.void, 'trial')} tested nothing: no call was held or accepted"
         if tally.behind_mutex:
             yield (
                 f"in {plural(tally.behind_mutex, 'trial')}, the service made the second call wait; "

@@ -26,7 +26,7 @@ async def explore(
     try:
         await session.run()
         if seconds:
-            await search.run(began, seconds)
+            await search.run(began, seconds, 2 * seconds if limits[:2] == (None, None) else 0.0)
         await session.finish()
     except NeverWorks as failure:
         for entry in failure.entries:

@@ -92,7 +92,7 @@ def _consequence(alarm: Alarm) -> str:
 
 
 def _name_of(place: Place) -> str:
-    return f"{place.table}.{place.column}" if place.column else place.table
+    return f"{place.table}.{place.column}" if place.column else f"the table {place.table}"
 
 
 def _outlives_deletion(alarm: Alarm) -> bool:

@@ -13,6 +13,7 @@ from planc_runtime.engine.overlaps.changes import change_between
 from planc_runtime.engine.overlaps.observer import LateWork
 from planc_runtime.engine.overlaps.oracle import Difference, differing, judge_interruption
 from planc_runtime.engine.overlaps.points import gaps_between_commits, mentions, points_of
+from planc_runtime.engine.overlaps.repeatability import repeatable_run
 from planc_runtime.engine.overlaps.runs import Run, Runner, Write
 from planc_runtime.engine.overlaps.services import Services
 from planc_runtime.engine.overlaps.session import Start
@@ -58,7 +59,7 @@ class Interruptions:
         return Start(self._entry.home, self._entry.needs_fresh_records)
 
     async def study(self) -> bool:
-        if (whole := await self._runner.repeatable_run(self._entry)) is None:
+        if (whole := await repeatable_run(self._runner, self._entry)) is None:
             return False
         self._whole = whole
         await self._reads.prepare(self._start, self._orders)

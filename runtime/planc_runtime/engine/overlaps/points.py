@@ -39,7 +39,7 @@ def points_of(statements: Sequence[SqlStatement]) -> Iterator[Point]:
 def holds(statements: Sequence[SqlStatement], own: Entry, other: Entry) -> list[tuple[int, Point]]:
     """Return the points at which another call can interfere, each with its tier.
 
-    Nearly every race shows just before a change, so those points have the tier 0.
+    Nearly every race shows between a read and a change, so those points have the tier 0.
     """
     changed, seen = tables_of(other), tables_seen(other, tables_of(own))
     found = []
@@ -48,15 +48,18 @@ def holds(statements: Sequence[SqlStatement], own: Entry, other: Entry) -> list[
         points = [each for each in points_of(statements) if each.statement.sender == sender]
         is_opaque = not any(each.changes for each in statements)
         last_change = max((e.statement.time for e in points if _stores(e.statement)), default=0.0)
-        has_conflict = False
+        has_conflict = has_read = False
         for point, following in pairwise(points):
             this, coming = point.statement, following.statement
             has_conflict |= mentions(this, changed | seen if this.changes else changed)
+            has_read |= not (this.changes and this.sql) and mentions(this, changed)
             if this.is_embedded and this.commits:
                 continue
             if coming.changes or is_opaque:
-                if has_conflict or mentions(coming, changed | seen):
-                    found.append((0 if has_conflict else 2, point))
+                if has_read and (is_opaque or mentions(coming, tables_of(own))):
+                    found.append((0, point))
+                elif has_conflict or mentions(coming, changed | seen):
+                    found.append((1 if has_conflict else 2, point))
             elif has_conflict and coming.commits:
                 found.append((1, point))
             elif has_conflict and mentions(coming, changed) and coming.time < last_change:
@@ -74,7 +77,7 @@ def gaps_between_commits(statements: Sequence[SqlStatement]) -> list[Point]:
 
 def distance(one: Entry, other: Entry) -> int | None:
     """Return 0 for writes to the same rows, more for looser ties, and None if there are none."""
-    if one is other or one.change.rows.keys() & other.change.rows.keys():
+    if one is other or _rows_of(one) & _rows_of(other):
         return 0
     if tables_of(one) & tables_of(other):
         return 1
@@ -82,8 +85,12 @@ def distance(one: Entry, other: Entry) -> int | None:
     return 2 if is_tied else None
 
 
+def _rows_of(entry: Entry) -> set[tuple[str, str]]:
+    return {(place.table, place.row) for place in entry.places if place.row}
+
+
 def tables_of(entry: Entry) -> set[str]:
-    return {place.table for place in entry.change.facts}
+    return {place.table for place in entry.places}
 
 
 def tables_seen(entry: Entry, tables: Collection[str]) -> set[str]:

@@ -5,12 +5,11 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
-from decimal import Decimal
 from typing import NamedTuple
 
 from planc_runtime.databases.contents import Contents
 from planc_runtime.engine.overlaps.answers import is_served
-from planc_runtime.engine.overlaps.changes import Aspect, Change, change_between
+from planc_runtime.engine.overlaps.changes import Change, change_between
 from planc_runtime.engine.overlaps.observer import LateWork, Observer
 from planc_runtime.engine.overlaps.oracle import Outcome
 from planc_runtime.engine.overlaps.sender import Sender
@@ -118,39 +117,3 @@ class Runner:
         tables = frozenset().union(*(each.tables for each in late if each.seconds > 0.1))
         quiet = min(limit, 3 * seconds + 0.3) if self.is_patient else min(seconds, 0.2) + 0.05
         return (await observer.settle(contents, quiet, LateWork(tables, limit)))[0]
-
-    async def repeatable_run(self, entry: Entry) -> Run | None:
-        """Run a write again where it has worked, and decide whether it needs fresh records.
-
-        A restore does not reach a cache or a file, so the write may then do something else.
-        """
-        write, relevance = Write(entry), self.observer.relevance
-        if self.session.may_restore and not entry.needs_fresh_records:
-            first = entry.change
-            # The first run of all may have done more, such as filling a table on demand.
-            for _ in range(2):
-                run = await self.alone(Start(entry.home, is_fresh=False), write)
-                is_first = first is entry.change
-                if self.has_worked(run) and self._is_alike(first, run.change, whole=is_first):
-                    relevance.learn_repetition(first, run.change)
-                    return run
-                if not self._is_alike(entry.change, run.change, whole=False):
-                    break
-                first = run.change
-        entry.needs_fresh_records = True
-        one, other = [await self.alone(Start(entry.home, is_fresh=True), write) for _ in range(2)]
-        if not (self.has_worked(one) and self.has_worked(other)):
-            return None
-        relevance.learn_repetition(one.change, other.change)
-        return other
-
-    def _is_alike(self, first: Change, second: Change, *, whole: bool) -> bool:
-        """Return whether two runs agree on their numbers, and with `whole` on their places."""
-        one, other = map(self.observer.relevance.of, (first, second))
-        if whole and any(each.aspect is not Aspect.VALUES for each in one.keys() ^ other.keys()):
-            return False
-        numbers = (each for each in one if each in other and isinstance(one[each], Decimal))
-        return all(
-            one[each] == other[each] or str(second.value_at(each)) in second.new_ids
-            for each in numbers
-        )

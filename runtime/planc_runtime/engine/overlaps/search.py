@@ -11,6 +11,7 @@ from planc_runtime.engine.overlaps.changes import Aspect
 from planc_runtime.engine.overlaps.interruption_trials import Interruptions
 from planc_runtime.engine.overlaps.pair_trials import Pair
 from planc_runtime.engine.overlaps.points import distance
+from planc_runtime.engine.overlaps.repeatability import repeatable_run
 from planc_runtime.engine.overlaps.runs import Run, Runner, Write
 from planc_runtime.engine.overlaps.services import Services
 from planc_runtime.engine.overlaps.session import Entry, NoFreshRecords, Start
@@ -28,6 +29,8 @@ from planc_vocabulary.overlaps import Harm
 _ROUNDS, _REPLAY_ROUNDS = 12, 120
 """The trials of a pair in which no call can be held, so that only chance makes them overlap."""
 _REPETITIONS, _REPETITIONS_WITHOUT_HOLD = 3, 40
+_FIRST_ROUND = (0, 0)
+"""The rank of the first trial of each pair that changes the same rows."""
 _CRASH_SHARE = 0.25
 """The end of the time is for crashes. They come last, because they may end a login."""
 
@@ -41,15 +44,21 @@ class Search:
     tally: Tally = field(default_factory=Tally)
     alarms: list[Alarm] = field(default_factory=list)
 
-    async def run(self, began: float, seconds: float) -> None:
+    async def run(self, began: float, seconds: float, overtime: float) -> None:
+        """Only the first round gets `overtime`, because a pass without it would mean little."""
         now = self.runner.observer.now
         subjects = await self._subjects()
         studied: set[Subject] = set()
         # The first runs of a slow service must not leave the trials without any time.
         end = max(began + seconds, now() + seconds / 2)
-        while now() < end and not self._has_replayed():
+        while not self._has_replayed():
             trials = [(subject, trial) for subject in subjects for trial in subject.pending]
-            if now() > end - seconds * _CRASH_SHARE and self.tally.done:
+            first_round = [each for each in trials if each[1].rank == _FIRST_ROUND]
+            self.tally.has_first_round = not first_round
+            if now() > end:
+                has_failed = any(isinstance(each.kind, Harm) for each in self.alarms)
+                trials = [] if has_failed or now() > end + overtime else first_round
+            elif now() > end - seconds * _CRASH_SHARE and not first_round:
                 trials = [each for each in trials if each[1].method is Method.CRASH] or trials
             if not trials:
                 break
@@ -82,11 +91,10 @@ class Search:
         runs: dict[Entry, Run] = {}
         for entry in self.runner.session.writes:
             if entry.call.name in (self.selection or [entry.call.name]):
-                with suppress(NoFreshRecords):
-                    if (run := await self.runner.repeatable_run(entry)) is not None:
-                        runs[entry] = run
-                        continue
-                self.tally.unrepeatable.append(entry)
+                if (run := await repeatable_run(self.runner, entry)) is None:
+                    self.tally.unrepeatable.append(entry)
+                else:
+                    runs[entry] = run
         subjects: list[Subject] = []
         for one, other in combinations_with_replacement(runs, 2):
             if self._is_selected(one, other) and (far := distance(one, other)) is not None:

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
+from itertools import takewhile
 from typing import Any, NamedTuple
 
 from planc_runtime.clients.exchange_text import exchange_of
@@ -12,6 +13,7 @@ from planc_runtime.databases.contents import Contents
 from planc_runtime.engine.overlaps.answers import Acknowledgement, is_served
 from planc_runtime.engine.overlaps.changes import (
     Change,
+    Place,
     RowNames,
     change_between,
     names_of_new_rows,
@@ -47,6 +49,8 @@ class Entry:
     reply: Reply = field(init=False)
     acknowledgement: Acknowledgement = field(init=False)
     change: Change = field(default_factory=Change)
+    places: Sequence[Place] = ()
+    """What it changes, without logs and sessions."""
     statements: Sequence[SqlStatement] = ()
     late: LateWork = field(default_factory=LateWork)
     needs_fresh_records: bool = False
@@ -124,7 +128,7 @@ class Session:
             source = step.bound(self._results)
             earliest = max((available[name] for name in step.uses), default=0)
             if isinstance(source, Step):
-                entry = await self._first_run(position, source, earliest)
+                entry = await self._first_run(position, earliest)
                 if step.name and not is_served(entry.reply):
                     raise NeverWorks(entry)
                 result = _result_of(entry.reply)
@@ -167,14 +171,27 @@ class Session:
         self._states[position] = contents, self._sender.checkpoint()
         return contents
 
-    async def _first_run(self, position: int, step: Step, earliest: int) -> Entry:
-        call, again = await self._sender.bind(step), await self._sender.bind(step)
+    async def _first_run(self, position: int, earliest: int) -> Entry:
+        call, again = await self._bind_twice(position, self._results, {})
         variant = None if again.values == call.values else again
         entry = Entry(position, self._steps[position].location, call, variant, earliest, position)
         self.entries[position] = entry
         await self._sender.log_in(call)
         await self._observe(entry, Stage(await self._remember(position)), self.quiet)
         return entry
+
+    async def _bind_twice(
+        self, position: int, results: Mapping[str, Expr], renewed: Mapping[int, Expr]
+    ) -> tuple[Call, Call]:
+        """Return a call and its variant. That may take new values of the `let`s just before it."""
+        step, others = self._steps[position], dict(results)
+        source = substituted(step.bound(results), renewed)
+        call, again = await self._sender.bind(source), await self._sender.bind(source)
+        if again.values != call.values:
+            return call, again
+        for each in takewhile(lambda e: e.call is None, reversed(self._steps[:position])):
+            others[each.name or ""] = NamedValue(await self._sender.value_of(each.bound(results)))
+        return call, await self._sender.bind(substituted(step.bound(others), renewed))
 
     async def _observe(self, entry: Entry, stage: Stage, quiet: float) -> None:
         observer = self._observer
@@ -221,7 +238,9 @@ class Session:
                 relevance.learn_read(each.change)
         for each in others:
             relevance.learn_write(each.change)
-        self.writes = [each for each in others if relevance.of(each.change)]
+        for each in others:
+            each.places = list(relevance.of(each.change))
+        self.writes = [each for each in others if each.places]
         self.reads = [each for each in entries if each not in self.writes]
 
     async def _fresh_records(self, start: int) -> Stage:
@@ -235,7 +254,7 @@ class Session:
             source, entry = substituted(step.bound(results), renewed), self.entries.get(position)
             is_read = entry is None or entry.call.is_declared_read
             if entry is not None:
-                calls[entry] = await self._sender.bind(source), await self._sender.bind(source)
+                calls[entry] = await self._bind_twice(position, results, renewed)
                 source = calls[entry][0]
             if step.name and (is_read or position < start):
                 results[step.name] = await self._repeat(source, results[step.name])

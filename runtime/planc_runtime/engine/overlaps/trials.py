@@ -107,6 +107,7 @@ class Tally:
     done: Counter[Method] = field(default_factory=Counter)
     void: int = 0
     left_out: int = 0
+    has_first_round: bool = True
     single_workers: set[str] = field(default_factory=set)
     """The clusters that have answered nothing while one request was held."""
     behind_mutex: int = 0

@@ -1,0 +1,71 @@
+"""The check that a write behaves as before after a restore, which reaches no cache and no file."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from decimal import Decimal
+
+from planc_runtime.engine.overlaps.changes import Aspect, Change, Facts
+from planc_runtime.engine.overlaps.runs import Run, Runner, Write
+from planc_runtime.engine.overlaps.session import Entry, NoFreshRecords, Start
+
+
+async def repeatable_run(runner: Runner, entry: Entry) -> Run | None:
+    """Run a write again where it has worked, and decide whether it needs fresh records."""
+    relevance, restored = runner.observer.relevance, None
+    if runner.session.may_restore and not entry.needs_fresh_records:
+        restored = await _after_restore(runner, entry)
+    missing = _columns(relevance.of(entry.change))
+    if restored is not None:
+        missing -= _columns(relevance.of(restored.change))
+        if not missing:
+            return restored
+    fresh = await _on_fresh_records(runner, entry)
+    # The first run of all may have done more than any later one, such as filling a table on demand.
+    if fresh is None or (restored and missing.isdisjoint(_columns(relevance.of(fresh.change)))):
+        return restored
+    entry.needs_fresh_records = True
+    return fresh
+
+
+async def _after_restore(runner: Runner, entry: Entry) -> Run | None:
+    relevance, start = runner.observer.relevance, Start(entry.home, is_fresh=False)
+    if not runner.has_worked(run := await runner.alone(start, Write(entry))):
+        return None
+    first, second = relevance.of(entry.change), relevance.of(run.change)
+    if any(e.aspect is Aspect.CELL and first[e] != second.get(e, first[e]) for e in first):
+        run = await runner.alone(start, Write(entry))
+        if not runner.has_worked(run) or _remembers(first, second, run.change):
+            return None
+    relevance.learn_repetition(entry.change, run.change)
+    return run
+
+
+def _remembers(first: Facts, second: Facts, third: Change) -> bool:
+    """Return whether a cell goes on from where the last run left it. A random value does not."""
+    for place in first.keys() & second.keys() & third.facts.keys():
+        a, b, c = first[place], second[place], third.facts[place]
+        if isinstance(a, Decimal) and isinstance(b, Decimal) and isinstance(c, Decimal):
+            # A reference to the newest row grows too, because sequences are not restored.
+            is_id = (
+                place.column.lower().endswith("id") and str(third.value_at(place)) in third.new_ids
+            )
+            if a != b and c - b == a and not is_id:
+                return True
+        elif isinstance(b, str) and isinstance(c, str) and b != c and b[1:-1] in c:
+            return a != b
+    return False
+
+
+async def _on_fresh_records(runner: Runner, entry: Entry) -> Run | None:
+    start = Start(entry.home, is_fresh=True)
+    with suppress(NoFreshRecords):
+        one, other = [await runner.alone(start, Write(entry)) for _ in range(2)]
+        if runner.has_worked(one) and runner.has_worked(other):
+            runner.observer.relevance.learn_repetition(one.change, other.change)
+            return other
+    return None
+
+
+def _columns(facts: Facts) -> set[tuple[Aspect, str, str]]:
+    return {(e.aspect, e.table, e.column) for e in facts if e.aspect is not Aspect.VALUES}
