@@ -5,15 +5,21 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
+from planc.vocabulary.faults import FAULTS
+
 
 @dataclass(frozen=True)
 class AimedIncident:
     name: str
     parameters: str
     finds: str
-    kinds: tuple[str, ...]
-    """The faults that a backend must be able to inject."""
     steps: tuple[str, ...]
+
+    @property
+    def kinds(self) -> list[str]:
+        """The faults that a backend must be able to inject."""
+        words = ("partition_one_way" if e == _MUTE else e.split()[0] for e in self.steps)
+        return [each for each in words if each in FAULTS]
 
     def lines(self) -> Iterator[str]:
         yield from (f"fault {self.name}({self.parameters}) {{", *self.steps, "}")
@@ -21,6 +27,7 @@ class AimedIncident:
 
 _HOLD = "wait until writes_held() within 1min"
 _SEND = "wait until writes_sent() within 1s"
+_MUTE = "partition service -> callers"
 OF_DEPENDENCY = "service, callers"
 
 
@@ -42,7 +49,6 @@ CRASH_AFTER_EACH = AimedIncident(
     "crash_after_each_write",
     "services, patience",
     "a write that is saved only after its answer",
-    ("crash",),
     _after_each_write(
         "crash services",
         *_block(
@@ -54,7 +60,6 @@ CRASH_AFTER_COMMIT = AimedIncident(
     "crash_after_commit",
     "service",
     "a database that writes its log only after its answer",
-    ("crash",),
     (
         _HOLD,
         _SEND,
@@ -67,14 +72,12 @@ CRASH_MID_WRITE = AimedIncident(
     "crash_mid_write",
     "service",
     "data that an interrupted write has damaged",
-    ("crash",),
     (_HOLD, _SEND, "wait 5ms", "crash service", "start service"),
 )
 CRASH_MID_JOB = AimedIncident(
     "crash_mid_job",
     "service",
     "a job that is not done again. Jobs pile up, and slow links make each of them last",
-    ("pause", "slow", "crash"),
     (
         "pause service",
         *_block("repeat 5 times", _SEND, "wait 400ms"),
@@ -89,21 +92,18 @@ RESTART = AimedIncident(
     "restart_mid_write",
     "service",
     "data or a job that is only in memory",
-    ("restart",),
     (_HOLD, _SEND, "stop service", "start service"),
 )
 REPLACE = AimedIncident(
     "replace_mid_write",
     "service",
     "data outside a volume",
-    ("upgrade",),
     (_HOLD, _SEND, 'upgrade service with env PLANC_REPLACED = "1" all at once'),
 )
 CRASH_IN_OUTAGE = AimedIncident(
     "crash_in_outage",
     f"{OF_DEPENDENCY}, start_time",
     "a write that waits in a caller's memory, or a caller that connects only at its start",
-    ("restart", "crash"),
     (
         _HOLD,
         "stop service",
@@ -119,7 +119,6 @@ BLOCKED_JOB = AimedIncident(
     "crash_with_blocked_job",
     "service, workers",
     "a job that leaves its queue before its result is stored",
-    ("pause", "partition", "crash", "cut"),
     (
         _HOLD,
         "pause workers",
@@ -140,35 +139,30 @@ OUTAGE = AimedIncident(
     "brief_outage",
     OF_DEPENDENCY,
     "a dropped write, or a client that never reconnects",
-    ("restart",),
     (_HOLD, "stop service", _SEND, _answers(6), *_ERRORS, "start service"),
 )
 LASTING_OUTAGE = AimedIncident(
     "lasting_outage",
     OF_DEPENDENCY,
     "the same, and a client that gives up reconnecting in the background",
-    ("restart",),
     (_HOLD, "stop service", _SEND, "wait 10s", "start service"),
 )
 STALL = AimedIncident(
     "brief_stall",
     OF_DEPENDENCY,
     "a retry after a timeout",
-    ("pause",),
     (_HOLD, "pause service", _SEND, _answers(6), "resume service"),
 )
 LASTING_STALL = AimedIncident(
     "lasting_stall",
     OF_DEPENDENCY,
     "the same in work that follows the answer",
-    ("pause",),
     (_HOLD, "pause service", _SEND, "wait 6s", "resume service"),
 )
 RESET_AFTER_EACH = AimedIncident(
     "reset_after_each_write",
     OF_DEPENDENCY,
     "an answer just before the commit. The delay keeps the commit on its way",
-    ("slow", "cut"),
     (
         "slow links callers -> service by 25ms",
         *_after_each_write("cut connections of service"),
@@ -180,14 +174,12 @@ DROP_REPLIES = AimedIncident(
     "drop_replies",
     OF_DEPENDENCY,
     "a retry without a key",
-    ("partition_one_way", "cut"),
-    (_HOLD, "partition service -> callers", _SEND, "wait 1s", *_RESET),
+    (_HOLD, _MUTE, _SEND, "wait 1s", *_RESET),
 )
 DROP_LATER_REPLIES = AimedIncident(
     "drop_later_replies",
     OF_DEPENDENCY,
     "the same in the second, third and fourth round trip of a write",
-    ("slow", "cut"),
     _block(
         "for into_reply in [280ms, 440ms, 600ms]",
         *(_HOLD, "slow links of service by 80ms", _SEND, "wait into_reply", *_RESET),
@@ -199,7 +191,6 @@ DROP_REQUESTS = AimedIncident(
     "drop_requests",
     OF_DEPENDENCY,
     "a lost message, such as the invalidation of a cache",
-    ("isolate", "cut"),
     (
         _HOLD,
         "isolate service",

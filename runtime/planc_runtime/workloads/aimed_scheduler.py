@@ -57,7 +57,7 @@ class AimedOperation:
             return True
         # An earlier request must renew the session and the connection that a fault has broken,
         # and the first fault needs an acknowledged write that it could lose.
-        is_warm = self._has_prerequisites and self._client.served_ok
+        is_warm = self._has_prerequisites and self._client.served_ok > 0
         return (is_warm or await self.acknowledge()) and await self._retry(attempt)
 
     def send(self) -> None:
@@ -165,6 +165,7 @@ class _AimedLoop(ClosedLoop):
             operation = AimedOperation(self._run, client, name, place)
             self._sender.operations.append(operation)
             self._run.tasks.create_task(self._repeat(operation))
+        self._sender.has_begun.set()
 
     async def _repeat(self, operation: AimedOperation) -> None:
         """Requests must also reach a service late in a fault, when it may have given up."""
@@ -195,6 +196,7 @@ class AimedSender(Sender):
     """The operations of the mix. See `AimedOperation`."""
     operations: list[AimedOperation]
     """The list to which the load adds its operations for as long as it runs."""
+    has_begun: asyncio.Event
 
     client = _Client
 

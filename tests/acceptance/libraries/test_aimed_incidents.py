@@ -53,6 +53,16 @@ def test_a_write_meets_its_incident_without_a_pause_in_its_flow(
     assert "missing" in failures(run_edited(tmp_path, scenario, "    wait 1s\n", "", bug))[0]
 
 
+def test_the_first_incident_meets_the_writes_of_all_loads(tmp_path: Path) -> None:
+    names = [f"load{each}" for each in range(8)]
+    loads = "".join(
+        f"workload {e} on api {{\n client notes\n mix create_note 100%\n}}\n" for e in names
+    )
+    block = f"run {', '.join(names)} {{ crash_after_each_write([api], 5s) }}"
+    summary = run(tmp_path, "", f'{loads}scenario "s" {{\nstress off\n{block}\n}}')
+    assert [each.kind for each in summary.faults].count("crash") == len(names)
+
+
 def test_a_brief_incident_ends_with_its_answers(tmp_path: Path) -> None:
     [pause] = run(tmp_path, "", SCENARIO.format("brief_stall", "db, [api]")).faults
     assert pause.end == pytest.approx(pause.start + 1, abs=0.2), "the service's own timeout"

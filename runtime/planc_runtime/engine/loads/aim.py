@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field, replace
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.engine.clients.sent_operations import is_read
@@ -24,22 +25,32 @@ if TYPE_CHECKING:
 class Aim:
     summary: ScenarioSummary
     _operations: list[AimedOperation] = field(default_factory=list)
+    _starts: list[asyncio.Event] = field(default_factory=list)
 
     def prepare(self, client: Client, spec: LoadSpec) -> tuple[LoadSpec, Sender]:
         """Return the settings and the sender of a load that these functions steer."""
         from planc_runtime.workloads.aimed_scheduler import AimedSender
 
         places = {name: _place_of_write(client, name) for name in spec.mix if spec.mix[name]}
-        return replace(spec, clients=len(places)), AimedSender(places, self._operations)
+        sender = AimedSender(places, self._operations, asyncio.Event())
+        self._starts.append(sender.has_begun)
+        return replace(spec, clients=len(places)), sender
 
     def functions(self) -> dict[str, Callable[..., Awaitable[Any]]]:
-        return {
+        steps: dict[str, Callable[..., Awaitable[Any]]] = {
             "aimed_writes": self._names,
             "writes_held": self._hold,
             "writes_sent": self._send,
             "writes_answered": self._are_answered,
             "write_acknowledged": self._acknowledge,
         }
+        return {name: partial(self._after_starts, each) for name, each in steps.items()}
+
+    async def _after_starts(self, step: Callable[..., Awaitable[Any]], *arguments: Any) -> Any:
+        """The first statement of a block can run before the last of its loads has begun."""
+        for each in self._starts:
+            await each.wait()
+        return await step(*arguments)
 
     @property
     def _writes(self) -> dict[str, AimedOperation]:

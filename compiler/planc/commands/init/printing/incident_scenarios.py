@@ -78,6 +78,10 @@ class IncidentScenarios:
         ranked = sorted(self._services, key=lambda e: (e not in exercise.reached, e not in linked))
         self._targets = [each for each in self._services if each in ranked[:MAX_TARGETS]]
         self._own = [each for each in self._services if not self._is_store(each)]
+        self._doors = {each.step.door.service for each in facts.writes}
+        # A worker may publish a port, such as that of its metrics.
+        unasked = exercise.writers - servers if self._doors else frozenset()
+        self._workers = {*facts.workers, *unasked} - self._doors
         callers = {e: [c for c in self._own if (c, e) in facts.links] for e in self._targets}
         self._dependencies = sorted(
             (each for each in self._targets if callers[each]),
@@ -138,7 +142,7 @@ class IncidentScenarios:
     def _of_dependency(self, service: str) -> Iterator[AimedIncident]:
         """A restart reconnects a caller and empties a cache, so those with restarts come first."""
         exercise = self._exercise
-        has_jobs = exercise.job_seconds or {*self._callers[service]} & {*self._facts.workers}
+        has_jobs = exercise.job_seconds or {*self._callers[service]} & self._workers
         yield aimed.CRASH_IN_OUTAGE
         if service in exercise.transactional and not has_jobs:
             # SQL drivers connect when a request needs it, so the answers show the whole effect.
@@ -160,9 +164,9 @@ class IncidentScenarios:
         """A new container can lose everything, so it comes last."""
         exercise, groups = self._exercise, self._names.groups
         own = [each for each in self._crashed if each in self._own]
-        workers = [e for e in own if e in self._facts.workers]
+        workers = [e for e in own if e in self._workers]
         servers = [each for each in own if each not in workers]
-        writers = [each for each in servers if each in exercise.writers]
+        writers = [each for each in servers if each in exercise.writers | self._doors]
         if writers:
             arguments = f"[{groups(writers)}], {self._patience}"
             yield _Injection(aimed.CRASH_AFTER_EACH, writers, arguments)
