@@ -55,7 +55,9 @@ class Discovery(ABC, Generic[T]):
         return server.logins()
 
     def _files(self, host: Host) -> list[FoundFile]:
-        return host.inspector.sqlite_files([*host.named_files, *host.folders])
+        return host.inspector.sqlite_files(
+            [*host.named_files, *host.configured_files, *host.folders]
+        )
 
     def discover(self) -> bool:
         """Add the databases that are not known yet, and return whether there were any."""

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import os
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -54,6 +56,16 @@ class Host:
     @property
     def is_container(self) -> bool:
         return bool(self.node.placement.inspector and self.node.launch.container)
+
+    @property
+    def configured_files(self) -> list[str]:
+        """The files of this host that its command or its variables name, also in a URL."""
+        launch = self.node.launch
+        if launch is None or launch.sandbox is not None or self.is_container:
+            return []
+        texts = (*(launch.argv or ()), *launch.env.values())
+        found = (re.search(r"/[^/?][^?]*", each) for each in texts)
+        return [each[0] for each in found if each and os.path.isfile(each[0])]
 
     @property
     def folders(self) -> list[str]:

@@ -128,7 +128,7 @@ def _failure_reason(
         return cycle
     if deaths:
         return deaths[0]
-    if expectation.examples or expectation.kind is ResultKind.UNEXPECTED_EXIT:
+    if expectation.examples or expectation.kind in (ResultKind.UNEXPECTED_EXIT, ResultKind.RACE):
         return ""  # The lines above it state the cause.
     if expectation.evidence:
         return expectation.evidence[0]

@@ -71,19 +71,12 @@ class Conclusion:
     def _findings(self) -> list[tuple[Alarm, KnownHarm | None]]:
         """Return one alarm for each cause, with the line that accepts it."""
         alarms = [each for each in self.search.alarms if isinstance(each.kind, Harm)]
-        pairs = [(each, self._acceptance(each)) for each in alarms]
+        pairs = [(each, each.acceptance(self.block.known)) for each in alarms]
         found: list[tuple[Alarm, KnownHarm | None]] = []
         for alarm, known in sorted(pairs, key=lambda each: each[1] is None):
             if known or not any(alarm.has_cause_of(each) for each, _ in found):
                 found.append((alarm, known))
-        return found
-
-    def _acceptance(self, alarm: Alarm) -> KnownHarm | None:
-        for known in self.block.known:
-            is_alike = known.harm is alarm.kind and known.call == alarm.culprit.call.name
-            if is_alike and known.table in (None, *alarm.tables):
-                return known
-        return None
+        return sorted(found, key=lambda each: each[1] is not None)
 
     def _replay(self, alarm: Alarm) -> str:
         options, summary = self.config.options, self.recorder.summary
@@ -136,7 +129,10 @@ class Conclusion:
         if not tally.has_first_round:
             yield f"the time ended before each write had overlapped once: write `{TEXT} for 5min`"
         if not session.writes:
-            yield "no call of the block has changed a table that planc can read"
+            yield (
+                "no call of the block has changed a table that planc can read: "
+                "add a write, or an SQL client that connects to the service's database"
+            )
         elif not tally.done and not (names or tally.single_workers):
             selected = " and ".join(self.search.selection)
             yield f"no trial has run for {selected}" if selected else "no trial has run"
@@ -146,7 +142,8 @@ class Conclusion:
     def _omissions(self) -> Iterator[str]:
         tally, session = self.search.tally, self.search.runner.session
         observer = self.search.runner.observer
-        if tally.left_out:
+        # A hunt counts them itself.
+        if tally.left_out and self.config.options.overlap_seconds is None:
             count = plural(tally.left_out, "trial")
             yield f"left out for lack of time: {count}; `planc hunt` runs them"
         if tally.void:

@@ -24,6 +24,7 @@ from planc_runtime.engine.overlaps.trials import (
     Trial,
     Void,
 )
+from planc_runtime.plan.overlaps import KnownHarm
 from planc_vocabulary.overlaps import Harm
 
 _ROUNDS, _REPLAY_ROUNDS = 12, 120
@@ -41,6 +42,7 @@ class Search:
     services: Services
     selection: Sequence[str]
     """The names of the one or two calls of a replay."""
+    known: Sequence[KnownHarm]
     tally: Tally = field(default_factory=Tally)
     alarms: list[Alarm] = field(default_factory=list)
 
@@ -56,8 +58,7 @@ class Search:
             first_round = [each for each in trials if each[1].rank == _FIRST_ROUND]
             self.tally.has_first_round = not first_round
             if now() > end:
-                has_failed = any(isinstance(each.kind, Harm) for each in self.alarms)
-                trials = [] if has_failed or now() > end + overtime else first_round
+                trials = [] if self._has_failed() or now() > end + overtime else first_round
             elif now() > end - seconds * _CRASH_SHARE and not first_round:
                 trials = [each for each in trials if each[1].method is Method.CRASH] or trials
             if not trials:
@@ -76,13 +77,18 @@ class Search:
             except NoFreshRecords:
                 self.tally.void += len(subject.pending)
                 subjects.remove(subject)
-        if not self._has_replayed():
+        if self._has_replayed():
+            self.tally.has_first_round = True
+        else:
             self.tally.left_out = sum(len(each.pending) for each in subjects)
 
     def _has_replayed(self) -> bool:
-        """Return whether a replay that depends on chance has shown its finding."""
-        found = (each for each in self.alarms if isinstance(each.kind, Harm))
-        return bool(self.selection) and any(each.trial.method is Method.NO_HOLD for each in found)
+        return bool(self.selection) and self._has_failed()
+
+    def _has_failed(self) -> bool:
+        harms = [each for each in self.alarms if isinstance(each.kind, Harm)]
+        accepted = [each for each in harms if each.acceptance(self.known)]
+        return any(not any(map(each.has_cause_of, accepted)) for each in harms)
 
     def _is_selected(self, *entries: Entry) -> bool:
         return sorted(self.selection) in ([], sorted(each.call.name for each in entries))

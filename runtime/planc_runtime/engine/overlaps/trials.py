@@ -17,6 +17,7 @@ from planc_runtime.engine.overlaps.session import Entry
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.sql_statements import AnswerHold, SqlStatement
 from planc_runtime.plan.expr import describe
+from planc_runtime.plan.overlaps import KnownHarm
 from planc_runtime.plan.requests import Http
 from planc_vocabulary.overlaps import Harm
 
@@ -78,6 +79,10 @@ class Alarm:
     @property
     def calls(self) -> list[str]:
         return [each.entry.call.name for each in self.run.writes]
+
+    def acceptance(self, known: Sequence[KnownHarm]) -> KnownHarm | None:
+        own = (e for e in known if e.harm is self.kind and e.call == self.culprit.call.name)
+        return next((each for each in own if each.table in (None, *self.tables)), None)
 
     def has_cause_of(self, other: Alarm) -> bool:
         """Return whether one call has harmed the same table, in the same kind of trial."""

@@ -132,6 +132,8 @@ class ScenarioOutcome:
         if summary.verdict is ScenarioVerdict.FAILED:
             for node in (each for each in self.topology.nodes() if each.failed_probe):
                 summary.because += f"\n{node.display_name} was not ready: {node.failed_probe}"
+        if failed and all(each.kind is ResultKind.RACE for each in failed):
+            return  # The errors in the logs are those of all the other trials.
         if summary.verdict in JUDGED and summary.verdict is not ScenarioVerdict.PASSED:
             self._mention_logs(failed)
 

@@ -50,7 +50,8 @@ async def explore_together(
             session = Session(
                 block.steps, earlier, sender, observer, has_worker=services.has_worker
             )
-            search = Search(Runner(session, sender, observer), services, run.config.options.calls)
+            runner = Runner(session, sender, observer)
+            search = Search(runner, services, run.config.options.calls, block.known)
             await explore(run.config, run.recorder, block, search)
     except DatabaseError as error:
         raise Inconclusive(f"`{TEXT}` could not compare the tables: {error}") from None
