@@ -132,6 +132,7 @@ class Database(ABC):
                 connection.close()
 
     def _attempt(self, verb: str, request: Callable[[], T]) -> T:
+        errors: tuple[type[Exception], ...] = (*self.errors, OSError, DatabaseError)
         # The server may have been restarted, or another transaction may have interfered.
         for _ in range(2):
             try:
@@ -139,7 +140,7 @@ class Database(ABC):
                     self._connection = self._connect()
                     self._doubt = self._ownership_doubt()
                 return request()
-            except (*self.errors, OSError, DatabaseError) as error:
+            except errors as error:
                 self.close()
                 reason = str(error).partition("\n")[0]
         raise DatabaseError(f"cannot {verb} {self}: {reason}")

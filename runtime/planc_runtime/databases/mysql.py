@@ -70,7 +70,9 @@ def database_names(server: Server, login: Login) -> list[str]:
 
 
 def connect(server: Server, login: Login, database: str) -> Any:
-    settings = server.settings(login) | ({"database": database} if database else {})
+    settings = server.settings(login)
+    if database:
+        settings["database"] = database
     settings |= {"connect_timeout": 3, "read_timeout": TIMEOUT, "autocommit": True}
     return pymysql.connect(**settings)
 
@@ -108,9 +110,9 @@ class MysqlDatabase(ServerDatabase):
                 self._fetch(f"select 1 from {_quoted(name)} limit 1")
 
     def _catalog(self) -> Iterator[Table]:
-        columns, keys, forbidden = defaultdict(list), defaultdict(list), set()
+        columns, keys, forbidden = defaultdict(list), defaultdict[str, list[str]](list), set()
         for name, column, type_name, expression, is_key, is_readable in self._fetch(_COLUMNS):
-            # The period of a versioned row begins anew with a restore.
+            # The period of a versioned row begins again with a restore.
             if expression not in ("ROW START", "ROW END"):
                 columns[name].append(Column(column, type_name, bool(expression)))
                 keys[name] += [column] if is_key else []

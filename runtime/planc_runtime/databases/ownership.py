@@ -30,7 +30,7 @@ class Ownership:
         return foreign and f"{foreign} may outlast the scenario"
 
     def doubt_about_server(self, server: Server, is_direct: Callable[[], bool]) -> str | None:
-        """Look at the node's processes anew, because it may have been restarted or upgraded."""
+        """Look at the node's processes again, because it may have been restarted or upgraded."""
         host = Host(server.service, server.host.node)
         listening = [each for each in host.processes if server.port in each.ports]
         is_own = all(each.name in server.product.programs for each in listening)

@@ -85,7 +85,8 @@ def connect(server: Server, login: Login, database: str) -> psycopg.Connection[A
     if database and not server.is_declared:
         settings["dbname"] = database
     settings |= {"connect_timeout": 3, "autocommit": True, "prepare_threshold": None}
-    return psycopg.connect(**settings | {"client_encoding": "utf8"})
+    settings["client_encoding"] = "utf8"
+    return psycopg.connect(**settings)
 
 
 class PostgresDatabase(ServerDatabase):
