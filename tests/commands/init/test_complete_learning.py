@@ -185,6 +185,14 @@ def test_a_wrapped_value_gets_the_line_ends_of_a_browser() -> None:
     assert next(page.offers("dDwtMTA4\r\nMzE0MjEw", "t", "", ())).source.has_lines
 
 
+def test_a_box_is_not_found_by_the_text_of_the_row_above() -> None:
+    row = '<tr class="row"><td><input type="checkbox" name="pk" value="{}">{}</td></tr>'
+    page = Page(Answer(200, (), row.format(1, "Green tea") + row.format(2, "Not recorded")))
+    anchors = [offers.Anchor(0, "Green tea", "note")]
+
+    assert [len([*page.offers(each, "pk", "", anchors)]) for each in "12"] == [1, 0]
+
+
 def test_a_page_is_parsed_once(monkeypatch: pytest.MonkeyPatch) -> None:
     parsed, parse, person = [], offers.field_value, Person()
     monkeypatch.setattr(offers, "field_value", lambda *given: parsed.append(1) or parse(*given))

@@ -39,7 +39,7 @@ _MAX_OCCURRENCES = 20
 _TOKEN = 10
 """The least length of a value that needs no other evidence than its presence in a page."""
 _CONTEXT = re.compile(r"""(/[\w-]+/|[\w-]+["']?\s*[=:(]\s*["']?|["']/)$""")
-_NAMED_VALUE = re.compile(r"""name=["']?[\w\[\]-]+["']? value=["']?$""")
+_NAMED_VALUE = re.compile(r"""name=["']?([\w\[\]-]+)["']? value=["']?$""")
 _ASSIGNMENT = re.compile(r"""([=:(]\s*|[=:(,\[]\s*["'`])$""")
 _TOKEN_GROUP = r"([\w.~+/=:|$!*@-]+)"
 _ACTION = re.compile(r"""(?i)<form\b[^>]*?\s(action=["']?[^\s"'>?]*.)""")
@@ -68,6 +68,7 @@ class Anchor:
     step: int
     text: str
     noun: str
+    is_update: bool = False
 
 
 class Page:
@@ -198,7 +199,7 @@ class Page:
             yield from self._token_offers(value)
             links = list(self._text_offers(value, anchors, lead)) if lead else []
             yield from (replace(each, is_certain=True) for each in links)
-            others = () if links else self._text_offers(value, anchors)
+            others = () if links else self._text_offers(value, anchors, field=name)
             yield from (replace(each, is_certain=each.is_certain and not lead) for each in others)
 
     def _field_offers(self, value: str, name: str) -> Iterator[Offer]:
@@ -251,14 +252,16 @@ class Page:
             rows = [at for at, key in enumerate(place) if isinstance(key, int)]
             row = json.dumps(part_at(self.json, place[: rows[0] + 1])) if rows else ""
             # Under load, the position of a new record in a list is not that of the recording.
-            if in_row := [each for each in anchors if each.text in row]:
+            if in_row := [each for each in anchors if each.text in row and not each.is_update]:
                 near = self._text_offers(value, in_row, f'"{keys[-1]}"')
                 yield from (Offer(each.source, keys[-1], nouns, depth=each.depth) for each in near)
             if not in_row or len(part_at(self.json, place[: rows[0]])) == 1:
                 depth = len(place) + 8 * len(rows) + (keys[-1].lower() != "id")
                 yield Offer(JsonField(place), keys[-1], nouns, isinstance(found, str), depth)
 
-    def _text_offers(self, value: str, anchors: Sequence[Anchor], key: str = "") -> Iterator[Offer]:
+    def _text_offers(
+        self, value: str, anchors: Sequence[Anchor], key: str = "", field: str = ""
+    ) -> Iterator[Offer]:
         """Yield the patterns that find a value in a link or an attribute, nearest first."""
         found: list[tuple[int, Anchor, Offer]] = []
         for at in _occurrences(value, self.text):
@@ -266,10 +269,12 @@ class Page:
                 continue
             before, pattern = context
             name, noun = "id" if before.endswith("/") else "", path_noun(before.split("/"))
-            for anchor in anchors:
+            box = _NAMED_VALUE.fullmatch(before)
+            # A link is known from before an update, but a box may be in this list alone.
+            for anchor in (each for each in anchors if box or not each.is_update):
                 for distance, source in self._anchored(at, before, pattern, anchor):
-                    is_label = before.startswith("value") and distance < _LABEL_DISTANCE
-                    is_label |= before.startswith("name=") and "value=" in before
+                    is_label = "value" in before and distance < _LABEL_DISTANCE
+                    is_label |= box is not None and box[1] == field
                     offer = Offer(source, name, frozenset({noun, anchor.noun}), True, 9, is_label)
                     found.append((distance, anchor, offer))
         # A row also shows the older records that its own record refers to.
@@ -286,6 +291,9 @@ class Page:
             return
         if before in self.text[min(start, at) : max(start, at - len(before))]:
             return  # The link of another record lies between them.
+        is_nearer = before in self.text[max(0, start - distance) : start]
+        if start < at and is_nearer and _NAMED_VALUE.fullmatch(before):
+            return  # The text follows its own box, and this is that of the next row.
         limit = 100 * (distance // 70 + 2)
         # A message above the list may repeat the text, and is followed by another record's link.
         is_last = start != starts[0]

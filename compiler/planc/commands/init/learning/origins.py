@@ -27,7 +27,7 @@ from planc.commands.init.learning.steps import (
 
 _LOOKBACK = 200
 """The number of earlier responses in which a value is sought."""
-_MAX_ORIGINS, _MAX_ANCHORS = 3, 12
+_MAX_ORIGINS, _MAX_ANCHORS = 3, 20
 _WORDS = re.compile(r"[A-Za-z]+([ ._-][A-Za-z]+)*|[\d.:TZ+ -]+")
 """A name or a date, which may be the same in two places by accident."""
 
@@ -74,8 +74,8 @@ class EarlierSteps:
                 self._typed.setdefault(str(slot.recorded), []).append((step, slot))
                 # A page is decoded, so it has other characters for the bytes of a Latin-1 form.
                 text = max(re.split("[\udc80-\udcff]", str(slot.recorded)), key=len)
-                if is_text and not is_account and not is_update and len(text) > 2:
-                    self._anchors.append(Anchor(step.index, text, noun))
+                if is_text and not is_account and len(text) > 2:
+                    self._anchors.append(Anchor(step.index, text, noun, is_update))
         self._shown[step], self._found[step] = self._anchors[-_MAX_ANCHORS:], {}
         if len(self._steps) > _LOOKBACK:
             del self._found[self._steps.pop(0)[0]]
@@ -138,7 +138,7 @@ class EarlierSteps:
             ):
                 continue  # Neither side calls the number an id.
             elif offer.is_certain:
-                yield offer
+                yield from [offer] if step.is_read or not sent else ()
             elif (left := offer.nouns - nouns) and (use.noun in left or use.is_id):
                 if use.noun in left or not (step.is_read and isinstance(offer.source, JsonField)):
                     yield replace(offer, nouns=left)

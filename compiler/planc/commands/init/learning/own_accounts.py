@@ -30,11 +30,7 @@ def hand_over(shared: Lesson, own: Lesson) -> None:
     keep_login_repeatable(shared)
     lists = {each.listing.step.index for each in own.writes if each.listing}
     own.reads = {index: each for index, each in own.reads.items() if index in lists}
-    explored = (
-        e.step.index for e in own.session.writes if e.step.index not in shared.session.steps
-    )
-    entries = own.script.logins | own.script.sign_ups
-    needed = own.script.closure(each for each in explored if each not in entries - taken)
+    needed = own.script.closure(taken.intersection(own.session.steps) - {*shared.session.steps})
     own.session.calls = [each for each in own.session.calls if each.step.index in needed]
     shared.session.refused = [e for e in shared.session.refused if e[0].index not in needed]
     known = {*shared.session.steps, *(step.index for step, _ in shared.session.refused)}
