@@ -276,6 +276,12 @@ def test_a_change_of_the_application_replaces_its_lines(
     assert saved() == expected
 
 
+def test_a_renamed_field_keeps_the_text_that_its_check_looks_for() -> None:
+    write({PATH: plan("tag")})
+    record(plan("tag").replace("name:", "label:").replace("red{n}", "blue{n}"), broken="name:")
+    assert saved() == squeezed(plan("tag").replace("name:", "label:"))
+
+
 def test_a_mark_follows_its_check_to_another_query() -> None:
     learn(plan("create"))
     edit("within 5s", 'within 5s xfail "T-1"')
@@ -422,6 +428,20 @@ def test_waits_for_jobs_precede_the_checks() -> None:
     learn(plan("create", "update"))
     record(plan("create", "tag").replace("checks {\n", f"checks {{\n  {wait}\n"))
     assert re.search(r"at least once.*\n together \{\n(.*\n){2}.*create_tag.*exactly once", saved())
+
+
+@pytest.mark.parametrize("has_checksums", [True, False])
+def test_scenarios_may_share_their_load_and_their_checks(has_checksums: bool) -> None:
+    text = plan("create")
+    shared = "steps outage(db_) {\n  recovery()\n  run traffic for 1s\n  final_checks()\n}\n\n"
+    learned = text.replace("steps recovery", f"{shared}steps recovery")
+    learned = re.sub(r'(?s)("\w+ fails" \{).*?\n}', r"\1\n  outage(db)\n}", learned)
+    learned = learned.replace("final_checks", "no_write_is_lost")
+    learn(learned) if has_checksums else write({PATH: text})
+    edit("from orders", "from orders where live")
+    before = saved()
+    assert "your edits" in record(migrated(learned), broken="select name")
+    assert saved() == before
 
 
 def test_a_plan_of_an_earlier_release_gets_the_new_writes() -> None:

@@ -97,13 +97,19 @@ class MergedTrial:
         yield from (line for each in item.children for line in self._lines(each))
         yield from [_Line("}", item)] if item.tail else ()
 
+    def _inlined(self, step: Item) -> list[Item]:
+        """A block that several scenarios share may hold their load and their checks."""
+        block = self._plan.blocks.get(step.name)
+        return block.children if block and all_of(n.Run, block.node) else [step]
+
     def _steps(self, scenario: Item) -> Iterator[_Line]:
         """Yield the steps before the first fault. Only the final checks hold without that one."""
         is_calm = True
-        for each in scenario.children:
+        for each in (line for step in scenario.children for line in self._inlined(step)):
             nodes = self._plan.reached(each)
             is_own_block = each.name in self._plan.blocks and any(map(calls_of, nodes))
-            if all_of(n.Fault, nodes) or (all_of(n.FaultCall, each.node) and not is_own_block):
+            has_faults = bool(all_of(n.Fault, nodes))
+            if has_faults or (all_of(n.FaultCall, each.node) and not is_own_block):
                 is_calm = False
             if runs := all_of(n.Run, nodes):
                 names = dict.fromkeys(name.id for run in runs for name in run.workloads)
@@ -111,5 +117,5 @@ class MergedTrial:
                 is_calm = False
             elif isinstance(each.node, n.Setting | n.Allow):
                 continue
-            elif is_calm or (all_of(n.OperationSelection, nodes) and not all_of(n.Fault, nodes)):
+            elif is_calm or (all_of(n.OperationSelection, nodes) and not has_faults):
                 yield from self._lines(each)

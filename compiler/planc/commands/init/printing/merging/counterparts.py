@@ -101,7 +101,10 @@ def _declaration_names(new: PlanIndex, old: PlanIndex) -> dict[str, str]:
             case n.Workload(), n.Workload():
                 clients = {names.get(each.client) for each in new.mix(learned)}
                 return any(each.client in clients for each in old.mix(own)) and own.name in checked
-        return learned.name in new.blocks and new.job(learned) == old.job(own) != ""
+            case n.FaultDeclaration() as block, n.FaultDeclaration() as twin:
+                is_alike = len(block.parameters) == len(twin.parameters)
+                return is_alike and new.job(learned) == old.job(own) != ""
+        return False
 
     checked = {name.id for each in checked_runs(old) for name in each.workloads}
     names: dict[str, str] = {}

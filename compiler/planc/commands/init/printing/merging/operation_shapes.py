@@ -68,17 +68,19 @@ def is_interchangeable(first: n.Operation, second: n.Operation) -> bool:
 
 def loses_nothing(before: str, after: str) -> bool:
     """Return whether a text only has other or further words, so that no added clause goes away."""
-    words = (re.findall(r"\w+|\S", each) for each in (before, after))
-    edits = SequenceMatcher(None, *words, autojunk=False).get_opcodes()
+    old, new = (re.findall(r"\w+|\S", each) for each in (before, after))
+    edits = SequenceMatcher(None, old, new, autojunk=False).get_opcodes()
     return all(end - start <= new_end - new_start for _, start, end, new_start, new_end in edits)
 
 
 def rewordings(learned: n.Operation, existing: n.Operation) -> dict[str, str]:
     """Return the shape that `existing` gives to each numbered field of `learned`."""
-    theirs = _numbered_fields(existing)
+    ours, theirs = _numbered_fields(learned), _numbered_fields(existing)
+    renamed = [text for key, text in theirs.items() if key not in ours]
+    theirs |= zip([key for key in ours if key not in theirs], renamed, strict=False)
     return {
         text: theirs[key]
-        for key, text in _numbered_fields(learned).items()
+        for key, text in ours.items()
         if text.strip(HOLE) and text.count(HOLE) == theirs.get(key, "").count(HOLE)
     }
 

@@ -225,7 +225,8 @@ class PlanMerge:
         if isinstance(node, n.Use):
             return incident_library.PATH not in item.head
         is_new_block = item.name in self._new.blocks and item.name not in self.plan.blocks
-        return is_new_block or self._new.job(item) == "overlaps"
+        is_incident = isinstance(node, n.FaultCall) and node.arguments
+        return (is_new_block and not is_incident) or self._new.job(item) == "overlaps"
 
     def _prune(self, parent: Item, unpaired: Sequence[Item]) -> None:
         for each in unpaired:
