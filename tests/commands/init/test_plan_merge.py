@@ -430,18 +430,11 @@ def test_waits_for_jobs_precede_the_checks() -> None:
     assert re.search(r"at least once.*\n together \{\n(.*\n){2}.*create_tag.*exactly once", saved())
 
 
-@pytest.mark.parametrize("has_checksums", [True, False])
-def test_scenarios_may_share_their_load_and_their_checks(has_checksums: bool) -> None:
-    text = plan("create")
-    shared = "steps outage(db_) {\n  recovery()\n  run traffic for 1s\n  final_checks()\n}\n\n"
-    learned = text.replace("steps recovery", f"{shared}steps recovery")
-    learned = re.sub(r'(?s)("\w+ fails" \{).*?\n}', r"\1\n  outage(db)\n}", learned)
-    learned = learned.replace("final_checks", "no_write_is_lost")
-    learn(learned) if has_checksums else write({PATH: text})
-    edit("from orders", "from orders where live")
-    before = saved()
-    assert "your edits" in record(migrated(learned), broken="select name")
-    assert saved() == before
+def test_new_incidents_replace_the_unedited_ones_and_never_run_beside_others() -> None:
+    learn(text := plan("create"))
+    edit("at 1s restart db", "at 2s restart db")
+    record(re.sub(r"at 1s restart (\w+)", r"sudden_crash(\1)", text))
+    assert re.findall(r"at .*|sudden.*", saved()) == ["sudden_crash(api)", "at 2s restart db"]
 
 
 def test_a_plan_of_an_earlier_release_gets_the_new_writes() -> None:

@@ -97,15 +97,10 @@ class MergedTrial:
         yield from (line for each in item.children for line in self._lines(each))
         yield from [_Line("}", item)] if item.tail else ()
 
-    def _inlined(self, step: Item) -> list[Item]:
-        """A block that several scenarios share may hold their load and their checks."""
-        block = self._plan.blocks.get(step.name)
-        return block.children if block and all_of(n.Run, block.node) else [step]
-
     def _steps(self, scenario: Item) -> Iterator[_Line]:
         """Yield the steps before the first fault. Only the final checks hold without that one."""
         is_calm = True
-        for each in (line for step in scenario.children for line in self._inlined(step)):
+        for each in scenario.children:
             nodes = self._plan.reached(each)
             is_own_block = each.name in self._plan.blocks and any(map(calls_of, nodes))
             has_faults = bool(all_of(n.Fault, nodes))

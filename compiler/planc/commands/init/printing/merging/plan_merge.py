@@ -216,6 +216,9 @@ class PlanMerge:
             return True
         if item in self._offered or lacks_writes(node):
             return False
+        if parent and isinstance(parent.node, n.Run):
+            # Its steps start together, so a new one can only take the place of the others.
+            return all(map(self._is_obsolete, parent.children))
         if subject:
             # Without checksums, the lines that a known write lacks count as deleted.
             is_known = subject in self._known and self._author(subject) is Author.UNKNOWN
@@ -225,8 +228,7 @@ class PlanMerge:
         if isinstance(node, n.Use):
             return incident_library.PATH not in item.head
         is_new_block = item.name in self._new.blocks and item.name not in self.plan.blocks
-        is_incident = isinstance(node, n.FaultCall) and node.arguments
-        return (is_new_block and not is_incident) or self._new.job(item) == "overlaps"
+        return is_new_block or self._new.job(item) == "overlaps"
 
     def _prune(self, parent: Item, unpaired: Sequence[Item]) -> None:
         for each in unpaired:
