@@ -25,7 +25,16 @@ FIRST_PAGES = (
     "docs/how-to/test-a-web-service.md",
     "docs/how-to/test-a-compose-stack.md",
 )
-OF_STARTERS = {"param", "replicas", "partition", "others", "availability", "recovery", "after"}
+OF_STARTERS = {
+    "param",
+    "replicas",
+    "partition",
+    "others",
+    "availability",
+    "recovery",
+    "after",
+    "fault",
+}
 """The starters of `--system` configure a replicated server, split it and measure its failover."""
 _SEPARATOR = re.compile(r"  +|'|\\n|\S*:\d+ ")
 """What surrounds plan text in a console: columns, a shell's quotes, and locations."""

@@ -433,8 +433,8 @@ def test_waits_for_jobs_precede_the_checks() -> None:
 def test_new_incidents_replace_the_unedited_ones_and_never_run_beside_others() -> None:
     learn(text := plan("create"))
     edit("at 1s restart db", "at 2s restart db")
-    record(re.sub(r"at 1s restart (\w+)", r"sudden_crash(\1)", text))
-    assert re.findall(r"at .*|sudden.*", saved()) == ["sudden_crash(api)", "at 2s restart db"]
+    record(re.sub(r"at 1s +restart (\w+)", r"pause \1 for 1s", text))
+    assert re.findall(r"at .*|pause.*", saved()) == ["pause api for 1s", "at 2s restart db"]
 
 
 def test_a_plan_of_an_earlier_release_gets_the_new_writes() -> None:
