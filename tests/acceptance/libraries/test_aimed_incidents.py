@@ -79,7 +79,7 @@ def test_a_write_that_misses_an_incident_is_named(tmp_path: Path) -> None:
 def test_a_load_that_cannot_be_steered_is_named(tmp_path: Path) -> None:
     scenario = SCENARIO.format("brief_stall", "db, [api]")
     summary = run_edited(tmp_path, scenario, "think  80ms", "rate 5/s")
-    assert "`creations` meets the faults only by chance" in " ".join(summary.remarks)
+    assert "`creations` meets the faults only at random" in " ".join(summary.remarks)
 
 
 @pytest.mark.parametrize(("bug", "result"), [("", "passed"), ("drops_updates", "failed")])

@@ -5,8 +5,9 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 
-from planc_runtime.history.operation import Operation
+from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.verdict import FaultWindow
+from planc_runtime.interfaces.reply_class import UNANSWERED
 
 _SAMPLE = 5
 
@@ -25,4 +26,8 @@ def read_back_sample(
         met |= set(map(id, served)) - distant
     rest = [id(each) for each in served if id(each) not in met]
     omitted = set(rest) - set(rest[:: math.ceil(len(rest) / _SAMPLE) or 1])
+    # These never reached the service.
+    omitted |= {
+        id(e) for e in operations if e.outcome is Outcome.FAIL and e.reply_class in UNANSWERED
+    }
     return [each for each in operations if id(each) not in omitted]

@@ -171,7 +171,7 @@ class LoadRunner:
                 (spec, sender), parts = self.aim.prepare(workload.client, spec), 1
             else:
                 reason = "it has a duration, a `rate` or a number of `operations`"
-                self.aim.remark(f"`{workload.name}` meets the faults only by chance, as {reason}")
+                self.aim.remark(f"`{workload.name}` meets the faults only at random, as {reason}")
         worker = self._worker(workload, spec, nodes, parts, direct=workload.nodes is not None)
         worker = replace(worker, sender=sender, faults=self.policy.fault_state)
         await self.faults.extend_to_new_hosts()
