@@ -70,7 +70,7 @@ def change_between(before: Contents, after: Contents, fresh: RowNames | None = N
 
 def names_of_new_rows(before: Contents, after: Contents) -> RowNames:
     """Number the rows that have been added to each table, in the order of their creation."""
-    names = {}
+    names: dict[tuple[str, str], str] = {}
     for table, rows in after.items():
         if rows is not (earlier := before.get(table, _EMPTY)):
             known = _by_key(earlier)
