@@ -6,7 +6,6 @@ import re
 from collections.abc import Iterator, Sequence
 from decimal import Decimal
 from itertools import zip_longest
-from textwrap import TextWrapper
 from typing import Any
 
 from planc_runtime.checkers.operation_formatting import plural
@@ -24,6 +23,9 @@ _WIDTH = 74
 _SHOWN_STATEMENTS, _STORED_STATEMENTS, _SHOWN_COLUMNS = 10, 200, 4
 _COLUMN_LIST = re.compile(r"(?is)(?<=^select ).{24,}?(?= from )")
 _COMMENT = re.compile(r"(?ms)^[ \t]*--[^\n]*|/\*.*?\*/")
+_QUOTING = re.compile(r"""('[^']*')|["`]\w+["`]\.|["`]""")
+"""The quotes and table prefixes of an ORM, outside the literals."""
+_UUID = re.compile(r"([0-9a-f]{8})(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 _REMEDIES = {
     Harm.LOST_UPDATE: "read the row with FOR UPDATE, or change only its own columns in one UPDATE",
     Harm.DUPLICATE: "add a unique index, or lock the row that the check reads with FOR UPDATE",
@@ -137,16 +139,23 @@ def _telling(alarm: Alarm) -> list[tuple[int, SqlStatement]]:
 def _sql(statement: SqlStatement, *, is_whole: bool) -> str:
     text = _COMMENT.sub("", statement.sql[:EXAMINED] or statement.label)
     text = _COLUMN_LIST.sub("…", " ".join(text.split()))
-    return excerpt(text if is_whole else re.sub(r'(["`]\w+["`]\.)|["`]', "", text))
+    return excerpt(text if is_whole else _QUOTING.sub(r"\1", text))
 
 
 def columns(lines: Sequence[Line]) -> list[str]:
     width = _WIDTH // len(lines[0]) - 2
-    wrapper = TextWrapper(width, subsequent_indent="  ", max_lines=2, placeholder=" …")
-    wrapped = (
-        part for line in lines for part in zip_longest(*map(wrapper.wrap, line), fillvalue="")
-    )
+    cells = ([_two_lines(each, width) for each in line] for line in lines)
+    wrapped = (part for each in cells for part in zip_longest(*each, fillvalue=""))
     return [" | ".join(each.ljust(width) for each in part).rstrip() for part in wrapped]
+
+
+def _two_lines(text: str, width: int) -> list[str]:
+    text = _UUID.sub(r"\1…", text)
+    if len(text) <= width:
+        return [text]
+    space = text.rfind(" ", width // 2, width + 1)
+    end = space if space > 0 else width
+    return [text[:end], _cut(f"  {text[end:].lstrip()}", width)]
 
 
 def rows(alarm: Alarm) -> Iterator[str]:

@@ -9,7 +9,7 @@ from dataclasses import replace
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.overlaps.answers import is_broken, is_page
 from planc_runtime.engine.overlaps.broken_reads import BrokenReads
-from planc_runtime.engine.overlaps.changes import change_between
+from planc_runtime.engine.overlaps.changes import Facts, change_between
 from planc_runtime.engine.overlaps.observer import LateWork
 from planc_runtime.engine.overlaps.oracle import Difference, differing, judge_interruption
 from planc_runtime.engine.overlaps.points import gaps_between_commits, mentions, points_of
@@ -34,6 +34,8 @@ class Interruptions:
         self._services = services
         self._reads = BrokenReads(runner, services)
         self._whole = whole
+        self._remainders: list[Facts] = []
+        self._starts = services.starts
         self._write = whole.writes[0]
         self._entry = self._write.entry
         self._orders: Sequence[tuple[Write, ...]] = [(), (self._write,)]
@@ -61,7 +63,7 @@ class Interruptions:
     async def study(self) -> bool:
         if (whole := await repeatable_run(self._runner, self._entry)) is None:
             return False
-        self._whole = whole
+        self._whole, self._starts = whole, self._services.starts
         await self._reads.prepare(self._start, self._orders)
         return True
 
@@ -70,7 +72,7 @@ class Interruptions:
         assert watch is not None
         assert trial.point is not None
         # An earlier crash may have ended the login.
-        if trial.method is Method.CRASH and not (runner.is_patient or await self.study()):
+        if self._starts != self._services.starts and not await self.study():
             raise Void
         stage = await runner.session.stage(self._start)
         hold = await watch.hold(trial.point.matcher())
@@ -81,8 +83,8 @@ class Interruptions:
             if trial.method is Method.CRASH:
                 contents = await runner.observer.databases.read()
                 part = change_between(stage.contents, contents, stage.fresh)
-                if runner.observer.relevance.of(part) in ({}, runner.outcome(self._whole).facts):
-                    return None  # The crash would leave all or nothing, and a restart is costly.
+                if not self._is_new_remainder(runner.observer.relevance.of(part)):
+                    return None
                 await node.kill()
             await hold.release(lose=trial.method is Method.LOST_ANSWER)
         finally:
@@ -96,6 +98,12 @@ class Interruptions:
             await self._restart(node)
             alarm = alarm or Alarm(Advisory.NEEDS_RESTART, self._entry, trial, run, (), {})
         return alarm and replace(alarm, order=order, held=held)
+
+    def _is_new_remainder(self, facts: Facts) -> bool:
+        """Return whether a crash is worth its restart. Many commits change nothing that matters."""
+        known = [{}, self._runner.outcome(self._whole).facts, *self._remainders]
+        self._remainders.append(facts)
+        return self._runner.is_patient or facts not in known
 
     async def _start_if_down(self, node: ClusterNode) -> None:
         if node.killed or not node.running:

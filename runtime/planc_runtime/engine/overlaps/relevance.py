@@ -7,7 +7,7 @@ drop a line of its log, or overwrite a session, so names decide about those.
 from __future__ import annotations
 
 import re
-from collections.abc import Hashable
+from collections.abc import Hashable, Sequence
 from functools import lru_cache
 
 from planc_runtime.databases.contents import Contents, TableRows
@@ -26,7 +26,7 @@ _INCIDENTAL_COLUMN = re.compile(r"\bhistory\b|\blast (login|seen|used|active|act
 
 class Relevance:
     def __init__(self) -> None:
-        self._sessions: set[str] = set()
+        self._incidental: set[str] = set()
         self._records: set[str] = set()
         self._unstable: set[Place] = set()
         self._random: set[Place] = set()
@@ -45,7 +45,9 @@ class Relevance:
         return facts
 
     def learn_tables(self, contents: Contents) -> None:
-        self._sessions.update(name for name, rows in contents.items() if _has_sessions(name, rows))
+        self._incidental.update(
+            name for name, rows in contents.items() if _has_sessions(name, rows)
+        )
 
     def learn_write(self, change: Change) -> None:
         """Keep a table such as `food_logs`, if a write stores nothing else."""
@@ -55,6 +57,16 @@ class Relevance:
     def learn_read(self, change: Change) -> None:
         """Omit what a read changes, such as a counter of views."""
         self._unstable.update(each for each in change.facts if each.aspect is Aspect.CELL)
+
+    def learn_counters(self, reads: Sequence[Change], writes: Sequence[Change]) -> None:
+        """Omit a table of statistics, which reads change, and every write besides its record."""
+        # A record may count its own views.
+        written = {row for each in writes for row in each.rows}
+        counted = {place.table for each in reads for place in each.facts}
+        counted -= {row[0] for each in reads for row in each.rows if row in written}
+        changed = [{place.table for place in self.of(each)} for each in writes]
+        if len(changed) > 2 and all(each - counted for each in changed):
+            self._incidental |= counted.intersection(*changed)
 
     def learn_repetition(self, first: Change, second: Change) -> None:
         """Take for random what has different values after two equal runs."""
@@ -68,7 +80,7 @@ class Relevance:
     def _omission(self, place: Place) -> str:
         # Nothing updates the rows of a log, so a changed cell is always data.
         is_log = place.aspect is not Aspect.CELL and _LOG.search(_words(place.table))
-        if place.table in self._sessions or (is_log and place.table not in self._records):
+        if place.table in self._incidental or (is_log and place.table not in self._records):
             return place.table
         is_incidental = _INCIDENTAL_COLUMN.search(_words(place.column))
         if place in self._unstable or (is_incidental and place.table not in self._records):

@@ -33,6 +33,10 @@ class Services:
         return [e for e in started if e.machine not in self.stores and not e.external]
 
     @property
+    def starts(self) -> int:
+        return sum(each.starts for each in self.nodes)
+
+    @property
     def has_worker(self) -> bool:
         return any(not each.placement.ports for each in self.nodes) and len(self.nodes) > 1
 

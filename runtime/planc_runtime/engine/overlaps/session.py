@@ -233,9 +233,10 @@ class Session:
         relevance, entries = self._observer.relevance, self.entries.values()
         # A block that has only GET requests means those that change something as its writes.
         others = [each for each in entries if not each.call.is_declared_read] or list(entries)
-        for each in entries:
-            if each not in others:
-                relevance.learn_read(each.change)
+        reads = [each.change for each in entries if each not in others]
+        relevance.learn_counters(reads, [each.change for each in others if each.change.facts])
+        for change in reads:
+            relevance.learn_read(change)
         for each in others:
             relevance.learn_write(each.change)
         for each in others:
