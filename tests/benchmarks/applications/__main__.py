@@ -11,10 +11,8 @@ from pathlib import Path
 
 from .images import CACHE, InstallationError
 from .manifest import Variant, load_variants
-from .measurement import learn, run
 from .project import RECORDING, VARIABLES, prepare
-
-_HEADER = ("application", "writes", "checked", "plan lines", "init", "verdict", "run")
+from .table import COLUMNS, measure
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -68,26 +66,15 @@ def print_table(variants: Sequence[Variant], output: Path, cache: Path) -> int:
             print(line, file=results)
 
     print(f"Projects and logs: {output}\n")
-    show(*_HEADER)
-    show(*["---"] * len(_HEADER))
-    right = 0
+    show(*COLUMNS)
+    show(*["---"] * len(COLUMNS))
+    expected = []
     for variant in variants:
-        start = (variant.name, len(variant.application.writes))
-        try:
-            project = prepare(variant, output, cache)
-        except InstallationError as error:
-            show(*start, "", "", "", error, "")
-            continue
-        learned = learn(project)
-        if not learned.plan:
-            show(*start, "", "", f"{learned.seconds:.0f} s", "no plan", "")
-            continue
-        result = run(project)
-        plan = (len(learned.checked_writes), len(learned.plan.splitlines()))
-        show(*start, *plan, f"{learned.seconds:.0f} s", result.verdict, f"{result.seconds:.0f} s")
-        right += result.verdict == ("failed" if variant.bug else "passed")
-    print(f"\n{right} of {len(variants)} had the expected verdict")
-    return int(right < len(variants))
+        for row in measure(variant, output, cache):
+            show(*(row.cells.get(column, "") for column in COLUMNS))
+            expected.append(row.is_expected)
+    print(f"\n{sum(expected)} of {len(expected)} had the expected verdict")
+    return int(not all(expected))
 
 
 if __name__ == "__main__":

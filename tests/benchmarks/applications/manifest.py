@@ -13,6 +13,19 @@ STACKS = Path(__file__).absolute().parent / "stacks"
 
 
 @dataclass(frozen=True)
+class Race:
+    """A bug of the published application, which `races.py` shows without planc."""
+
+    reproducer: str
+    """The function in `races.py`."""
+    harm: str
+    table: str
+    """The harm and the table are those of the finding's `xfail` line."""
+    fix: str | None = None
+    """The folder in `fixes` with which the replay of the finding passes."""
+
+
+@dataclass(frozen=True)
 class Application:
     """The content of `application.yaml`, and the folder of that file."""
 
@@ -24,6 +37,8 @@ class Application:
     """What the recording changes, apart from signing up and logging in."""
     then: list[str] = field(default_factory=list)
     """Shell commands that complete the installation, in its folder."""
+    races: list[Race] | None = None
+    """What overlapping the recorded requests must find. None means that it was not examined."""
 
     @property
     def name(self) -> str:
@@ -61,7 +76,10 @@ class Variant:
 def load_variants() -> dict[str, Variant]:
     variants = []
     for path in sorted(STACKS.glob("*/application.yaml")):
-        application = Application(path.parent, **yaml.safe_load(path.read_text()))
+        fields = yaml.safe_load(path.read_text())
+        if "races" in fields:
+            fields["races"] = [Race(**each) for each in fields["races"]]
+        application = Application(path.parent, **fields)
         bugs = sorted(each.name for each in path.parent.glob("bugs/*"))
         variants += [Variant(application, bug) for bug in (None, *bugs)]
     return {each.name: each for each in variants}

@@ -40,29 +40,35 @@ class Run:
 
 
 def learn(project: Path) -> Learned:
-    status, seconds = _planc(project, "init", "--record", RECORDING)
+    status, seconds = _planc(project, "init", "init", "--record", RECORDING)
     plan = project / "plans/stack.plan"
     return Learned(status, seconds, plan.read_text() if plan.exists() else "")
 
 
-def run(project: Path, *options: str) -> Run:
-    _, seconds = _planc(project, "run", *options)
-    summary = project / "reports/summary.json"
+def run(project: Path, *options: str, step: str = "run") -> Run:
+    """Each step has its own log and reports, so that it inherits no verdict."""
+    reports = reports_of(project, step)
+    _, seconds = _planc(project, step, "run", "--reports", str(reports), *options)
+    summary = reports / "summary.json"
     return Run(
         json.loads(summary.read_bytes())["verdict"] if summary.exists() else "error", seconds
     )
 
 
-def log_of(project: Path, verb: str) -> Path:
+def reports_of(project: Path, step: str) -> Path:
+    return project / "reports" / step
+
+
+def log_of(project: Path, step: str) -> Path:
     """It is outside the project, which planc reads."""
-    return project.with_name(f"{project.name}.{verb}.log")
+    return project.with_name(f"{project.name}.{step}.log")
 
 
-def _planc(project: Path, verb: str, *arguments: str) -> tuple[int, float]:
+def _planc(project: Path, step: str, *arguments: str) -> tuple[int, float]:
     start = time.monotonic()
-    with log_of(project, verb).open("w") as log:
+    with log_of(project, step).open("w") as log:
         status = subprocess.call(
-            [sys.executable, "-m", "planc", verb, *arguments],
+            [sys.executable, "-m", "planc", *arguments],
             cwd=project,
             env=os.environ | VARIABLES,
             stdin=subprocess.DEVNULL,

@@ -13,7 +13,7 @@ from .manifest import Variant
 VARIABLES = {"APP_PASSWORD": "lantern-Orbit-4817"}
 """A stack seeds its account with this password, and its recording logs in with it."""
 RECORDING = shlex.join([sys.executable, "recording.py"])
-_NOT_OF_THE_PROJECT = ("application.yaml", "constraints.txt", "bugs", "__pycache__")
+_NOT_OF_THE_PROJECT = ("application.yaml", "constraints.txt", "bugs", "fixes", "__pycache__")
 
 
 def prepare(variant: Variant, folder: Path, cache: Path = CACHE) -> Path:
@@ -21,7 +21,8 @@ def prepare(variant: Variant, folder: Path, cache: Path = CACHE) -> Path:
     provide_images(variant, cache)
     project = folder / variant.name.replace("+", "-")
     project.mkdir()
-    shutil.copy(Path(__file__).with_name("visitor.py"), project)
+    for shared in ("visitor.py", "racing.py"):
+        shutil.copy(Path(__file__).with_name(shared), project)
     ignore = shutil.ignore_patterns(*_NOT_OF_THE_PROJECT)
     for source in variant.folders:
         shutil.copytree(source, project, ignore=ignore, dirs_exist_ok=True)

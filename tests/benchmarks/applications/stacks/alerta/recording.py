@@ -1,4 +1,4 @@
-"""Log in, raise an alert, annotate it, correct the note and delete the alert."""
+"""Log in, raise an alert, acknowledge and annotate it, correct the note and delete the alert."""
 
 import os
 
@@ -20,6 +20,7 @@ with Visitor() as person:
     url = "/alert/" + person.post("/alert", json=alert).json()["id"]
     person.get(url)
     person.get("/alerts")
+    person.put(f"{url}/action", json={"action": "ack", "text": "Seen by the night shift"})
 
     note = person.put(f"{url}/note", json={"text": "Looking into it"}).json()["id"]
     person.get(f"{url}/notes")

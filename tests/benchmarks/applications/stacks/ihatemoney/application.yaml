@@ -1,3 +1,5 @@
 registry: pypi
 packages: [ihatemoney==7.2.1, gunicorn==27.0.1]
 writes: [add a participant, add a bill, edit the bill, delete the bill]
+races:
+  - { reproducer: two_participants_have_one_name, harm: duplicate, table: person, fix: unique-name }

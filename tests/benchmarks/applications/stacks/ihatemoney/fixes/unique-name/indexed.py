@@ -1,0 +1,12 @@
+"""I Hate Money with an index that refuses a second active participant of one name."""
+
+import sqlite3
+from contextlib import closing
+
+from ihatemoney.run import create_app
+
+application = create_app()
+with closing(sqlite3.connect("/database/ihatemoney.db")) as database:
+    database.execute(
+        "create unique index if not exists one_name on person (project_id, name) where activated"
+    )
