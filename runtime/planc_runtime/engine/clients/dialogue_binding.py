@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_runtime.clients import spec as clients
+from planc_runtime.clients.dialogue import DialogueSpec, Send, Wait
 from planc_runtime.engine.nodes.template_rendering import plain, render_template
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.compiled_expr import compile_expr
@@ -16,17 +17,10 @@ from planc_runtime.plan.expr import Expr, Var, describe, subexpressions
 from planc_runtime.plan.requests import NOTHING
 from planc_runtime.plan.scope import Scope
 
-if TYPE_CHECKING:
-    from planc_runtime.clients.dialogue import DialogueSpec, Send, Wait
 
-
-def bound_dialogue(operation: Operation, scope: Scope) -> DialogueSpec | None:
-    if not operation.dialogue:
-        return None
+def bound_dialogue(operation: Operation, scope: Scope) -> DialogueSpec:
     steps = tuple(_step(each, scope) for each in operation.dialogue)
     used = _names([[e.json, e.body, e.when, e.until] for e in operation.dialogue])
-    from planc_runtime.clients.dialogue import DialogueSpec
-
     return DialogueSpec(steps, tuple(each for each in operation.parameters if each in used))
 
 
@@ -38,8 +32,6 @@ def _names(value: Any) -> set[str]:
 
 
 def _step(step: DialogueStep, scope: Scope) -> Send | Wait:
-    from planc_runtime.clients.dialogue import Send, Wait
-
     if step.until is not None:
         return Wait(compile_expr(step.until, scope.view)[0], describe(step.until))
     when = None if step.when is None else compile_expr(step.when, scope.view)[0]

@@ -12,8 +12,6 @@ from planc_host.bundled_libraries import BUNDLED_FOLDER, STALE_REPLICAS, STAND_I
 from planc_runtime.clients import spec as clients
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.controls.controller import Controller
-from planc_runtime.engine.clients.dialogue_binding import bound_dialogue
-from planc_runtime.engine.clients.flow_binding import with_flows
 from planc_runtime.engine.clients.prepared_requests import (
     form_of,
     protocol_request_builder,
@@ -106,11 +104,15 @@ class ClientFactory:
             from planc_runtime.engine.clients.cookie_headers import with_cookie_headers
 
             operations = {k: with_cookie_headers(client, op, scope) for k, op in operations.items()}
+        if any(isinstance(each.action, Flow) for each in client.operations.values()):
+            from planc_runtime.engine.clients.flow_binding import with_flows
+
+            operations = with_flows(client, operations, scope)
         seconds = number(client.timeout if timeout is None else timeout, scope)
         spec = clients.ClientSpec(
             name=client.name,
             over=client.over,
-            operations=with_flows(client, operations, scope),
+            operations=operations,
             cookies=client.cookies,
             added=self.config.added,
             errors=self.config.errors if host is None else None,
@@ -285,6 +287,11 @@ def _operation(operation: Operation, scope: Scope, absent: Any = None) -> client
     reads = [None if each is None else compile_expr(each, scope.view) for each in conditions]
     returns, fails_when, unknown_when, absent_when = (each and each[0] for each in reads)
     used_names = [frozenset() if each is None else each[1] for each in reads]
+    dialogue = None
+    if operation.dialogue:
+        from planc_runtime.engine.clients.dialogue_binding import bound_dialogue
+
+        dialogue = bound_dialogue(operation, scope)
     return clients.OperationSpec(
         operation.name,
         operation.parameters,
@@ -305,7 +312,7 @@ def _operation(operation: Operation, scope: Scope, absent: Any = None) -> client
         only_when=_compiled(operation.only_when, scope),
         resume=_compiled(operation.resume, scope),
         resume_from=plain(operation.resume_from, scope),
-        dialogue=bound_dialogue(operation, scope),
+        dialogue=dialogue,
         fast_returns=None if operation.returns is None else compile_unguarded(operation.returns),
     )
 

@@ -40,8 +40,8 @@ class Conclusion:
         for alarm, known in findings:
             location = known.location if known else alarm.culprit.location
             self.recorder.record_expectation(location, TEXT, self._verdict(alarm, known))
-        if new := next((alarm for alarm, known in findings if known is None), None):
-            self.recorder.summary.replay = self._replay(new)
+        if len(new := [alarm for alarm, known in findings if known is None]) == 1:
+            self.recorder.summary.replay = self._replay(new[0])
 
     def record(self, *, is_dry: bool) -> None:
         self.record_findings()
