@@ -15,6 +15,8 @@ from planc_runtime.backend_support.private_socket import listen
 from planc_runtime.errors import CannotRun
 
 _SOCKET = "inspections.sock"
+_MAX_REQUEST = 1 << 30
+"""The request to restore an SQLite database may have all of its rows."""
 
 Inspect = Callable[[str, Callable[..., Any], list[Any]], Awaitable[Any]]
 """Calls an operation with the `InspectedNode` of a name, and with further arguments."""
@@ -32,7 +34,9 @@ class InspectionServer:
     async def start(self) -> None:
         self._socket.unlink(missing_ok=True)
         listener = listen(str(self._socket.parent), _SOCKET)
-        self._server = await asyncio.start_unix_server(self._answer, sock=listener)
+        self._server = await asyncio.start_unix_server(
+            self._answer, sock=listener, limit=_MAX_REQUEST
+        )
 
     def close(self) -> None:
         if self._server is not None:

@@ -61,7 +61,7 @@ def _occasion(alarm: Alarm) -> str:
 
 
 def _consequence(alarm: Alarm) -> str:
-    place = _name_of(alarm.places[0]) if alarm.places else "the tables"
+    place = _name_of(alarm.places[0]) if alarm.places else "a read"
     match alarm.kind:
         case Harm.LOST_UPDATE if _outlives_deletion(alarm):
             return f"a row of {alarm.tables[0]} outlives its deletion"
