@@ -32,7 +32,7 @@ def only_reads(client: Client, name: str) -> bool:
     if operation.meaning.verb in VERBS:
         return operation.meaning.verb in READ_ONLY
     if isinstance(operation.action, Http):
-        return operation.action.method in ("GET", "HEAD")
+        return is_read(client, name)
     return not operation.parameters
 
 
@@ -42,6 +42,8 @@ def is_read(client: Client, name: str) -> bool:
         return False
     if operation.meaning.verb in VERBS:
         return operation.meaning.verb in READ_ONLY
+    if operation.unknown_when is not None and "other" in operation.meaning.roles:
+        return False  # It is a link that changes data.
     method = operation.action.method if isinstance(operation.action, Http) else None
     return isinstance(method, str) and method in ("GET", "HEAD")
 

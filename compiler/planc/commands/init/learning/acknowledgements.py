@@ -34,9 +34,9 @@ def is_accepted(step: Step, page: Page) -> bool:
 def _resembles(step: Step, page: Page, recorded: Page) -> bool:
     if recorded.is_ok or recorded.status == 304:
         # A read shows other records than in the recording, and gRPC omits each empty field.
-        has_status = step.method in ("GET", "HEAD", GRPC)
+        has_status = step.method in ("GET", "HEAD", GRPC) and not step.is_writing_link
         return page.is_ok and (has_status or not _has_failed(step, recorded.json, page.json, 0))
-    places = [urlsplit(each.location).path for each in (recorded, page)]
+    places = [step.route_of(each.location) for each in (recorded, page)]
     # A form that is refused leads to the login, or back to itself.
     is_back = [bool(LOGIN.search(each)) or each == step.route for each in places]
     return page.status // 100 == 3 and (is_back[0] or not is_back[1])
@@ -71,7 +71,7 @@ def _has_failed(step: Step, recorded: Any, found: Any, depth: int) -> bool:
 def acknowledgement_of(script: Script, step: Step, pages: Sequence[Page]) -> Acknowledgement:
     """Return what the responses to some successful replays have in common."""
     if not pages[0].is_ok:
-        return _redirect(pages)
+        return _redirect(step, pages)
     if step.method == GRPC:
         return Acknowledgement()
     status = pages[0].status
@@ -90,7 +90,10 @@ def acknowledgement_of(script: Script, step: Step, pages: Sequence[Page]) -> Ack
     return Acknowledgement(status=status, phrase=_phrase(script, pages))
 
 
-def _redirect(pages: Sequence[Page]) -> Acknowledgement:
+def _redirect(step: Step, pages: Sequence[Page]) -> Acknowledgement:
+    route = step.route_of(pages[0].location)
+    if "?" in route and all(route in each.location for each in pages):
+        return Acknowledgement(pages[0].status, route)
     paths = [urlsplit(each.location).path.split("/") for each in pages]
     # An id may be the same in all replays, and another one in a fresh system.
     is_same = (len(set(e)) == 1 and not re.search(r"\d", e[0]) for e in zip(*paths, strict=False))

@@ -20,9 +20,10 @@ from planc.commands.init.learning.bodies import CONTENT_TYPES, decoded
 from planc.commands.init.learning.credentials import LONG, PASSWORD, SECRET, Credentials
 from planc.commands.init.learning.embedded_values import Embedded, split_document
 from planc.commands.init.learning.lessons import Lesson
-from planc.commands.init.learning.nouns import ID, VERBS, field_noun, path_noun, path_words
+from planc.commands.init.learning.nouns import CHOICE, ID, VERBS, field_noun, path_noun, path_words
 from planc.commands.init.learning.offers import Page
 from planc.commands.init.learning.origins import EarlierSteps, Use
+from planc.commands.init.learning.query_routes import routing_fields
 from planc.commands.init.learning.repetitions import fold_repetitions
 from planc.commands.init.learning.shapes import is_plain, shape_of
 from planc.commands.init.learning.steps import (
@@ -59,11 +60,6 @@ _OWN_HEADERS = re.compile(
     r"|postman-token|purpose"
 )
 """Headers that a browser or the plan's client adds by itself."""
-_CHOICE = re.compile(
-    r"(?i)([\w-]*(status|state|type|kind|role|mode|action|method|op|operation_?name|phase|stage|format"
-    r"|priority|visibility|currency|lang(uage)?|locale|zone|submit|commit|next))\]?"
-)
-"""Fields in which a server may store any word, but acts only on those that it knows."""
 _USER = re.compile("(?i)user|login|name|mail|ident|^id$")
 _REPEATED = (307, 308)
 _MAX_STEPS = 2000
@@ -113,6 +109,7 @@ class _Binder:
         self._headers = Counter(pair for each in exchanges for pair in each.request.headers)
         logins = (_basic_login(value) for name, value in self._headers if name == "authorization")
         self._basic_passwords = {password for _, password in logins}
+        self._routing = routing_fields(exchanges)
         self._literal_paths: set[tuple[str, ...]] = set()
         self._named: dict[tuple[str, ...], Slot] = {}
         """The ids in earlier paths. A path goes on naming the same record until that is deleted."""
@@ -138,7 +135,8 @@ class _Binder:
         if isinstance(step.body, dict) and {"jsonrpc", "id"} <= step.body.keys():
             step.body["id"] = 1  # It names the request, and no record.
         if has_query:
-            step.query = [self._parameter(e, is_typed=not step.is_read) for e in query.split("&")]
+            step.routing = self._routing.get(path, frozenset())
+            step.query = [self._parameter(each, step) for each in query.split("&")]
         step.headers = dict(self._header_slots(request, step))
         step.differences = [*filter(None, [body.difference]), *_differences(request)]
         script.steps.append(step)
@@ -163,7 +161,10 @@ class _Binder:
             script.account += shared.script.account
             give_own_accounts(script, shared.script.created, has_cookies=shared.has_cookies)
         fold_repetitions(script)
-        if not shared:
+        if shared:
+            for step, known in zip(script.steps, shared.script.steps, strict=True):
+                step.is_writing_link = known.is_writing_link
+        else:
             self._settle_account()
         script.credentials = list(self._credentials.found.values())
         return script
@@ -182,7 +183,7 @@ class _Binder:
             if isinstance(slot.options[0], Unique):
                 slot.options = [Fixed(slot.recorded)]
             # A page may have filled in the user, and a route may be called like one.
-            if _USER.search(slot.name) and not _CHOICE.fullmatch(slot.name):
+            if _USER.search(slot.name) and not CHOICE.fullmatch(slot.name):
                 slot.is_choice = False
 
     def _find_sign_ups(self) -> None:
@@ -246,10 +247,13 @@ class _Binder:
                 self._literal_paths.add(prefix)
         return found
 
-    def _parameter(self, text: str, *, is_typed: bool) -> tuple[str, Slot]:
+    def _parameter(self, text: str, step: Step) -> tuple[str, Slot]:
         name, equals, spelling = text.partition("=")
         value = unquote_plus(spelling, errors="surrogateescape")
-        slot = self._field(unquote_plus(name), value, is_typed=is_typed)
+        if name in step.routing:
+            slot = Slot(name, value, [Fixed(value)], is_choice=True)
+        else:
+            slot = self._field(unquote_plus(name), value, is_typed=not step.is_read)
         slot.spelling = spelling
         return name + equals, slot
 
@@ -288,6 +292,8 @@ class _Binder:
 
     def _key(self, name: str) -> str | Slot:
         """An id or an address may be the name of a field, as in a list of permissions."""
+        if is_plain(name) and not any(map(str.isdigit, name)):
+            return name
         use = Use(name, "id")
         given = self._earlier.given(use, self._script.sign_ups) if use.is_distinctive else []
         is_value = given or ("@" in name and not is_plain(name) and "@odata." not in name)
@@ -311,7 +317,7 @@ class _Binder:
             options.insert(0 if is_reference else len(options), Repeat(typed[1]))
         shape = shape_of(value) if isinstance(value, str) else None
         options.append(self._as_recorded(name, value))
-        is_choice = bool(_CHOICE.fullmatch(name)) and " " not in use.value
+        is_choice = bool(CHOICE.fullmatch(name)) and " " not in use.value
         if is_typed and not use.is_secret and shape:
             is_route = (
                 any(each[-1] == value for each in self._literal_paths)
@@ -452,7 +458,7 @@ def _operation(exchange: Exchange) -> object:
     fields = list(leaves((decoded(exchange.request) or (None, None))[1]))
     names = (str(place[-1]) if place else "query" for place, _ in fields)
     return _label(exchange), [
-        (name, value if name == "query" or (_CHOICE.fullmatch(name) and name != "next") else None)
+        (name, value if name == "query" or (CHOICE.fullmatch(name) and name != "next") else None)
         for name, (_, value) in zip(names, fields, strict=True)
     ]
 

@@ -13,6 +13,7 @@ from functools import partial
 from planc.commands.init.learning.concealment import Concealment
 from planc.commands.init.learning.credentials import LONG, PASSWORD, SECRET
 from planc.commands.init.learning.missing_origins import propose_missing_origins, spare_headers
+from planc.commands.init.learning.nouns import path_noun
 from planc.commands.init.learning.replay import Refusal, Replayer
 from planc.commands.init.learning.shapes import is_opaque, is_plain
 from planc.commands.init.learning.sign_ups import sign_up
@@ -21,6 +22,7 @@ from planc.commands.init.learning.steps import (
     Fixed,
     FormField,
     Given,
+    Origin,
     Pieces,
     Repeat,
     Slot,
@@ -97,6 +99,10 @@ class Fitter:
                     self.writes.append(step)
                 else:
                     self.left_out.append((step, "it accepts no unique text"))
+
+    def fit_link(self, step: Step) -> None:
+        if self._repeats(step):
+            self.writes = sorted([*self.writes, step], key=lambda each: each.index)
 
     def spare(self, writes: Sequence[Step]) -> list[Step]:
         """Return the other writes that have prepared the system on which some writes succeeded."""
@@ -214,12 +220,15 @@ class Fitter:
             return None
 
         typed = {e: e.options[0] for e in step.slots if isinstance(e.options[0], Unique)}
-        denials = replayer.denials
+        denials, ids = replayer.denials, {each: each.origin for each in slots_of(step.path)}
         if (refusal := self._search(step, attempt)) is None:
             fixed = [each for each in typed.items() if each[0].options[0] is not each[1]]
             for slot, option in fixed:
                 is_tried = len(fixed) == 1 and replayer.denials == denials
                 self._vary_again(step, slot, [] if is_tried else [option], attempt)
+            for slot, proposed in ids.items():
+                self._prefer_new_id(slot, attempt)
+                self._share_id(slot, proposed)
             return True
         if succeeded and script.subject(step) is None and not script.has_own_accounts:
             script.one_time.append(step.index)
@@ -234,6 +243,31 @@ class Fitter:
         self.was_denied |= refusal.is_denial
         self.left_out.append((step, refusal_text))
         return False
+
+    def _is_new_id(self, slot: Slot, option: object) -> bool:
+        """Return whether a part of a path comes from the write that creates such a record."""
+        if not isinstance(option, Given) or option.step in self._script.once:
+            return False
+        giver = self._script.steps[option.step]
+        return giver.has_number and path_noun(giver.path) == slot.name
+
+    def _prefer_new_id(self, slot: Slot, attempt: Callable[[], Refusal | None]) -> None:
+        """All ids are 1 in a fresh system. One that never changes may be that of the owner."""
+        values = self._replayer.values
+        others = [e for e in slot.options[1:] if isinstance(e, Given) and self._is_new_id(slot, e)]
+        for option in (each for each in others if len(values.get(slot.origin, ())) == 1):
+            with ExitStack() as undo:
+                slot.try_out(option, undo)
+                if attempt() is None and len(values[option]) > 1:
+                    undo.pop_all()
+
+    def _share_id(self, slot: Slot, proposed: Origin) -> None:
+        """Correct the same id in the paths that were not tried. A read is never fitted itself."""
+        untried = (each for each in self._script.steps if each.index not in self._outcomes)
+        for other in (each for step in untried for each in slots_of(step.path)):
+            is_same = (other.name, other.origin) == (slot.name, proposed)
+            if is_same and isinstance(slot.origin, Given) and slot.origin in other.options:
+                other.choose(slot.origin)
 
     def _vary_again(
         self, step: Step, slot: Slot, options: list[Unique], attempt: Callable[[], Refusal | None]
@@ -369,6 +403,9 @@ class Fitter:
                 given = slot.options[0]
                 fixed = next((each for each in slot.options if isinstance(each, Fixed)), None)
                 if not (fixed and isinstance(given, Given)) or SECRET.search(slot.name):
+                    continue
+                # The first issue of each project has the number 1, but only once it is created.
+                if slot in step.path and self._is_new_id(slot, given):
                     continue
                 if self._replayer.values.get(given) == {text := str(fixed.value)}:
                     slot.choose(fixed)

@@ -28,6 +28,7 @@ from planc.commands.init.learning.steps import Fixed, MadeUp, Step
 from planc.commands.init.learning.stores.system_stores import SystemStores
 from planc.commands.init.learning.value_probes import ValueProbes
 from planc.commands.init.learning.write_trials import WriteTrials
+from planc.commands.init.learning.writing_links import WritingLinks
 from planc.commands.init.recording.exchanges import Exchange
 from planc.commands.init.recording.plan_client import Send
 from planc.commands.init.recording.survey.request_templates import DISRUPTIVE
@@ -166,10 +167,20 @@ class Learner:
 
     def prepare(self, stores: SystemStores, *, has_worker: bool) -> None:
         self._stores, self._has_worker = stores, has_worker
+        if self.lesson.is_recorded and not self._shared:
+            self._find_writing_links()
         self._trials = WriteTrials(
             self._replayer, self._fitter.writes, stores, has_worker=has_worker
         )
         self._trials.prepare()
+
+    def _find_writing_links(self) -> None:
+        self._stores.snapshot(self._replayer.used)  # The first write may have created the database.
+        links = WritingLinks(self._replayer, self._stores, self._fitter.writes)
+        for step in links.find():
+            self._fitter.fit_link(step)
+            self._reaches[step.index] = self._reached_by(step)
+        self._left_out |= {step.index: reason for step, reason in links.left_out}
 
     def send(self, *, is_held: bool) -> None:
         self._trials.send(is_held=is_held)

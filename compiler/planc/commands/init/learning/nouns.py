@@ -9,8 +9,15 @@ from planc.commands.init.learning.shapes import is_plain
 from planc.commands.init.learning.stores.tables import singular
 
 ID = re.compile(
-    r"((?i:_?(ids?|pks?|uuids?|key|slug|code|number))|.+(_(?i:id|pk|uuid|key|slug)|Id|ID)s?)(\[\])?"
+    r"((?i:_?(ids?|pks?|uuids?|key|slug|code|number))|.+(_(?i:id|pk|uuid|key|slug)|Id|ID)s?"
+    r"|(?!([a-z]*(pa|val)|gr|vo|hybr|andro|sol|liqu|b|k)id)[a-z]+ids?)(\[\])?"
 )
+"""The names of ids, such as `pageid`, but not words such as `paid`."""
+CHOICE = re.compile(
+    r"(?i)([\w-]*(status|state|type|kind|role|mode|action|method|op|operation_?name|phase|stage|format"
+    r"|priority|visibility|currency|lang(uage)?|locale|zone|submit|commit|next))\]?"
+)
+"""Fields in which a server may store any word, but acts only on those that it knows."""
 VERBS = {
     **dict.fromkeys(("new", "add", "create", "publish", "submit"), "create"),
     **dict.fromkeys(("edit", "update", "save", "change"), "update"),

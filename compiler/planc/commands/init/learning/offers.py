@@ -32,6 +32,8 @@ from planc_runtime.plan.html_forms import field_value, unescaped, with_crlf
 SCHEMES = ("Bearer ", "Token ", "")
 """What may precede a token in the header `Authorization`."""
 _TOKEN_NAME = re.compile(r"(?i)(access|auth|id|jwt|session)?_?(token|jwt)|access|(api_?)?key")
+_ANY_RECORD = {"", "object"}
+"""The nouns of `id` and `objectId`, which are the ids of whatever has them."""
 _MAX_IDS, _ENVELOPE_FIELDS = 3, 3
 _MAX_DISTANCE, _LABEL_DISTANCE = 3000, 60
 """The most characters between a typed text and the id of its record: in a row, and in an option."""
@@ -187,7 +189,7 @@ class Page:
                 yield Offer(HeaderPart(key), key, depth=1)
         for at in _occurrences(value, self.location):
             if found := _context(self.location, at, value):
-                noun = path_noun(self.location[:at].split("/")[-3:])
+                noun = _id_noun(found[0]) or path_noun(self.location[:at].split("/")[-3:])
                 nouns = frozenset({noun or self._noun})
                 yield Offer(HeaderPart("location", found[1]), "id", nouns, depth=3)
         if not self._may_have(value):
@@ -242,7 +244,10 @@ class Page:
     def _json_offers(self, value: str, anchors: Sequence[Anchor]) -> Iterator[Offer]:
         for place, found in self._places.get(value, ())[:_MAX_OCCURRENCES]:
             keys = [each for each in place if isinstance(each, str)] or ["id"]
-            owners = {field_noun(keys[-1])} - {""} or {self._noun, *map(field_noun, keys[-2:-1])}
+            owners = {field_noun(keys[-1])} - _ANY_RECORD or {
+                self._noun,
+                *map(field_noun, keys[-2:-1]),
+            }
             nouns = frozenset(owners if ID.fullmatch(keys[-1]) else ())
             if place == ("id",) and "jsonrpc" in self.json:
                 continue  # It is the id of the request.
@@ -269,6 +274,7 @@ class Page:
                 continue
             before, pattern = context
             name, noun = "id" if before.endswith("/") else "", path_noun(before.split("/"))
+            noun = _id_noun(before) or noun
             box = _NAMED_VALUE.fullmatch(before)
             # A link is known from before an update, but a box may be in this list alone.
             for anchor in (each for each in anchors if box or not each.is_update):
@@ -327,6 +333,12 @@ def _context(text: str, at: int, value: str) -> tuple[str, str] | None:
     if lead in ("", "^/"):
         return "/", (lead or "^(?:.*//)?[^/]*/") + group
     return lead, _escaped(lead) + group + (after[0] if after else "")
+
+
+def _id_noun(before: str) -> str:
+    """Return `task` for `task_id=`."""
+    name = before.removesuffix("=")
+    return field_noun(name) if ID.fullmatch(name) else ""
 
 
 def _escaped(text: str) -> str:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 
 from planc.commands.init.learning.nouns import ID, VERBS, field_noun, path_noun, path_words
 from planc.commands.init.learning.offers import Anchor, Offer, Page
@@ -95,8 +96,9 @@ class EarlierSteps:
         for step, page in self._steps:
             if use not in self._found[step]:
                 self._found[step][use] = list(self._offers(step, page, use))
+        rank = partial(_rank, use=use, is_echo=use.value in self._typed and not use.is_id)
         ranked = [
-            (_rank(step, offer, use, is_sign_up=step.index in sign_ups), step, offer)
+            (rank(step, offer, is_sign_up=step.index in sign_ups), step, offer)
             for step, found in self._found.items()
             for offer in found[use]
         ]
@@ -119,6 +121,8 @@ class EarlierSteps:
             return
         # A response that repeats an id of its own request does not supply it.
         sent = [e for e in step.slots if str(e.recorded) == use.value and _is_bound(e)]
+        if use.is_id and field_noun(use.name) and any(each.name == use.name for each in sent):
+            return
         nouns = {field_noun(each.name) or path_noun(step.path) for each in sent}
         is_word = bool(_WORDS.fullmatch(use.value)) and not use.value[0].isdigit()
         # A word in a path belongs to the route, unless it was made from a text or is random.
@@ -163,8 +167,13 @@ def _is_version(step: Step, use: Use) -> bool:
     return is_about_one and use.value[:1].isdigit() and not ID.fullmatch(use.name)
 
 
-def _rank(step: Step, offer: Offer, use: Use, *, is_sign_up: bool) -> tuple[object, ...]:
-    """A token comes from the latest page, and an id from the write that has made it."""
+def _rank(
+    step: Step, offer: Offer, use: Use, *, is_sign_up: bool, is_echo: bool
+) -> tuple[object, ...]:
+    """A token comes from the latest page, and an id from the write that has made it.
+
+    A text that a request has sent comes from its first echo, which needs the fewest other writes.
+    """
     if isinstance(offer.source, FormField) and not use.is_id:
         return 1, offer.name != use.name, -step.index
     if isinstance(offer.source, JarCookie):
@@ -174,5 +183,20 @@ def _rank(step: Step, offer: Offer, use: Use, *, is_sign_up: bool) -> tuple[obje
     is_other = not (use.is_distinctive or offer.is_certain or use.noun in offer.nouns)
     is_far = offer.depth > 7, offer.depth > 9, step.is_read, offer.depth > 3
     anchor = offer.source.anchor if isinstance(offer.source, TextPart) else None
-    age = (-step.index, 0) if anchor is None else (-anchor, step.index)
-    return 3 + is_other, is_sign_up, *is_far, *age, offer.depth
+    age = (step.index if is_echo else -step.index, 0) if anchor is None else (-anchor, step.index)
+    # The page of one record needs no text to tell its token from those of others.
+    is_roundabout = (
+        use.is_secret and anchor is not None and any(_is_bound(e) for _, e in step.query)
+    )
+    # A field such as `user_id` refers to another record than the one that was written.
+    is_foreign = (
+        is_other and bool(field_noun(offer.name)) and path_noun(step.path) not in offer.nouns
+    )
+    return (
+        3 + is_other,
+        is_sign_up,
+        is_roundabout or (is_foreign and not step.is_read),
+        *is_far,
+        *age,
+        offer.depth,
+    )

@@ -10,7 +10,6 @@ from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from typing import Any
-from urllib.parse import urlsplit
 
 from planc.commands.init.learning.acknowledgements import is_accepted, new_texts
 from planc.commands.init.learning.bodies import CONTENT_TYPES
@@ -109,7 +108,7 @@ class Refusal:
         """Whether the application doubts who is asking, and not what is asked."""
         if self.page is None:
             return False
-        place = urlsplit(self.page.location).path
+        place = self.step.route_of(self.page.location)
         return self.page.status in (401, 403, 407, 419, 423, 429) or bool(LOGIN.search(place))
 
     def __str__(self) -> str:
@@ -125,7 +124,7 @@ class Refusal:
             text += f" instead of {self.step.answer.status}"
         elif self.page.is_ok:
             text += ", but not the recorded result"
-        if place := urlsplit(self.page.location).path:
+        if place := self.step.route_of(self.page.location):
             text += f", to {place}"
         text += remark
         if self.limited:

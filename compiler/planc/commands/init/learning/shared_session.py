@@ -55,7 +55,7 @@ class SessionReplay:
         write = self._writes.get(step)
         if write and not step.has_number and any(e.is_removed for e in write.footprint.marks[:1]):
             return True
-        words = path_words(step.path)
+        words = path_words([*step.path, *step.selectors])
         return step.method == "DELETE" or (not step.is_read and "delete" in map(VERBS.get, words))
 
     def _tokens(self, step: Step) -> list[Given]:

@@ -8,7 +8,7 @@ from contextlib import ExitStack
 from dataclasses import dataclass, field, replace
 from enum import Enum, auto
 from typing import Any
-from urllib.parse import quote
+from urllib.parse import parse_qsl, quote, urlsplit
 
 from planc.commands.init.recording.exchanges import GRPC, Answer, Door
 from planc.commands.init.recording.survey.request_templates import GRPC_READ, Place, leaves
@@ -220,6 +220,10 @@ class Step:
     """Some responses to its repetitions. The first attempt of a person may have failed."""
     session: int | None = None
     """The sign-up or the login whose cookies it had."""
+    routing: frozenset[str] = frozenset()
+    """The fields of a query that belong to the route."""
+    is_writing_link: bool = False
+    """Whether it is a `GET` that was seen to change data."""
 
     @property
     def form(self) -> object:
@@ -242,6 +246,8 @@ class Step:
 
     @property
     def is_read(self) -> bool:
+        if self.is_writing_link:
+            return False
         if self.method == GRPC:
             return bool(GRPC_READ.search(str(self.path[0])))
         return self.method in ("GET", "HEAD") or bool(_GRAPHQL_READ.match(self.graphql))
@@ -283,7 +289,25 @@ class Step:
     @property
     def route(self) -> str:
         parts = (e if isinstance(e, str) else "{id}" for e in map(as_constant, self.path))
-        return "/" * (self.method != GRPC) + "/".join(parts)
+        path = "/" * (self.method != GRPC) + "/".join(parts)
+        return self._routed(path, ((each.name, each.recorded) for _, each in self.query))
+
+    def route_of(self, location: str) -> str:
+        """Return the route to which a response redirects."""
+        parts = urlsplit(location)
+        return self._routed(parts.path, parse_qsl(parts.query))
+
+    def _routed(self, path: str, fields: Iterable[tuple[str, str]]) -> str:
+        query = "&".join(f"{name}={value}" for name, value in fields if name in self.routing)
+        return f"{path}?{query}" if query else path
+
+    @property
+    def selectors(self) -> list[str]:
+        """The parts of the route in its query, such as `Task` for `controller=TaskController`."""
+        slots = (each for _, each in self.query if each.name in self.routing)
+        return [
+            e for slot in slots for e in slot.recorded.removesuffix(slot.name.title()).split("/")
+        ]
 
     @property
     def label(self) -> str:

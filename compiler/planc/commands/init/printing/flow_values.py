@@ -102,6 +102,8 @@ class FlowValues:
         found = self.sent(step, is_check=is_check)
         if (write := self.writes.get(step.index)) and write in self.lesson.writes:
             found += self._for_checks(write)
+        if step.is_writing_link and (subject := self.script.subject(step)) is not None:
+            found.append(subject)
         found = [each for each in dict.fromkeys(found) if each not in self.script.once]
         return sorted(found, key=lambda each: (isinstance(each, int), each == step.index))
 
@@ -173,13 +175,15 @@ class FlowValues:
     def declare(self, client: Client, step: Step, action: n.Action, **clauses: object) -> str:
         """Declare the operation for a step, and return its name, such as `create_note`."""
         names = {each: self.name(step, each) for each in self.parameters(step)}
-        parameters = [f"other {name}" if e == step.index else name for e, name in names.items()]
+        # With `unknown when`, such a parameter tells a run that a GET is a write.
+        unique = self.script.subject(step) if step.is_writing_link else step.index
+        parameters = [f"other {name}" if e == unique else name for e, name in names.items()]
         values = self._results(step)
         name = operation_name(self.script, step)
-        earlier = (e for e in self.repeated if e.index < step.index)
-        qualifiers = differences(
-            step, [e for e in earlier if operation_name(self.script, e) == name]
-        )
+        rivals = [
+            e for e in self.repeated if e is not step and operation_name(self.script, e) == name
+        ]
+        qualifiers = differences(step, [e for e in rivals if e.index < step.index] or rivals)
         qualifiers += (f"for_{self._names[each]}" for each in values)
         returns = self.returned(values)
         return client.request(name, parameters, action, qualifiers, returns=returns, **clauses)

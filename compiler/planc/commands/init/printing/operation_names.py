@@ -17,6 +17,8 @@ _MAX_LENGTH = 32
 def noun_of(step: Step) -> str:
     if own := _own_name(step):
         return singular(own.rpartition("_")[2])
+    if selected := path_words(step.selectors)[:-1]:
+        return singular(selected[-1])
     return path_noun(step.path) or next((e.name for e in slots_of(step.path)), "") or "record"
 
 
@@ -34,10 +36,12 @@ def operation_name(script: Script, step: Step) -> str:
         return own
     if own and step.operation:
         return f"{'get' if step.is_read else 'send'}_{own}"
-    words, noun = path_words(step.path), noun_of(step)
+    words, noun = path_words([*step.path, *step.selectors]), noun_of(step)
     last = words[-1] if words else ""
+    if step.selectors and not step.is_read:
+        return f"{last}_{noun}"
     if step.is_read:
-        if VERBS.get(last, "get") != "get":
+        if VERBS.get(last, "open" if step.selectors[1:] else "get") != "get":
             return f"{last}_{noun}_page"
         return (
             f"get_{last if last not in VERBS and not _ends_with_id(step) else noun}"
@@ -49,7 +53,7 @@ def operation_name(script: Script, step: Step) -> str:
     has_subject, is_singular = script.subject(step) is not None, singular(last) == last
     if step.method == "POST" and has_subject and _ends_with_id(step):
         return f"update_{noun}"
-    if step.method == "POST" and is_singular and any(slots_of(step.path)) and words[1:]:
+    if step.method in ("POST", "GET") and is_singular and any(slots_of(step.path)) and words[1:]:
         return f"{last}_{singular(words[-2])}"
     is_new_key = step.method == "PUT" and (not has_subject or not _ends_with_id(step))
     return f"{'set' if is_new_key else _METHODS.get(step.method, 'send')}_{noun}"

@@ -124,7 +124,7 @@ def _remaining(plan: StackPlan) -> Iterator[str]:
         fields = (
             f"{e.name} {json.dumps(e.recorded, ensure_ascii=False)}"
             for e in slots
-            if e.recorded != ""
+            if e.recorded != "" and e.name not in step.routing
         )
         if new := [each for each in dict.fromkeys(fields) if each not in seen]:
             seen.update(new)

@@ -11,7 +11,9 @@ from planc.syntax import nodes as n
 
 HOLE = "\0"
 """It replaces each interpolation in the shape of a text."""
-_SELECTORS = frozenset({"_method", "action", "intent", "method", "operationName", "query"})
+_SELECTORS = frozenset(
+    {"_method", "action", "controller", "intent", "method", "operationName", "query"}
+)
 """The fields with which GraphQL, JSON-RPC and forms select one of the operations at a path."""
 _SELECTED = re.compile(r"(?:[^{]*\{\s*)?(?:\w+\s*:\s*(?=\w))?([\w./]*)")
 
@@ -22,7 +24,8 @@ def shape(text: n.Text) -> str:
 
 def is_write(operation: n.Operation) -> bool:
     if isinstance(operation.action, n.HttpCall):
-        return operation.action.method not in ("GET", "HEAD", "OPTIONS")
+        is_link = operation.unknown_when is not None and any(operation.roles)
+        return is_link or operation.action.method not in ("GET", "HEAD", "OPTIONS")
     return isinstance(operation.action, n.GrpcCall)
 
 

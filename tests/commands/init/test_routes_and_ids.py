@@ -1,0 +1,142 @@
+"""Routes in a query, links that change data, and ids that are all 1 in a fresh system."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+from tests.commands.init.task_board import Board
+from tests.commands.init.test_complete_learning import OpenDatabase, project
+from tests.commands.init.test_learning import DOOR, Person, sender
+
+from planc.commands.init.learning.acknowledgements import is_accepted
+from planc.commands.init.learning.binding import script_of
+from planc.commands.init.learning.credentials import Credentials
+from planc.commands.init.learning.learner import Learner
+from planc.commands.init.learning.offers import Page
+from planc.commands.init.learning.steps import Script, Unique
+from planc.commands.init.learning.stores.system_stores import SystemStores
+from planc.commands.init.printing.stack_plan import StackPlan
+from planc.commands.init.recording.exchanges import Answer, Exchange, SentRequest
+from planc.commands.init.starting.stack_facts import StackFacts
+from planc_formats.compose.loader import load_stack
+
+__all__ = ["project"]
+FORM = "application/x-www-form-urlencoded"
+
+
+def learned(use, kind: type[Board] = Board, *, has_database: bool = True):
+    """Return the lesson and the text of its plan."""
+    person, board, stores = Person(), kind(), SystemStores({})
+    person.send = sender(kind())
+    use(person)
+    if has_database:
+        stores._add("board", OpenDatabase(board.database), None, None)
+    learner = Learner(person.exchanges, sender(board), lambda: frozenset, [])
+    learner.prepare(stores, has_worker=False)
+    learner.send(is_held=False)
+    learner.conclude()
+    plan = StackPlan(load_stack(".", ["compose.yaml"]), StackFacts(True, [learner.lesson]))
+    return learner.lesson, re.sub(" +", " ", plan.text('use "compose.yaml"'))
+
+
+def bound(*lines: tuple[str, str, str]) -> Script:
+    """Each line has a method with its target, a body and a response."""
+    exchanges = [
+        Exchange(DOOR, SentRequest(*start.split(), (), body.encode()), Answer(200, (), text))
+        for start, body, text in lines
+    ]
+    return script_of(exchanges, [], Credentials({}))
+
+
+def browse(person: Person) -> None:
+    person("GET", "/")
+    person(
+        "POST",
+        "/?unit=ListUnit&action=save",
+        "title=My+garden&copyDefaultRoles=1",
+        content_type=FORM,
+    )
+    person("POST", "/?unit=CardUnit&action=save&list_id=1", "title=Dig+it", content_type=FORM)
+    person("GET", "/?unit=ListUnit&action=show&list_id=1")
+    for action in ("show", "open", "jump"):
+        person("GET", f"/?unit=CardUnit&action={action}&card_id=1")
+    person("GET", "/?unit=CardStateUnit&action=close&card_id=1")
+    person("GET", "/?unit=CardUnit&action=remove&card_id=1")
+
+
+def test_routes_stay_and_links_that_change_data_are_checked() -> None:
+    lesson, text = learned(browse)
+
+    assert [each.step.label for each in lesson.writes] == [
+        "POST /?unit=ListUnit&action=save",
+        "POST /?unit=CardUnit&action=save",
+        "GET /?unit=CardStateUnit&action=close",
+        "GET /?unit=CardUnit&action=remove",
+    ]
+    assert [label for label, _ in lesson.left_out] == ["GET /?unit=CardUnit&action=open"]
+    assert re.search(r"close_card_state\(card_id, .*other n\) GET .* unknown when", text)
+    assert "copyDefaultRoles:" in text
+    assert "env." not in text
+
+
+def test_a_redirect_to_another_route_in_the_query_acknowledges_nothing() -> None:
+    write = learned(browse)[0].writes[0]
+    refusal = Answer(302, (("location", "/?unit=AuthUnit&action=login"),))
+
+    assert write.acknowledgement.location == "/?unit=ListUnit&action=show"
+    assert not is_accepted(write.step, Page(refusal))
+
+
+def test_without_a_database_a_link_with_a_verb_is_named() -> None:
+    lesson, _ = learned(browse, has_database=False)
+
+    assert "may change data" in dict(lesson.left_out)["GET /?unit=CardUnit&action=remove"]
+
+
+def test_words_that_a_person_typed_into_a_query_are_no_route() -> None:
+    script = bound(*((f"POST /add?who={e}", "", f"/?who={e}") for e in ("anna", "ben", "anna")))
+
+    assert isinstance(script.steps[0].slots[0].origin, Unique)
+
+
+@pytest.mark.parametrize("name", ["objectId", "entry_id"])
+def test_the_id_of_the_owner_is_not_taken_for_that_of_the_record(name: str) -> None:
+    class Named(Board):
+        def created(self, card):
+            return {"user_id": 1, name: card}
+
+    def use(person: Person) -> None:
+        person.api("POST", "cards", {"title": "Dig it"})
+        person.api("PUT", "cards/1", {"title": "Rake it"})
+
+    lesson, text = learned(use, Named)
+
+    assert len(lesson.writes) == 2
+    assert f"returns json.{name}" in text
+
+
+def test_a_number_within_a_new_parent_still_needs_its_creation() -> None:
+    def use(person: Person) -> None:
+        person.api("POST", "lists", {"title": "My garden"})
+        person.api("POST", "lists/1/cards", {"title": "Dig it"})
+        person.api("GET", "lists/1/cards/1")
+        person.api("DELETE", "lists/1/cards/1")
+
+    deletion = learned(use)[0].writes[-1]
+
+    assert deletion.step.label == "DELETE /api/lists/{id}/cards/{id}"
+    assert deletion.reads
+
+
+def test_a_reply_needs_only_the_creation_of_its_parent() -> None:
+    record = '{"user_id": 1, "objectId": 1, "mail": "ann@example.org"}'
+    script = bound(
+        ("POST /notes", '{"text": "Dig it", "mail": "ann@example.org"}', record),
+        ("PUT /notes/1", '{"like": true}', record),
+        ("POST /replies", '{"text": "Why", "mail": "ann@example.org", "pid": 1, "paid": 1}', "{}"),
+    )
+    *_, parent, paid = script.steps[2].slots
+
+    assert script.steps[2].needs == {0}
+    assert (parent.origin.source.place, paid.origin.value) == (("objectId",), 1)
