@@ -76,7 +76,8 @@ class Board:
             case "PUT", "cards", card:
                 return {"title": self.change(card, "title = ?", fields["title"])}
             case "POST", "lists", owner, "cards":
-                return {"id": self.add_card(owner, fields["title"]), "number": 1}
+                parents = {"user": {"id": 1}, "list": {"id": int(owner)}}
+                return {"id": self.add_card(owner, fields["title"]), **parents, "number": 1}
             case "GET", "lists", owner, "cards", "1":
                 return self.one("select title from cards where list_id = ?", owner)
             case "DELETE", "lists", owner, "cards", "1":

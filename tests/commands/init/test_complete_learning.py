@@ -51,7 +51,7 @@ class OpenDatabase(SqliteStore):
         self._connect = lambda: database
 
 
-def club_plan(style: str, club: Club, *, logs_in: bool = True) -> StackPlan:
+def club_plan(style: str, club: Club, *, logs_in: bool = True, use=use) -> StackPlan:
     person, stores = Person(), SystemStores({})
     person.send = sender(Club())
 
@@ -89,6 +89,19 @@ def test_the_writes_of_two_users_are_checked_and_no_login_signs_up(
     assert bool(re.search(r"together \{[^}]*call web_newcomer", text)) == (style == "tokens")
     assert ("auth once" in text) == logs_in
     assert not re.search(r"open_session\(\) flow [^}]*sign_up", text)
+
+
+def test_the_reads_of_a_new_user_stay_in_the_scenario_of_overlaps() -> None:
+    def browse(send, style, logs_in):
+        ann = member_club.Member(send, style)
+        ann("/join", name="annabel", password=PASSWORD)
+        ann("/posts", title="First light")
+        ann.request("GET", "/news")
+
+    shared, own = club_plan("forms", Club(), use=browse).facts.lessons
+
+    assert own.session.calls[-1].step.label == "GET /news"
+    assert shared.session.refused == []
 
 
 def test_a_new_users_write_that_uses_up_a_stock_is_left_out(

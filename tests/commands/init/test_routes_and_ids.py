@@ -123,8 +123,10 @@ def test_a_number_within_a_new_parent_still_needs_its_creation() -> None:
         person.api("GET", "lists/1/cards/1")
         person.api("DELETE", "lists/1/cards/1")
 
-    deletion = learned(use)[0].writes[-1]
+    lesson, text = learned(use)
+    deletion = lesson.writes[-1]
 
+    assert "returns json.number" in text
     assert deletion.step.label == "DELETE /api/lists/{id}/cards/{id}"
     assert deletion.reads
 

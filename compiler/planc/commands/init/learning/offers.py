@@ -32,8 +32,8 @@ from planc_runtime.plan.html_forms import field_value, unescaped, with_crlf
 SCHEMES = ("Bearer ", "Token ", "")
 """What may precede a token in the header `Authorization`."""
 _TOKEN_NAME = re.compile(r"(?i)(access|auth|id|jwt|session)?_?(token|jwt)|access|(api_?)?key")
-_ANY_RECORD = {"", "object"}
-"""The nouns of `id` and `objectId`, which are the ids of whatever has them."""
+_ANY_RECORD = {"", "object", "number"}
+"""The nouns of `id`, `objectId` and `number`, which are the ids of whatever has them."""
 _MAX_IDS, _ENVELOPE_FIELDS = 3, 3
 _MAX_DISTANCE, _LABEL_DISTANCE = 3000, 60
 """The most characters between a typed text and the id of its record: in a row, and in an option."""
@@ -241,6 +241,11 @@ class Page:
         has_id = "jsonrpc" not in names and any(map(ID.fullmatch, set(names) - {"code"}))
         return len(names) <= _ENVELOPE_FIELDS and not has_id
 
+    def _is_nested(self, place: Place) -> bool:
+        """Return whether a field is of a record within another, such as the id of its author."""
+        outer = part_at(self.json, place[:-2]) if place[1:] else None
+        return isinstance(outer, dict) and "id" in outer and "jsonrpc" not in outer
+
     def _json_offers(self, value: str, anchors: Sequence[Anchor]) -> Iterator[Offer]:
         for place, found in self._places.get(value, ())[:_MAX_OCCURRENCES]:
             keys = [each for each in place if isinstance(each, str)] or ["id"]
@@ -248,6 +253,8 @@ class Page:
                 self._noun,
                 *map(field_noun, keys[-2:-1]),
             }
+            if self._is_nested(place):
+                owners = owners - {self._noun} or owners
             nouns = frozenset(owners if ID.fullmatch(keys[-1]) else ())
             if place == ("id",) and "jsonrpc" in self.json:
                 continue  # It is the id of the request.

@@ -31,6 +31,9 @@ def hand_over(shared: Lesson, own: Lesson) -> None:
     lists = {each.listing.step.index for each in own.writes if each.listing}
     own.reads = {index: each for index, each in own.reads.items() if index in lists}
     needed = own.script.closure(taken.intersection(own.session.steps) - {*shared.session.steps})
+    for step in (e.step for e in own.session.calls if e.step.index not in shared.session.steps):
+        if needed and step.is_read and step.needs <= {*needed}:
+            needed.append(step.index)
     own.session.calls = [each for each in own.session.calls if each.step.index in needed]
     shared.session.refused = [e for e in shared.session.refused if e[0].index not in needed]
     known = {*shared.session.steps, *(step.index for step, _ in shared.session.refused)}
