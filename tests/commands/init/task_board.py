@@ -10,7 +10,7 @@ from urllib.parse import parse_qsl, urlsplit
 SCHEMA = """
 create table lists (id integer primary key, title text);
 create table cards (id integer primary key, list_id references lists, title text,
-  is_closed default 0, views default 0, is_seen default 0);
+  is_closed default 0, views default 0, is_seen default 0, clicks default 0);
 """
 MENU = "".join(f'<a href="/?unit={e}Unit">' for e in ("List", "Card", "CardState"))
 
@@ -59,6 +59,8 @@ class Board:
                 return self.change(card, "views = views + 1")
             case "CardUnit", "open":
                 return self.change(card, "is_seen = 1")
+            case "CardUnit", "follow":
+                return f"/to/{self.change(card, 'clicks = clicks + 1')}"
             case "CardUnit", "jump":
                 return "/"
             case "CardStateUnit", "close":

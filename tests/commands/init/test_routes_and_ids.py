@@ -59,7 +59,7 @@ def browse(person: Person) -> None:
     )
     person("POST", "/?unit=CardUnit&action=save&list_id=1", "title=Dig+it", content_type=FORM)
     person("GET", "/?unit=ListUnit&action=show&list_id=1")
-    for action in ("show", "open", "jump"):
+    for action in ("show", "open", "follow", "jump"):
         person("GET", f"/?unit=CardUnit&action={action}&card_id=1")
     person("GET", "/?unit=CardStateUnit&action=close&card_id=1")
     person("GET", "/?unit=CardUnit&action=remove&card_id=1")
@@ -74,7 +74,7 @@ def test_routes_stay_and_links_that_change_data_are_checked() -> None:
         "GET /?unit=CardStateUnit&action=close",
         "GET /?unit=CardUnit&action=remove",
     ]
-    assert [label for label, _ in lesson.left_out] == ["GET /?unit=CardUnit&action=open"]
+    assert [label.rpartition("=")[2] for label, _ in lesson.left_out] == ["open", "follow"]
     assert re.search(r"close_card_state\(card_id, .*other n\) GET .* unknown when", text)
     assert "copyDefaultRoles:" in text
     assert "env." not in text

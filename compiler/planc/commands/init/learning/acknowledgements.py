@@ -92,7 +92,7 @@ def acknowledgement_of(script: Script, step: Step, pages: Sequence[Page]) -> Ack
 
 def _redirect(step: Step, pages: Sequence[Page]) -> Acknowledgement:
     route = step.route_of(pages[0].location)
-    if "?" in route and all(route in each.location for each in pages):
+    if re.match(r"\D*\?", route) and all(route in each.location for each in pages):
         return Acknowledgement(pages[0].status, route)
     paths = [urlsplit(each.location).path.split("/") for each in pages]
     # An id may be the same in all replays, and another one in a fresh system.

@@ -66,7 +66,9 @@ class WritingLinks:
         visit = self._replayer.session.copy()
         self._replayer.run(visit, self._script.prerequisites(step))
         page = self._replayer.read(visit, step)
-        return page.is_ok and any(str(each) in page.text for each in visit.numbers.values())
+        # A short link shows its record in the redirect, and may lose some counts of its clicks.
+        shown = page.text if page.is_ok else page.location
+        return any(str(each) in shown for each in visit.numbers.values())
 
     def _changes(self, step: Step) -> bool | None:
         """Return whether a record differs from its past, and from an older one that was left alone.
