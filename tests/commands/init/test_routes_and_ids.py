@@ -142,3 +142,35 @@ def test_a_reply_needs_only_the_creation_of_its_parent() -> None:
 
     assert script.steps[2].needs == {0}
     assert (parent.origin.source.place, paid.origin.value) == (("objectId",), 1)
+
+
+def test_another_field_of_one_form_is_another_write() -> None:
+    script = bound(
+        ("POST /notes", '{"title": "Dig it"}', '{"id": 1}'),
+        ("PUT /notes/1", '{"title": "Rake it", "remark": ""}', "{}"),
+        ("PUT /notes/1", '{"title": "", "remark": "Half done"}', "{}"),
+        ("PUT /notes/1", '{"title": "", "remark": "All done"}', "{}"),
+    )
+
+    assert script.repeats == {3}
+
+
+def test_ids_without_an_underscore_come_from_the_creation() -> None:
+    script = bound(
+        ("POST /wiki?action=add", '{"title": "Dig it"}', '{"pageid": 2, "newrevid": 2}'),
+        ("POST /wiki?action=edit", '{"pageid": 2, "baserevid": 2}', '{"oldrevid": 2}'),
+        ("POST /wiki?action=move", '{"fromid": 2}', "{}"),
+    )
+
+    places = [slot.origin.source.place for step in script.steps[1:] for slot in step.body_slots]
+    assert places == [("pageid",), ("newrevid",), ("pageid",)]
+
+
+def test_an_id_of_any_name_from_the_same_route_precedes_that_of_another_record() -> None:
+    script = bound(
+        ("POST /lists", '{"title": "My garden"}', '{"id": 1}'),
+        ("POST /cards", '{"title": "Dig it"}', '{"entry_id": 1}'),
+        ("GET /cards/1", "", "{}"),
+    )
+
+    assert script.steps[2].needs == {1}

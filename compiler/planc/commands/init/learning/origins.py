@@ -188,15 +188,15 @@ def _rank(
     is_roundabout = (
         use.is_secret and anchor is not None and any(_is_bound(e) for _, e in step.query)
     )
-    # A field such as `user_id` refers to another record than the one that was written.
-    is_foreign = (
-        is_other and bool(field_noun(offer.name)) and path_noun(step.path) not in offer.nouns
-    )
-    return (
-        3 + is_other,
-        is_sign_up,
-        is_roundabout or (is_foreign and not step.is_read),
-        *is_far,
-        *age,
-        offer.depth,
-    )
+    detour = is_roundabout + (_foreignness(step, offer, use) if is_other else 0)
+    # `baserevid` is more like `newrevid` than like `pageid`.
+    likeness = is_other * sum(offer.name.endswith(use.name[at:]) for at in range(len(use.name)))
+    return 3 + is_other, is_sign_up, detour, *is_far, *age, offer.depth, -likeness
+
+
+def _foreignness(step: Step, offer: Offer, use: Use) -> int:
+    """A field such as `user_id` is not of the written record, least of all in a change."""
+    is_own = path_noun(step.path) in {*offer.nouns, use.noun}
+    if step.is_read or is_own or not field_noun(offer.name):
+        return 0
+    return 1 + any(str(each.recorded) == use.value and _is_bound(each) for each in step.slots)

@@ -45,6 +45,8 @@ def fold_repetitions(script: Script) -> None:
         elif script.has_own_accounts and step.index in script.sign_ups | script.logins:
             continue
         first = (pages if step.is_read else firsts).setdefault(signature, step)
+        if fields := _other_fields(step, first):
+            first = firsts.setdefault((signature, fields), step)
         if first is not step:
             script.repeats.add(step.index)
             type_alike(step, first)
@@ -56,6 +58,13 @@ def fold_repetitions(script: Script) -> None:
             same[step.index] = first.index
             twins |= zip(step.slots, first.slots, strict=True)
     script.sign_ups -= script.repeats
+
+
+def _other_fields(step: Step, first: Step) -> tuple[str, ...]:
+    """Return the typed fields if all were empty at first, as when one form edits and comments."""
+    typed = tuple(each.name for each in step.body_slots if isinstance(each.options[0], Unique))
+    is_other = {*typed} <= {each.name for each in first.body_slots if each.recorded == ""}
+    return typed if is_other and not step.is_read else ()
 
 
 def type_alike(step: Step, first: Step) -> None:
