@@ -16,6 +16,7 @@ from planc_host.kept_secrets import export_kept_secrets
 from planc_host.platform_support import with_backend
 from planc_host.system_calls.resources import allow_many_descriptors
 from planc_runtime.backend_support.seat import Seat
+from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.error_samples import ErrorSamples
 from planc_runtime.engine.nodes import certificates
 from planc_runtime.engine.options import Options
@@ -148,7 +149,7 @@ def _kinds_at_points(options: Options) -> set[str]:
 
 def _kinds_for_overlaps(backend: str) -> set[str]:
     """Return what `explore together` uses if the world has it. It also runs without."""
-    if backend == "sim":
+    if traits_of(backend).simulated:
         help = f"it needs a real database; run it {with_backend('local')}"
         raise NotSupported(backend, "run `explore together`", help=help)
     return {SQL_STATEMENTS}

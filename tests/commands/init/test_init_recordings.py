@@ -84,9 +84,10 @@ def test_a_second_recording_adds_to_the_plan_of_a_har_file(tmp_path: Path) -> No
     assert first.returncode == 0, first.stdout + first.stderr
     assert "is shown by GET /pets/{id} as it is stored" in first.stdout
     assert "expect reached" not in plan.read_text(), first.stdout
-    assert "example.com" not in plan.read_text()
+    for file in (plan, plan.with_name("stack_requests.plan")):
+        assert "example.com" not in file.read_text()
+        file.write_text(file.read_text().replace("create_pet", "adopt_pet"))
 
-    plan.write_text(plan.read_text().replace("create_pet", "adopt_pet"))
     terminal, other_end = pty.openpty()
     with subprocess.Popen(command, cwd=tmp_path, stdin=other_end, stdout=other_end) as person:
         os.close(other_end)
