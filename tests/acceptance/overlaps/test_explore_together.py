@@ -21,7 +21,7 @@ cluster db {
   alias "db.test"
   set database = "theatre"
   set user = "theatre"
-  set password = "planc"
+  %(password)s
 }
 """
 PLAN = """plan "Box office"
@@ -83,8 +83,9 @@ def products(daily):
 
 def explore(folder, mode, block, product="sqlite", *, arguments=("run",), **others):
     has_server = product != "sqlite"
+    password = 'set password = "planc"' if product == "mariadb" else ""
     values = {
-        "server": SERVER % {"product": product} if has_server else "",
+        "server": SERVER % {"product": product, "password": password} if has_server else "",
         "depends": "depends on db" if has_server else "",
         "block": "\n    ".join(block),
         "file": "{node.data}/theatre.db",
