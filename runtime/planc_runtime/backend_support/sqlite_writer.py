@@ -1,7 +1,7 @@
 """Program that changes the rows of a node's SQLite database in one transaction, without triggers.
 
 It is a process of its own for two reasons. A process loses its locks when any thread closes the
-file. And SQLite resolves links itself, so `/proc/PID/root/app.db` would lead it to this host's
+file. And SQLite resolves links itself, so a path through procfs would lead it to this host's
 file: the node's folder has to become the root. As root, SQLite gives a new journal the owner of
 the database.
 """
