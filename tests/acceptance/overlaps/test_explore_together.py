@@ -55,6 +55,7 @@ client api over http on port 8000 {
   programme()             GET "/programme"
 }
 scenario "overlaps" {
+  %(allow)s
   let show = call api.create(unique_number()) on web
   call api.annotate(show, 1)
   explore together for %(time)s {
@@ -90,6 +91,7 @@ def explore(folder, mode, block, product="sqlite", *, arguments=("run",), **othe
         "block": "\n    ".join(block),
         "file": "{node.data}/theatre.db",
         "time": "5min",
+        "allow": "",
     }
     values |= {"python": sys.executable, "mode": mode, "product": product, **others}
     shutil.copy(Path(__file__).with_name("theatre.py"), folder)
@@ -176,6 +178,14 @@ def test_one_worker_is_inconclusive_but_a_mutex_passes(tmp_path, mode, verdict):
 
     assert summary.verdict == verdict
     assert ("could not overlap" in summary.because) == (mode == "single")
+
+
+@pytest.mark.parametrize(("mode", "verdict"), [("single", "passed"), ("bans", "inconclusive")])
+def test_idle_faults_excuse_one_worker_but_no_harm_that_cannot_be_repeated(tmp_path, mode, verdict):
+    summary = explore(tmp_path, f"buggy {mode}", [BOOK], allow='allow idle-faults "one worker"')
+
+    assert summary.verdict == verdict
+    assert ("lost-update by api.book" in summary.because) == (mode == "bans")
 
 
 @pytest.mark.parametrize(("mode", "count"), [("buggy cache", 1), ("cache", 0)])

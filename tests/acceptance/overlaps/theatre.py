@@ -25,6 +25,7 @@ TABLES = {
     "sessions": "token text",
 }
 cached_seats = {}
+bookings = []
 
 
 class Refused(Exception):
@@ -83,12 +84,16 @@ def create(sql, title):
 
 
 def book(sql, show):
+    if "bans" in MODE and "overlap" in bookings:
+        raise Refused(429)
+    count = len(bookings)
     seats, _ = load(sql, show)
     if "cache" in MODE:
         seats = cached_seats.get(show, seats)
     etag = os.urandom(6).hex()
     sql("update shows set seats = ?, etag = ? where id = ?", seats - 1, etag, int(show))
     cached_seats[show] = seats - 1
+    bookings.append("alone" if len(bookings) == count else "overlap")
 
 
 def move(sql, show, hall):

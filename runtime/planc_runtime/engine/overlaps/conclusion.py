@@ -10,7 +10,7 @@ from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.engine import replay_command
 from planc_runtime.engine.overlaps import finding_text
 from planc_runtime.engine.overlaps.search import Search
-from planc_runtime.engine.overlaps.trials import Advisory, Alarm, Method
+from planc_runtime.engine.overlaps.trials import Advisory, Alarm, Method, findings_among
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.history.verdict import Result, Verdict
@@ -47,7 +47,8 @@ class Conclusion:
         self.record_findings()
         findings = self._findings()
         has_failed = any(known is None for _, known in findings)
-        tally, gaps = self.search.tally, list(self._gaps())
+        tally, doubts = self.search.tally, list(self._doubts())
+        gaps = [*self._idle_parts(), *doubts]
         remarks = [*self._advisories([alarm for alarm, _ in findings]), *self._omissions()]
         for known in self.block.known:
             if self.search.selection or any(known is each for _, each in findings):
@@ -59,7 +60,7 @@ class Conclusion:
                 self.recorder.record_expectation(known.location, TEXT, verdict)
         kinds = (f"{tally.done[e]:,} {text}" for e, text in _METHODS.items() if tally.done[e])
         measured = f"{plural(tally.done.total(), 'trial')}: {', '.join(kinds)}".removesuffix(": ")
-        is_allowed = self.config.declaration.idle_faults and (is_dry or tally.done)
+        is_allowed = self.config.declaration.idle_faults and (is_dry or (tally.done and not doubts))
         data = {"trials": tally.done.total(), "trials_left": tally.left_out}
         if gaps and not (is_allowed or has_failed):
             verdict = Verdict(Result.INCONCLUSIVE, "; ".join(gaps), data=data, remarks=remarks)
@@ -69,14 +70,7 @@ class Conclusion:
         self.recorder.record_expectation(self.block.location, TEXT, verdict)
 
     def _findings(self) -> list[tuple[Alarm, KnownHarm | None]]:
-        """Return one alarm for each cause, with the line that accepts it."""
-        alarms = [each for each in self.search.alarms if isinstance(each.kind, Harm)]
-        pairs = [(each, each.acceptance(self.block.known)) for each in alarms]
-        found: list[tuple[Alarm, KnownHarm | None]] = []
-        for alarm, known in sorted(pairs, key=lambda each: each[1] is None):
-            if known or not any(alarm.has_cause_of(each) for each, _ in found):
-                found.append((alarm, known))
-        return sorted(found, key=lambda each: each[1] is not None)
+        return findings_among(self.search.alarms, self.block.known)
 
     def _replay(self, alarm: Alarm) -> str:
         options, summary = self.config.options, self.recorder.summary
@@ -86,9 +80,7 @@ class Conclusion:
         calls = finding_text.columns(finding_text.side_by_side(alarm, is_whole=False))
         rows = list(finding_text.rows(alarm))
         if known is None:
-            table = f" in {json.dumps(alarm.tables[0], ensure_ascii=False)}" if alarm.tables else ""
-            line = f'xfail {alarm.kind} by {alarm.culprit.call.name}{table} "REASON"'
-            rows += ["to accept it, add this line to the block:", f"  {line}"]
+            rows += ["to accept it, add to the block:", *(f"  {e}" for e in self._xfails(alarm))]
         data = {
             "calls": alarm.calls,
             "tables": alarm.tables,
@@ -105,6 +97,17 @@ class Conclusion:
             symptom=str(alarm.kind),
         )
 
+    def _harms(self) -> list[Alarm]:
+        return [each for each in self.search.alarms if isinstance(each.kind, Harm)]
+
+    def _xfails(self, finding: Alarm) -> Iterator[str]:
+        """Yield the lines that accept a finding. One cause can do several kinds of harm."""
+        alike = (e for e in self._harms() if e.has_cause_of(finding) and e.kind is not finding.kind)
+        others = {each.kind: each for each in alike if not each.acceptance(self.block.known)}
+        for each in (*others.values(), finding):
+            table = f" in {json.dumps(each.tables[0], ensure_ascii=False)}" if each.tables else ""
+            yield f'xfail {each.kind} by {each.culprit.call.name}{table} "REASON"'
+
     def _advisories(self, findings: Sequence[Alarm]) -> Iterator[str]:
         reported = list(findings)
         for alarm in sorted(self.search.alarms, key=lambda each: each.kind is Advisory.REMAINDER):
@@ -113,9 +116,9 @@ class Conclusion:
                 text = finding_text.headline(alarm)
                 yield text if alarm.kind is Advisory.REMAINDER else f"advisory: {text}"
 
-    def _gaps(self) -> Iterator[str]:
-        """Yield the reasons why a pass would claim more than the trials have shown."""
-        tally, session = self.search.tally, self.search.runner.session
+    def _idle_parts(self) -> Iterator[str]:
+        """Yield what this service lets no run try. `allow idle-faults` makes these remarks."""
+        tally = self.search.tally
         for cluster in sorted(tally.single_workers):
             yield (
                 f"requests to {cluster} could not overlap, because it answered nothing while one "
@@ -126,6 +129,16 @@ class Conclusion:
                 f"not tried, because they work neither after a restore nor on fresh records: "
                 f"{_listed(names)}; create their records with `unique_number()` in the scenario"
             )
+
+    def _doubts(self) -> Iterator[str]:
+        """Yield the reasons why a pass would claim more than the trials have shown."""
+        tally, session = self.search.tally, self.search.runner.session
+        for alarm, known in findings_among(tally.unconfirmed, self.block.known):
+            if known is None and not any(map(alarm.has_cause_of, self._harms())):
+                yield (
+                    f"a trial went wrong once and could not be repeated: {alarm.kind} by "
+                    f"{alarm.culprit.call.name}; try `{self._replay(alarm)}`"
+                )
         if not tally.has_first_round:
             yield f"the time ended before each write had overlapped once: write `{TEXT} for 5min`"
         if not session.writes:
@@ -133,7 +146,7 @@ class Conclusion:
                 "no call of the block has changed a table that planc can read: "
                 "add a write, or an SQL client that connects to the service's database"
             )
-        elif not tally.done and not (names or tally.single_workers):
+        elif not tally.done and not (tally.unrepeatable or tally.single_workers):
             selected = " and ".join(self.search.selection)
             yield f"no trial has run for {selected}" if selected else "no trial has run"
         elif tally.void > tally.done.total():
@@ -164,6 +177,8 @@ class Conclusion:
             yield f"not paired, because they work in no common state: {_listed(tally.apart)}"
         if omitted := sorted(observer.relevance.omitted):
             yield f"not compared, as logs, sessions or counters of reads: {_listed(omitted)}"
+        if random := observer.relevance.random_columns:
+            yield f"not compared, because they differ between equal runs: {_listed(random)}"
         yield from observer.databases.unread
         yield from observer.watch.blind_spots if observer.watch else ()
 

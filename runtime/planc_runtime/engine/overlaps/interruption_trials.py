@@ -17,7 +17,15 @@ from planc_runtime.engine.overlaps.repeatability import repeatable_run
 from planc_runtime.engine.overlaps.runs import Run, Runner, Write
 from planc_runtime.engine.overlaps.services import Services
 from planc_runtime.engine.overlaps.session import Start
-from planc_runtime.engine.overlaps.trials import Advisory, Alarm, Method, Trial, Void, await_hold
+from planc_runtime.engine.overlaps.trials import (
+    Advisory,
+    Alarm,
+    Method,
+    Tally,
+    Trial,
+    Void,
+    await_hold,
+)
 from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_vocabulary.overlaps import Harm
 
@@ -29,10 +37,11 @@ _RETRY_WAIT = 5.0
 class Interruptions:
     """A `Subject`. `whole` is a run of the write without a fault."""
 
-    def __init__(self, runner: Runner, services: Services, whole: Run) -> None:
+    def __init__(self, runner: Runner, services: Services, tally: Tally, whole: Run) -> None:
         self._runner = runner
         self._services = services
         self._reads = BrokenReads(runner, services)
+        self._tally = tally
         self._whole = whole
         self._remainders: list[Facts] = []
         self._starts = services.starts
@@ -62,6 +71,7 @@ class Interruptions:
 
     async def study(self) -> bool:
         if (whole := await repeatable_run(self._runner, self._entry)) is None:
+            self._tally.unrepeatable.append(self._entry)
             return False
         self._whole, self._starts = whole, self._services.starts
         await self._reads.prepare(self._start, self._orders)

@@ -75,7 +75,7 @@ class Pair:
                 return True
         one, other = (each.entry for each in self._writes)
         # A call that needs the other's result is not expected to work beside it.
-        if one is not other and not earlier and one.home >= other.earliest:
+        if not earlier and one.home >= other.earliest:
             self._tally.apart.append(f"{one.call.name} with {other.call.name}")
         return False
 

@@ -33,6 +33,10 @@ class Relevance:
         self.omitted: set[str] = set()
         """The tables and columns that have changed, and were not compared."""
 
+    @property
+    def random_columns(self) -> list[str]:
+        return sorted({f"{each.table}.{each.column}" for each in self._random if each.column})
+
     def of(self, change: Change) -> Facts:
         facts: dict[Place, Hashable] = {}
         for place, fact in change.facts.items():

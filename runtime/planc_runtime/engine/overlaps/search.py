@@ -23,6 +23,7 @@ from planc_runtime.engine.overlaps.trials import (
     Tally,
     Trial,
     Void,
+    findings_among,
 )
 from planc_runtime.plan.overlaps import KnownHarm
 from planc_vocabulary.overlaps import Harm
@@ -86,9 +87,7 @@ class Search:
         return bool(self.selection) and self._has_failed()
 
     def _has_failed(self) -> bool:
-        harms = [each for each in self.alarms if isinstance(each.kind, Harm)]
-        accepted = [each for each in harms if each.acceptance(self.known)]
-        return any(not any(map(each.has_cause_of, accepted)) for each in harms)
+        return any(line is None for _, line in findings_among(self.alarms, self.known))
 
     def _is_selected(self, *entries: Entry) -> bool:
         return sorted(self.selection) in ([], sorted(each.call.name for each in entries))
@@ -110,7 +109,7 @@ class Search:
                 write, position = Write(entry), self.runner.session.after(entry)
                 subjects.append(self._pair([(write, write, position)], 1))
             if self._is_selected(entry):
-                subjects.append(Interruptions(self.runner, self.services, run))
+                subjects.append(Interruptions(self.runner, self.services, self.tally, run))
         return subjects
 
     def _pairs(self, one: Entry, other: Entry, far: int) -> Iterator[Pair]:
@@ -148,13 +147,12 @@ class Search:
         self.tally.done[trial.method] += 1
         if alarm is None or self._is_known(alarm):
             return
-        if isinstance(alarm.kind, Harm):
-            alarm = await self._confirmed(subject, alarm)
-        elif alarm.kind is Advisory.NOT_SERIAL and await subject.study():
+        if alarm.kind is Advisory.NOT_SERIAL and await subject.study():
             # The second serial runs show which values are random.
             with suppress(Void):
-                again = await subject.attempt(trial)
-                alarm = alarm if again else None
+                alarm = await subject.attempt(trial)
+        if alarm is not None and isinstance(alarm.kind, Harm):
+            alarm = await self._confirmed(subject, alarm)
         if alarm is not None and not self._is_known(alarm):
             self.alarms.append(alarm)
             session = self.runner.session
@@ -169,11 +167,16 @@ class Search:
     async def _confirmed(self, subject: Subject, alarm: Alarm) -> Alarm | None:
         """Repeat the serial runs and the trial, with more time for late work."""
         is_chance = alarm.trial.method is Method.NO_HOLD
-        with self.runner.patiently():
-            is_studied = await subject.study()
-            for _ in range(_REPETITIONS_WITHOUT_HOLD if is_chance else _REPETITIONS):
+        repetitions = _REPETITIONS_WITHOUT_HOLD if is_chance else _REPETITIONS
+        is_repeated = False
+        with self.runner.patiently(), suppress(NoFreshRecords):
+            for _ in range(repetitions if await subject.study() else 0):
                 with suppress(Void):
-                    again = await subject.attempt(alarm.trial) if is_studied else None
+                    again = await subject.attempt(alarm.trial)
                     if again is not None and isinstance(again.kind, Harm):
                         return again
-        return replace(alarm, kind=Advisory.NOT_RECURRING)
+                    is_repeated = True
+        if is_repeated:
+            return replace(alarm, kind=Advisory.NOT_RECURRING)
+        self.tally.unconfirmed.append(alarm)
+        return None

@@ -91,6 +91,20 @@ class Alarm:
         return is_alike and shares_table and _run_same_code(self.culprit, other.culprit)
 
 
+def findings_among(
+    alarms: Sequence[Alarm], known: Sequence[KnownHarm]
+) -> list[tuple[Alarm, KnownHarm | None]]:
+    """Return one new harm for each cause, and then the known ones with their `xfail` lines."""
+    harms = [each for each in alarms if isinstance(each.kind, Harm)]
+    accepted = [(each, line) for each in harms if (line := each.acceptance(known))]
+    new: list[Alarm] = []
+    for alarm in harms:
+        excuses = (each for each, _ in accepted if each.kind is alarm.kind)
+        if not any(map(alarm.has_cause_of, (*excuses, *new))):
+            new.append(alarm)
+    return [*((each, None) for each in new), *accepted]
+
+
 def _run_same_code(one: Entry, other: Entry) -> bool:
     """Two operations with the same route and SQL, such as edits of two fields, have one handler."""
     first, second = ([_LITERAL.sub("?", s.sql) for s in e.statements] for e in (one, other))
@@ -118,6 +132,8 @@ class Tally:
     behind_mutex: int = 0
     """The trials in which the service itself has made the second call wait."""
     unrepeatable: list[Entry] = field(default_factory=list)
+    unconfirmed: list[Alarm] = field(default_factory=list)
+    """The harms whose trials could not be repeated."""
     apart: list[str] = field(default_factory=list)
     """The pairs that work in no common state."""
 

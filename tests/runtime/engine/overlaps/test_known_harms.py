@@ -1,0 +1,23 @@
+"""An `xfail` line of `explore together` accepts one kind of harm."""
+
+from types import SimpleNamespace
+
+from planc_runtime.engine.overlaps.changes import Aspect, Place
+from planc_runtime.engine.overlaps.trials import Alarm, Method, Trial, findings_among
+from planc_vocabulary.overlaps import Harm
+
+VOTE = SimpleNamespace(call=SimpleNamespace(name="api.vote"), statements=[])
+TWICE, LOST = (
+    Alarm(harm, VOTE, Trial(Method.HOLD, (0, 0)), None, [Place(Aspect.ADDED, "votes")], {})
+    for harm in (Harm.DUPLICATE, Harm.LOST_UPDATE)
+)
+
+
+def test_two_harms_with_one_cause_are_one_finding():
+    assert findings_among([TWICE, LOST], []) == [(TWICE, None)]
+
+
+def test_a_known_harm_hides_no_other_kind_in_its_table():
+    line = SimpleNamespace(harm=Harm.DUPLICATE, call="api.vote", table="votes")
+
+    assert findings_among([TWICE, LOST], [line]) == [(LOST, None), (TWICE, line)]
