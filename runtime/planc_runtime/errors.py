@@ -55,6 +55,10 @@ class Aborted(Inconclusive):
     """An `abort when` condition held."""
 
 
+class KnownSymptom(Inconclusive):
+    """A check that has already failed the scenario is still false, and is not awaited again."""
+
+
 class UnusableSuite(Inconclusive):
     """The test command of a workload cannot pass twice without a fault."""
 

@@ -235,6 +235,12 @@ def _add_debugging(parser: Parser) -> None:
 
 def _add_results(parser: Parser) -> None:
     parser.section("results")
+    parser.option(
+        "-v",
+        "--verbose",
+        action="store_true",
+        help="also print counts, routine remarks and where the time went",
+    )
     parser.reports()
     parser.option(
         "--merge",

@@ -42,6 +42,7 @@ from planc_runtime.engine.verdicts.reach import Reach
 from planc_runtime.errors import (
     Aborted,
     Inconclusive,
+    KnownSymptom,
     OutOfTime,
     Overloaded,
     PlancError,
@@ -98,6 +99,7 @@ class Lifecycle:
         except BaseException as error:
             record_error(self.recorder.summary, self.recorder.notes, error, self.config.declaration)
             if self.recorder.summary.verdict is ScenarioVerdict.FAILED:
+                self.recorder.announce_failures()
                 self.recorder.debug_error(error)
             if not is_scenario_error(error):
                 raise
@@ -201,7 +203,8 @@ class Lifecycle:
         try:
             await declaration.body(self.interpreter, **bound(declaration, parameters))
         except (StepFailed, Inconclusive) as error:
-            if not isinstance(error, Aborted | Overloaded | UnusableSuite | UserCodeFailed):
+            explained = Aborted | KnownSymptom | Overloaded | UnusableSuite | UserCodeFailed
+            if not isinstance(error, explained):
                 await self.interpreter.explain_failed_step()
             raise
         await self.interpreter.end_body()
@@ -232,6 +235,8 @@ class Lifecycle:
         if completed:
             await self.recovery.commands.verify_passes()
         self.outcome.conclude(unreached)
+        if self.recorder.summary.verdict is ScenarioVerdict.FAILED:
+            self.recorder.announce_failures()
         with writing(self.config.folder):
             await self.controls.finish()
         because = self.recorder.summary.because

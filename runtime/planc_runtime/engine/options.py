@@ -59,6 +59,8 @@ class Options:
     """True if a check that is marked as a known bug fails like any other."""
     seat: Path | None = None
     """The folder of the run's `Seat`, if other scenarios may run beside it."""
+    has_xfail_mark: bool = False
+    """True if pytest may excuse a failure of the scenario, whatever the plan says."""
 
     @property
     def plants(self) -> list[str]:

@@ -22,6 +22,7 @@ from planc_runtime.history.verdict import Result
 from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.additions import Added
+from planc_vocabulary.remarks import Routine
 from planc_vocabulary.scenario_runs import Run
 
 _DISCARDED, _EARLIER = "discarded", "earlier"
@@ -30,7 +31,7 @@ _LEFTOVERS = (
     "the declared run found data of the stress run, and was repeated with new keys; keep the "
     "service's data in `{node.data}` to avoid that"
 )
-_AWAITED = (
+_AWAITED = Routine(
     "the stress run was repeated to wait for the end of an outage, which had exceeded the limit "
     "on `recovery` only in that run"
 )
@@ -39,7 +40,9 @@ _NOT_SEEN_AGAIN = (
     "the scenario without its limit on `recovery` to see whether that outage ends"
 )
 _USED_UP = "the scenario was repeated, because its load ends in the same refusals without faults"
-_NOT_USED_UP = "a control run of the declared load without faults did not end in these refusals"
+_NOT_USED_UP = Routine(
+    "a control run of the declared load without faults did not end in these refusals"
+)
 _NO_CONTROL = "no control run could check whether the load alone ends in these refusals"
 
 

@@ -500,6 +500,10 @@ class InvariantMonitor:
     def _keep_violation(self, sample: Sample) -> None:
         if sample.holds is (not self.wanted) and self.violation is None:
             self.violation, self.violated_at = sample, self.context.now()
+            # A `stays` has no location here, and is recorded at once.
+            if self.location is not None:
+                verdict = self.verdict()
+                self.recorder.announce(self.location, verdict.wanted, verdict.measured)
 
     async def finish(self) -> None:
         """Evaluate the condition for the last time, while `watch` still runs."""

@@ -269,6 +269,7 @@ def options_of(item: pytest.Function, declaration: ScenarioDeclaration) -> Optio
         prepared_faults=frozenset(request.prepared_faults),
         debug=bool(item.config.getoption("usepdb", False)),
         ignore_xfail=bool(item.config.getoption("runxfail", False)),
+        has_xfail_mark=item.get_closest_marker("xfail") is not None,
     )
 
 

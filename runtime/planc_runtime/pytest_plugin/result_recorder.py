@@ -18,6 +18,7 @@ import pytest
 from planc_runtime.pytest_plugin.scenario_items import WHOLE_SCENARIO, CollectedTest, note_of
 from planc_runtime.results.file_names import make_portable
 from planc_runtime.results.progress_messages import ScenarioResult
+from planc_runtime.results.run_remarks import notable_remarks, once_each
 from planc_runtime.results.summary import Reason, ScenarioSummary, ScenarioVerdict, known_bugs_of
 from planc_runtime.results.verdict_rule import Ending, set_verdict
 from planc_vocabulary.result_kinds import ResultKind
@@ -56,8 +57,12 @@ class ResultRecorder:
             self._repetitions[each.test.case].append(each)
         self._backend = backend
         self._announce = announce
-        self.notices: set[str] = set()
-        """The remarks that pytest shows even if all pass: on old programs and an old simulator."""
+
+    @property
+    def notices(self) -> list[str]:
+        """The remarks that pytest shows even if all pass."""
+        results = [each.result for each in self._entries.values() if each.result]
+        return once_each(results, notable_remarks)
 
     @property
     def is_complete(self) -> bool:
@@ -157,7 +162,6 @@ class ResultRecorder:
             _add_error(summary, f"cannot write {entry.folder}: {error.strerror}")
         name = "/".join((entry.test.plan.key, *entry.folder.parts[-2:]))
         entry.result = ScenarioResult.of(entry.test.node_id, summary, name)
-        self.notices.update(filter(None, (*summary.old_programs, summary.seed_notice)))
         entry.reports.clear()
         self._announce(entry.result)
 

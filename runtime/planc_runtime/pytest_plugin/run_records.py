@@ -13,6 +13,7 @@ from planc_runtime.backend_support.seat import Cause, Seat
 from planc_runtime.history.verdict import Result
 from planc_runtime.results.summary import DiscardedRun, Reason, ScenarioSummary, ScenarioVerdict
 from planc_runtime.results.verdict_rule import Ending, set_verdict
+from planc_vocabulary.remarks import Routine
 from planc_vocabulary.result_kinds import ResultKind
 
 
@@ -68,8 +69,10 @@ class RunRecord:
             self.remark(f"after the first violation, planc stopped it: {departure.reason}")
         if departure.interruptible and self.has_failed:
             self.remark(
-                f"{departure.interruptible}, so planc's watch over shared files may have made a "
-                "system call fail with EINTR; `-n 1` runs without that watch"
+                Routine(
+                    f"{departure.interruptible}, so planc's watch over shared files may have made "
+                    "a system call fail with EINTR; `-n 1` runs without that watch"
+                )
             )
         if departure.unseen and self.has_failed:
             self.remark(

@@ -453,7 +453,7 @@ class Session:
     def pytest_terminal_summary(self, terminalreporter: pytest.TerminalReporter) -> None:
         if self._correction:
             terminalreporter.write_line(f"planc: {self._correction}", red=True)
-        for remark in sorted(self._recorder.notices) if self._recorder else ():
+        for remark in self._recorder.notices if self._recorder else ():
             terminalreporter.write_line(f"planc: {remark}", yellow=True)
         for index in self._indexes:
             terminalreporter.write_line(f"planc report: {index}")

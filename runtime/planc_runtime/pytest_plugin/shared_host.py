@@ -28,6 +28,11 @@ from planc_runtime.pytest_plugin.run_records import Departure, RunRecord
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.session_request import TMPDIR_VARIABLE
 
+_UNGUARDED_MODULE = (
+    "planc did not check whether scenarios that ran at the same time shared a file, because the "
+    "test module is ejected, edited or from an earlier release; `-n 1` runs one at a time"
+)
+
 
 def run_in_turn(
     declaration: ScenarioDeclaration,
@@ -71,10 +76,16 @@ class _GuardedRun:
         self._subject = ""
 
     def execute(self, root: Path, *, exclusive: bool) -> ScenarioSummary:
-        # The Python of a hand-written module may have effects that must not be repeated.
-        if exclusive or not self._shared.has_neighbours or self._declaration.stated_facts is None:
+        if exclusive or not self._shared.has_neighbours:
             with host_lock(root, exclusive=exclusive):
                 return self._run(None)
+        # The Python of a hand-written module may have effects that must not be repeated.
+        if self._declaration.stated_facts is None:
+            with host_lock(root, exclusive=False):
+                unguarded = self._run(None)
+            if unguarded.skip is None:
+                self._record.remark(_UNGUARDED_MODULE)
+            return self._record.summary or unguarded
         summary, own = None, self._shared.path
         try:
             while summary is None:

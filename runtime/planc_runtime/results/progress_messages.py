@@ -22,6 +22,8 @@ _REPETITION = re.compile(r"[-\[]planc_repeat\d+\]?$")
 """The suffix that numbers a repetition in a pytest node id."""
 _CASE = re.compile(r"((?:^|::)\w+)\[.*\]$", re.DOTALL)
 """A test name with its case, which may itself contain `::`."""
+_MAX_QUOTED = 300
+"""The workers of pytest-xdist share one pipe, which keeps only short lines whole."""
 
 
 class Phase(StrEnum):
@@ -77,6 +79,16 @@ class Notice:
 
 
 @dataclass(frozen=True, slots=True)
+class CheckFailed:
+    """A check of a running scenario has failed. Its `ScenarioResult` says whether that stands."""
+
+    id: str
+    line: str = ""
+    text: str = ""
+    measured: str = ""
+
+
+@dataclass(frozen=True, slots=True)
 class ScenarioResult:
     """The verdict of one scenario. The details are in the `summary.json` of its folder."""
 
@@ -106,9 +118,15 @@ class ScenarioResult:
     build_failed: bool = False
     discarded_runs: Sequence[str] = ()
     """The descriptions of the runs that this one has replaced."""
+    routine_remarks: Sequence[str] = ()
+    """The `remarks` that are printed only on request."""
+    failed_lines: Sequence[str] = ()
+    """The locations of the checks that have failed."""
 
     @classmethod
     def of(cls, node_id: str, summary: ScenarioSummary, folder: str) -> ScenarioResult:
+        remarks = (*summary.caveats, *summary.remarks)
+        failed = (each.line for each in summary.expectations if each.result == "failed")
         return cls(
             id=node_id,
             plan=summary.plan,
@@ -120,7 +138,7 @@ class ScenarioResult:
             folder=folder,
             replay=summary.replay,
             seed=summary.seed,
-            remarks=(*summary.caveats, *summary.remarks),
+            remarks=remarks,
             skip=summary.skip,
             duration=summary.duration,
             reach=summary.reach_line,
@@ -129,6 +147,8 @@ class ScenarioResult:
             fails_any_run=summary.fails_any_run,
             build_failed=summary.build_failed,
             discarded_runs=tuple(map(str, summary.discarded_runs)),
+            routine_remarks=tuple(filter(summary.is_routine, remarks)),
+            failed_lines=tuple(dict.fromkeys(failed)),
         )
 
     @property
@@ -188,6 +208,7 @@ ProgressLine = (
     | ScenarioStarted
     | ScenarioAdvanced
     | Notice
+    | CheckFailed
     | ScenarioResult
     | ErrorInTest
     | SessionError
@@ -200,6 +221,7 @@ _TYPES: dict[str, type[ProgressLine]] = {
     "begin": ScenarioStarted,
     "phase": ScenarioAdvanced,
     "image": Notice,
+    "failing": CheckFailed,
     "end": ScenarioResult,
     "test-error": ErrorInTest,
     "trouble": SessionError,
@@ -215,6 +237,9 @@ def of_event(node_id: str, event: Mapping[str, Any]) -> ProgressLine | None:
     match event["kind"]:
         case "image":
             return Notice(node_id, event["text"], event["milestone"])
+        case "failing":
+            text, measured = _beginning(event["text"]), _beginning(event["measured"])
+            return CheckFailed(node_id, event["line"], text, measured)
         case "phase":
             return ScenarioAdvanced(node_id, event["phase"], event["text"], run=event["run"])
         case "step":
@@ -223,6 +248,11 @@ def of_event(node_id: str, event: Mapping[str, Any]) -> ProgressLine | None:
             # A loop in a block is one step, which can last for minutes.
             return Notice(node_id, event["name"])
     return None
+
+
+def _beginning(text: str) -> str:
+    line = text.partition("\n")[0]
+    return line if len(line) <= _MAX_QUOTED else f"{line[:_MAX_QUOTED]} ..."
 
 
 def encode(message: ProgressLine) -> str:

@@ -22,6 +22,7 @@ from planc_runtime.results.fault_caveats import cut_replies, shortfalls, spared_
 from planc_runtime.results.json_record import Record, find_record, read_record, write_record
 from planc_vocabulary.additions import Added, describe_added
 from planc_vocabulary.format_versions import SUMMARY
+from planc_vocabulary.remarks import Routine
 from planc_vocabulary.result_kinds import LATE, ResultKind
 from planc_vocabulary.rolled_back import RolledBack, describe_changes
 from planc_vocabulary.scenario_runs import Run
@@ -29,6 +30,8 @@ from planc_vocabulary.scenario_runs import Run
 FILE_NAME = "summary.json"
 WITHIN_BUDGET = "the run stays within its budget"
 """The text of the implicit expectation that a livelock or a message storm violates."""
+NO_UNEXPECTED_EXIT = "no node ends by itself"
+"""The implicit expectation of every scenario. Stored results identify it by this text."""
 _ROLLBACKS = 5
 
 
@@ -215,6 +218,11 @@ class DiscardedRun(Record):
         outcome = ": ".join(filter(None, (self.verdict or "stopped", self.because)))
         return f"repeated, because {self.reason}; {self.folder}/ has the earlier run ({outcome})"
 
+    @property
+    def remark(self) -> str:
+        is_harmless = not self.is_starved and self.verdict in (None, ScenarioVerdict.PASSED)
+        return Routine(self) if is_harmless else str(self)
+
 
 class ScenarioSummary(Record):
     version: int = 1
@@ -293,6 +301,8 @@ class ScenarioSummary(Record):
     """The nodes of which a stop needed SIGKILL."""
     remarks: list[str] = Field(default_factory=list)
     """Observations that no expectation of the plan checks."""
+    routine_remarks: list[str] = Field(default_factory=list)
+    """The remarks of the type `Routine`, which JSON cannot tell from other strings."""
     old_programs: list[str] = Field(default_factory=list)
     """The remarks on programs that are older than their source."""
     seed_notice: str = ""
@@ -302,6 +312,9 @@ class ScenarioSummary(Record):
     not_reached: list[StatementSummary] = Field(default_factory=list)
     not_executed: list[OmissionSummary] = Field(default_factory=list)
     """Statements that were due but dropped. Any of them prevents a pass."""
+
+    def is_routine(self, remark: str) -> bool:
+        return isinstance(remark, Routine) or remark in self.routine_remarks
 
     def describe_rollbacks(self) -> list[str]:
         """Return what the last power cuts rolled back. The report lists all of them."""
@@ -333,7 +346,7 @@ class ScenarioSummary(Record):
             *([f"{killed} outlived the stop signal, and needed SIGKILL"] if killed else []),
             *([f"known bug{only}: {self.known_bug}"] if is_unsaid else []),
             *(f"attempt {n} failed: {text}" for n, text in enumerate(self.earlier_attempts, 1)),
-            *map(str, self.discarded_runs),
+            *(each.remark for each in self.discarded_runs),
             *(text + run for text in shortfalls(self.faults)),
             *spared_code(self.faults),
         ]
@@ -379,6 +392,7 @@ class ScenarioSummary(Record):
     def write(self, folder: Path) -> Path:
         """Write `summary.json` into a folder atomically, and return its path."""
         path = folder / FILE_NAME
+        self.routine_remarks = list(filter(self.is_routine, self.remarks))
         # Fields that were assigned after construction have not been validated yet.
         write_record(path, type(self).model_validate(self.model_dump() | {"version": SUMMARY}))
         return path

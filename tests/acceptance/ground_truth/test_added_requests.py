@@ -115,7 +115,7 @@ def test_every_report_shows_the_counts(
     line = f"{summary.added[Added.FINAL_READ]} final reads, 1 probe write, 1 probe read"
     monkeypatch.chdir(tmp_path)
 
-    assert main(["run"]) == 0
+    assert main(["run", "-v"]) == 0
 
     printed = " ".join(capfd.readouterr().out.split())
     assert f"added: {line}" in printed

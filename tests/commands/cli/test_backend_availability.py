@@ -213,7 +213,7 @@ def test_scenarios_may_name_a_plugin_backend(planc: Planc, project: Path) -> Non
     assert planc("check", "--on", "moon").status == 0
     done = planc("run", "--on", "sim", "--no-coverage")
     assert done.status == 0, done.out
-    assert "skipped      small.plan" in done.out
+    assert "skipped small.plan" in done.out
 
 
 def test_a_scenario_cannot_name_an_unknown_backend(planc: Planc, project: Path) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from pathlib import Path
 
 import pytest
@@ -58,9 +59,8 @@ def of_json(reports: Path) -> dict[str, str]:
 
 
 def of_terminal(out: str) -> dict[str, str]:
-    rows = [line.split(maxsplit=4) for line in out.partition("verdict ")[2].splitlines()[1:]]
-    rows = [row for row in rows if len(row) == 5 and row[3] == "small"]
-    return {row[4].strip(): row[0] for row in rows}
+    rows = re.findall(r"^\[\d\S*\] (\w+) +small.plan:\d+  (.*) \(\S+ s\)$", out, re.MULTILINE)
+    return {title: verdict for verdict, title in rows}
 
 
 def of_markdown(reports: Path) -> dict[str, str]:

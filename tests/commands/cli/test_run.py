@@ -109,7 +109,7 @@ def test_a_failure_is_replayed_by_itself(project: Path, planc: Planc) -> None:
     assert len(replays) == 3
     for replay in replays:
         again = planc(*shlex.split(replay.split("replay: planc ")[1]))
-        assert again.out.count("\nfailed ") == 1
+        assert again.out.count("] failed ") == 1
         assert " passed" not in again.out
 
 
@@ -137,15 +137,15 @@ def test_selecting(project: Path, planc: Planc, arguments: list[str], total: str
 
 
 @pytest.mark.process
-def test_the_table_follows_the_plans(project: Path, planc: Planc) -> None:
+def test_the_final_list_of_failures_follows_the_plans(project: Path, planc: Planc) -> None:
     plan = project / "plans/small.plan"
+    plan.write_text(plan.read_text().replace("one == 1", "one == 2"))
     for number in range(6):
         (project / f"plans/p{number}.plan").write_text(plan.read_text())
     done = planc("run", "-n", "2")
-    table = done.out.partition("verdict ")[2].splitlines()[1:]
-    plans = [line.split()[3] for line in table if line.startswith("passed ")]
+    plans = [line.split()[1] for line in done.out.splitlines() if line.startswith("failed ")]
     assert plans == sorted(plans)
-    assert len(plans) == 14
+    assert len(plans) == done.out.count("] passed ") == done.out.count("replay: ") == 7
     assert "junit:  reports/*/**/junit.xml (7 files)" in done.out
 
 

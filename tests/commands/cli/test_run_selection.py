@@ -44,8 +44,8 @@ def committed(project: Path) -> Path:
 
 
 def chosen(out: str) -> set[str]:
-    """Return the first words of the scenarios in a run's table."""
-    table = out.partition("\nverdict ")[2]
+    """Return the first words of the scenarios that got a verdict."""
+    table = "\n".join(line for line in out.splitlines() if line.startswith("["))
     return {title for title in ("a moment", "this is so", "all is lost") if f"  {title}" in table}
 
 

@@ -37,4 +37,4 @@ def test_the_summary_warns_of_scenarios_that_did_not_run(tmp_path: Path) -> None
     assert 'needed by "it needs a process"' in planc("check")
     output = planc("run")
     assert "warning: 1 of 3 scenarios did not run on sim" in output
-    assert "1 skipped: backend 'sim' cannot run the program" in output
+    assert "unavailable: backend 'sim' cannot run the program" in output

@@ -60,9 +60,9 @@ def check(project: Path, system: str, *scenarios: list[str], backend="local", ui
     project.chmod(0o755)
     command = [sys.executable, "checks.py", backend]
     done = subprocess.run(command, cwd=project, capture_output=True, **as_user(uid, project))
-    if "\nskipped" in done.stdout:
+    if "] skipped " in done.stdout:
         pytest.skip(done.stdout)
-    if done.stdout.count("\npassed") != len(scenarios):
+    if done.stdout.count("] passed ") != len(scenarios):
         pytest.fail(done.stdout + done.stderr)
 
 

@@ -22,7 +22,7 @@ SECONDS = 300
 PATH = os.pathsep.join([str(Path(sys.executable).parent), os.environ["PATH"]])
 """The search path for a page's commands. This environment comes first, even if not activated."""
 
-_IF_LONG = ("running      ", "time:   ")
+_IF_LONG = "running "
 """The lines that only a long run prints, which depends on the host."""
 _DIGITS = re.compile(r"\d+(?:\.\d+)?")
 _TIME = re.compile(r"\b\d+(?:\.\d+)?\s?(?:us|ms|s|min)\b")

@@ -7,7 +7,7 @@ from __future__ import annotations
 from itertools import groupby
 from typing import TYPE_CHECKING
 
-from planc.cli.output.progress import STYLE
+from planc.cli.output.verdicts import STYLE
 from planc.commands.mutate.planted.matrix import Cell, Matrix, proven_by
 from planc.execution.runner.violation_classification import Violation
 

@@ -10,26 +10,18 @@ import time
 from collections.abc import Callable, Iterator
 from typing import TYPE_CHECKING
 
-from planc.cli.console import colored, rich_console
-from planc.execution.runner.pytest_supervisor import RunObserver
+from planc.cli.console import colored
+from planc.execution.runner.pytest_supervisor import RunObserver, SilentObserver
 from planc.execution.runner.result import RunningScenario, RunProgress
 from planc_host.text_sanitizer import sanitize
 from planc_runtime.results.progress_messages import Phase, ScenarioResult
 
 if TYPE_CHECKING:
-    from rich.console import Console
     from rich.live import Live
     from rich.text import Text
 
-STYLE = {
-    "passed": "green",
-    "failed": "bold red",
-    "error": "bold magenta",
-    "inconclusive": "yellow",
-    "interrupted": "bold magenta",
-    "xfailed": "yellow",
-    "skipped": "bright_black",
-}
+    from planc.cli.output.transcript import Transcript
+
 MAX_RUNNING = 8
 """The maximum number of running scenarios that are listed."""
 MAX_ACTIVITY = 100
@@ -40,25 +32,25 @@ it is a tenth of the elapsed time, so that a run of hours does not flood the log
 
 
 @contextlib.contextmanager
-def progress_display() -> Iterator[RunObserver]:
+def progress_display(transcript: Transcript) -> Iterator[RunObserver]:
     """Yield the display that suits the output stream.
 
     Some CI servers provide a terminal but log every frame of a live display, so `CI` disables it.
     """
     if os.environ.get("CI") or not (sys.stdout.isatty() and colored(sys.stdout)):
-        yield LineDisplay()
+        yield LineDisplay(transcript)
         return
     from rich.live import Live
 
-    console = rich_console()
-    with Live(console=console, refresh_per_second=8, transient=True) as live:
-        yield LiveDisplay(console, live)
+    with Live(console=transcript.console, refresh_per_second=8, transient=True) as live:
+        yield LiveDisplay(transcript, live)
 
 
 class LineDisplay:
     """Prints one line when a scenario ends, and the running ones after a silence, for CI logs."""
 
-    def __init__(self, clock: Callable[[], float] = time.monotonic) -> None:
+    def __init__(self, transcript: Transcript, clock: Callable[[], float] = time.monotonic) -> None:
+        self._transcript = transcript
         self._clock = clock
         self._began = self._last_line = clock()
         self.number = 0
@@ -67,16 +59,15 @@ class LineDisplay:
     def ended(self, outcome: ScenarioResult) -> None:
         self.number += 1
         total_suffix = f"/{self.expected}" if self.expected else ""
-        self._print(
-            f"[{self.number}{total_suffix}] {outcome.verdict:<12} {outcome.line}  {outcome.title}"
-            f" ({outcome.wall:.1f} s)"
-        )
+        self._transcript.add(outcome, f"[{self.number}{total_suffix}] ")
+        self._last_line = self._clock()
 
     def tick(self, progress: RunProgress) -> None:
         self.expected = progress.expected
         while progress.notices:
             self._print(progress.notices.pop(0))
         now = self._clock()
+        self._transcript.announce_failures(progress, now)
         if now - self._last_line >= min(max(MIN_SILENCE, (now - self._began) / 10), MAX_SILENCE):
             self._list_running(progress, now)
 
@@ -84,11 +75,11 @@ class LineDisplay:
         # A scenario that has ended may still wait for the verdicts before its own.
         running = [each for each in progress.running.values() if each.phase != Phase.ENDED]
         for each in running[:MAX_RUNNING]:
-            line = f"running      {each.line}  {each.title} ({now - each.since:.0f} s)"
+            line = f"running {each.line}  {each.title} ({now - each.since:.0f} s)"
             activity = textwrap.shorten(each.activity, MAX_ACTIVITY, placeholder=" ...")
             self._print(sanitize(" ".join(f"{line}  {activity}".rstrip().splitlines())))
         if (hidden := len(running) - MAX_RUNNING) > 0:
-            self._print(f"running      {hidden} more")
+            self._print(f"running {hidden} more")
 
     def _print(self, line: str) -> None:
         self._last_line = self._clock()
@@ -98,30 +89,24 @@ class LineDisplay:
         """Do nothing, because this display does not redraw."""
 
 
-class NoticeDisplay(LineDisplay):
+class NoticeDisplay(SilentObserver):
     """Prints only the builds and slow starts, for a run whose verdict the user did not ask for."""
 
-    def ended(self, outcome: ScenarioResult) -> None: ...
-
-    def _list_running(self, progress: RunProgress, now: float) -> None: ...
+    def tick(self, progress: RunProgress) -> None:
+        while progress.notices:
+            print(progress.notices.pop(0), flush=True)
 
 
 class LiveDisplay:
     """Shows the running scenarios with their phases below the finished ones, on a terminal."""
 
-    def __init__(self, console: Console, live: Live) -> None:
-        self.console = console
+    def __init__(self, transcript: Transcript, live: Live) -> None:
+        self.transcript = transcript
         self.live = live
         self.began = time.monotonic()
 
     def ended(self, outcome: ScenarioResult) -> None:
-        from rich.text import Text
-
-        line = Text()
-        line.append(f"{outcome.verdict:<12} ", STYLE.get(outcome.verdict, ""))
-        line.append(outcome.title)
-        line.append(f"  {outcome.wall:.1f} s", "bright_black")
-        self.console.print(line)
+        self.transcript.add(outcome)
 
     def leave(self) -> None:
         self.live.stop()
@@ -133,8 +118,9 @@ class LiveDisplay:
         from rich.text import Text
 
         while progress.notices:
-            self.console.print(Text(progress.notices.pop(0), "bright_black"))
+            self.live.console.print(Text(progress.notices.pop(0), "bright_black"))
         now = time.monotonic()
+        self.transcript.announce_failures(progress, now)
         rows = [self._running(each, now) for each in list(progress.running.values())[:MAX_RUNNING]]
         hidden = len(progress.running) - len(rows)
         self.live.update(Group(*rows, self._total(progress, hidden, now)))
@@ -143,7 +129,7 @@ class LiveDisplay:
         from rich.text import Text
 
         line = Text(no_wrap=True, overflow="ellipsis")
-        line.append("running      ", "cyan")
+        line.append("running ", "cyan")
         line.append(scenario.title)
         line.append(f"  {now - scenario.since:.0f} s  {scenario.activity}".rstrip(), "bright_black")
         return line

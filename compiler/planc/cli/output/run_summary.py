@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from planc.cli.console import rich_console, text_width
 from planc.cli.output import verdicts
+from planc.cli.output.transcript import Transcript
 from planc.errors import UsageError
 from planc.execution.runner.report_dir import LOG, display_path, log_tail
 from planc.execution.runner.report_pipeline import RunReports
@@ -33,33 +33,41 @@ if TYPE_CHECKING:
 MAX_LISTED_FILES = 5
 LOG_TAIL_LINES = 40
 """The number of lines of pytest's output that are shown if it could not run."""
-LONG_RUN = 10.0
-"""The seconds from which a run says where its time went."""
 _NOTABLE_SHARE = 0.1
 """The share of the time from which the slowest statement is named."""
 
 
-def show_run(result: RunResult, request: RunRequest, compiled: Compiled, run: RunReports) -> None:
-    """Print the failures, the verdicts, the totals and the paths of the reports."""
+def show_run(
+    result: RunResult,
+    request: RunRequest,
+    compiled: Compiled,
+    run: RunReports,
+    transcript: Transcript,
+) -> None:
+    """Print the rest of the transcript, the totals and the paths of the reports."""
     # Parallel workers finish scenarios in any order.
     outcomes = sorted(result.outcomes, key=lambda each: (each.plan, line_number(each.line)))
     if not outcomes:
         return
     reports, omitted = run.folder, omission_totals(run.summary.did_not_run if run.summary else ())
-    console = rich_console(width=text_width())
-    verdicts.show_failures(console, outcomes, reports)
+    console = transcript.console
+    transcript.finish(outcomes)
     verdicts.suggest_recording(console, outcomes, reports, request.root)
-    console.print()
-    (verdicts.show_table if request.repeat == 1 else verdicts.show_flakes)(console, outcomes)
     if request.repeat > 1:
+        verdicts.show_flakes(console, outcomes)
         verdicts.show_exemptions(console, outcomes)
+        console.print()
+    elif len(outcomes) > 1:
+        # A log is read from its end, and the failures may be far above.
+        for outcome in (each for each in outcomes if not each.ok):
+            verdicts.show_verdict(console, outcome)
     not_run = f", {', '.join(omitted)}," if omitted else ""
-    print(f"\n{totals(outcomes)}{not_run} in {result.wall:.1f} s", end="")
+    print(f"{totals(outcomes)}{not_run} in {result.wall:.1f} s", end="")
     has_stack = any(each.has_stack for plan in compiled.plans for each in plan.scenarios)
     also = f" and {request.stack_backend}" if has_stack and request.stack_backend else ""
     print(f" on {request.backend}{also}, {verdicts.seeds(outcomes)}")
     verdicts.show_unavailable(console, outcomes, request.backend)
-    if result.wall >= LONG_RUN and result.progress.time.runs:
+    if transcript.verbose and result.progress.time.runs:
         print(sanitize(f"time:   {describe_time(result.progress.time, result.wall)}"))
     print(f"report: {display_path(reports / 'index.html')}")
     files = [path for plan in compiled.plans if (path := reports / plan.key / "junit.xml").exists()]

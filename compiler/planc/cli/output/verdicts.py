@@ -1,18 +1,14 @@
-"""Terminal output of scenario results: the verdict table, flake rates, and failures with their
-evidence.
-"""
+"""Terminal output of scenario results: verdicts, failures, skips and flake rates."""
 
 from __future__ import annotations
 
-import re
 import textwrap
-from collections import Counter
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from planc.cli.output.progress import STYLE
+from planc.cli.output.wrapping import print_wrapped
 from planc.commands.init.init_command import LEARNED_TITLE, init_command
 from planc.execution.runner.determinism_check import Difference
 from planc.execution.runner.flake_rates import by_scenario, flake_rates
@@ -20,53 +16,35 @@ from planc_host.system_calls.paths import relative_path
 from planc_host.text_sanitizer import sanitize
 from planc_runtime.results.failure_text import CommandRow, Row, failure_rows, failures_of
 from planc_runtime.results.progress_messages import ScenarioResult
+from planc_runtime.results.run_remarks import once_each
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.results.verdict_rule import Result
-from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.result_kinds import UNREADABLE, ResultKind
 
 if TYPE_CHECKING:
     from rich.console import Console
 
 SEEDS = 20
-SKIP_REASONS = 3
-_INSTALL_COMMAND = re.compile(r"`[^`]*\b(?:pip install|uv tool install|pipx inject) [^`]*`")
-"""It must stay on one line to be copied."""
-_WITH_UNIT = re.compile(r"(\d) (?=(?:s|ms|µs|min)\b)")
+STYLE = {
+    "passed": "green",
+    "failed": "bold red",
+    "error": "bold magenta",
+    "inconclusive": "yellow",
+    "interrupted": "bold magenta",
+    "xfailed": "yellow",
+    "skipped": "bright_black",
+}
 
 
-def show_table(console: Console, outcomes: Sequence[ScenarioResult]) -> None:
-    """Print one line per scenario."""
-    from rich.table import Table
+def show_verdict(console: Console, outcome: ScenarioResult, number: str = "") -> None:
+    """Print the one line of a scenario. It is not wrapped, so that a search finds all of it."""
     from rich.text import Text
 
-    table = Table(box=None, pad_edge=False, header_style="bold", show_edge=False)
-    table.add_column("verdict", no_wrap=True)
-    table.add_column("time", justify="right", no_wrap=True)
-    for name in ("plan", "scenario"):
-        table.add_column(name, overflow="fold")
-    for outcome in outcomes:
-        title = Text(outcome.title)
-        if outcome.unavailable:
-            title.append(f"\nunavailable: {_first_line(outcome.because)}", "yellow")
-        elif outcome.verdict == "xfailed":
-            # The second line is the failure, which may not be the one that the reason describes.
-            for line in sanitize(outcome.because).splitlines()[:2]:
-                title.append(f"\n{line}", "yellow")
-        elif outcome.verdict == "skipped":
-            title.append(f"\n{_first_line(outcome.because)}", "bright_black")
-        elif outcome.verdict == "passed" and outcome.reach:
-            title.append(f"\nreached: {_first_line(outcome.reach)}", "bright_black")
-        if outcome.added:
-            title.append(f"\nadded: {outcome.added}", "bright_black")
-        for remark in outcome.remarks:
-            title.append(f"\n{_first_line(remark)}", "yellow")
-        table.add_row(
-            Text(outcome.verdict, STYLE.get(outcome.verdict, "")),
-            f"{outcome.wall:.1f} s",
-            Text(outcome.plan),
-            title,
-        )
-    console.print(table)
+    line = Text(number)
+    line.append(f"{outcome.verdict:<7} ", STYLE.get(outcome.verdict, ""))
+    line.append(sanitize(f"{outcome.line}  {outcome.title}"), "" if outcome.ok else "bold")
+    line.append(f" ({outcome.wall:.1f} s)", "bright_black")
+    console.print(line, soft_wrap=True)
 
 
 def show_exemptions(console: Console, outcomes: Sequence[ScenarioResult]) -> None:
@@ -76,10 +54,12 @@ def show_exemptions(console: Console, outcomes: Sequence[ScenarioResult]) -> Non
         for first in exempt[:1]:
             count = f"{first.verdict} in {len(exempt)} of {len(runs)} runs"
             text = f"{first.line}  {first.title}: {count}: {_first_line(first.because)}"
-            _print(console, text, 2, STYLE[first.verdict])
+            print_wrapped(console, text, 2, STYLE[first.verdict])
         for each in runs:
             for text in each.discarded_runs:
-                _print(console, f"{each.line}  seed {each.seed}: {_first_line(text)}", 2, "yellow")
+                print_wrapped(
+                    console, f"{each.line}  seed {each.seed}: {_first_line(text)}", 2, "yellow"
+                )
 
 
 def show_unavailable(console: Console, outcomes: Sequence[ScenarioResult], backend: str) -> None:
@@ -87,16 +67,15 @@ def show_unavailable(console: Console, outcomes: Sequence[ScenarioResult], backe
 
     The exit status does not show that, so such a run could be mistaken for a complete one.
     """
-    reasons = Counter(_first_line(each.because) for each in outcomes if each.unavailable)
-    if not reasons:
+    if not (skipped := sum(each.unavailable for each in outcomes)):
         return
-    count = f"{reasons.total()} of {len(outcomes)} scenario{'s' * (len(outcomes) > 1)}"
+    count = f"{skipped} of {len(outcomes)} scenario{'s' * (len(outcomes) > 1)}"
     headline = f"warning: {count} did not run on {backend}, so nothing was checked there"
-    _print(console, headline, 2, "bold yellow")
-    for reason, number in reasons.most_common(SKIP_REASONS):
-        _print(console, f"  {number} skipped: {reason}", 4, "yellow")
+    print_wrapped(console, headline, 2, "bold yellow")
+    for reason in once_each(outcomes, lambda each: [each.because] * each.unavailable):
+        print_wrapped(console, f"  unavailable: {reason}", 4, "yellow")
     advice = f"`planc check --on {backend}` predicts most such skips"
-    _print(console, f"  {advice}; `--fail-on-unavailable` fails such a run", 4, "yellow")
+    print_wrapped(console, f"  {advice}; `--fail-on-unavailable` fails such a run", 4, "yellow")
 
 
 def _first_line(text: str) -> str:
@@ -124,37 +103,27 @@ def show_flakes(console: Console, outcomes: Sequence[ScenarioResult]) -> None:
     console.print(table)
 
 
-def show_failures(console: Console, outcomes: Sequence[ScenarioResult], reports: Path) -> None:
-    """Print one failure of each scenario, with its cause, examples and replay command.
+def show_failure(
+    console: Console, outcome: ScenarioResult, summary: ScenarioSummary | None, *, verbose: bool
+) -> None:
+    """Print why a scenario did not pass, and the command that replays it.
 
     Lines are wrapped at the console's width. The command is not, so that it can be copied.
     """
-    for runs in by_scenario(outcomes).values():
-        failed = sorted(
-            (e for e in runs if not e.ok), key=lambda e: (e.verdict != "failed", e.seed)
-        )
-        if not failed:
+    if summary is None:
+        rows = [Row("", f"{outcome.verdict}: {outcome.because}")]
+    else:
+        known = {"verdict": outcome.verdict, "because": outcome.because}
+        rows = failure_rows(summary.model_copy(update=known))
+    for row in rows:
+        if isinstance(row, CommandRow):
+            console.print(sanitize(f"  {row}"), style="cyan", soft_wrap=True)
             continue
-        outcome, summary = failed[0], ScenarioSummary.find(reports / failed[0].folder)
-        run = f"  (in the {summary.run} run)" if summary and summary.run else ""
-        console.print()
-        _print(console, f"{outcome.line}  {outcome.title}{run}", 2, "bold")
-        if summary is None:
-            rows = [Row("", f"{outcome.verdict}: {outcome.because}")]
-        else:
-            known = {"verdict": outcome.verdict, "because": outcome.because}
-            rows = failure_rows(summary.model_copy(update=known))
-        for row in rows:
-            if isinstance(row, CommandRow):
-                console.print(sanitize(f"  {row}"), style="cyan", soft_wrap=True)
-                continue
-            style = None if row.label else STYLE.get(outcome.verdict)
-            indent = len(row.label) + (2 if row.label.strip() else 6)
-            _print(console, textwrap.indent(str(row), "  "), indent, style)
-        for line in _seeds_by_cause(failed, reports) if len(runs) > 1 else ():
-            _print(console, f"  {line}", 4)
-        if outcome.replay:
-            console.print(f"  replay: {outcome.replay}", style="cyan", soft_wrap=True)
+        style = None if row.label else STYLE.get(outcome.verdict)
+        indent = len(row.label) + (2 if row.label.strip() else 6)
+        print_wrapped(console, textwrap.indent(str(row), "  "), indent, style)
+    if outcome.replay:
+        console.print(f"  replay: {outcome.replay}", style="cyan", soft_wrap=True)
 
 
 def suggest_recording(
@@ -167,22 +136,21 @@ def suggest_recording(
             "if the application's requests or tables have changed, record again to update the plan:"
         )
         command = init_command(Path(relative_path(root, Path.cwd())), "--record", "COMMAND")
-        _print(console, advice, 2, "yellow")
+        print_wrapped(console, advice, 2, "yellow")
         console.print(f"  {command}  # or --har FILE", style="cyan", soft_wrap=True, markup=False)
 
 
 def _may_be_outdated(summary: ScenarioSummary, root: Path) -> bool:
     """Such a plan cannot read a query, or fails before its first fault."""
     has_checksums = (root / f"{summary.source}.sum").exists()
-    early_kinds = {ResultKind.STEP, ResultKind.MISSED_DEADLINE} if not summary.faults else set()
-    return (has_checksums or summary.plan_title == LEARNED_TITLE) and any(
-        each.kind in early_kinds
-        or (each.kind, each.result) == (ResultKind.CHECK, Result.INCONCLUSIVE)
-        for each in summary.expectations
-    )
+    if summary.exits or not (has_checksums or summary.plan_title == LEARNED_TITLE):
+        return False
+    if failed := {each.kind for each in summary.expectations if each.result is Result.FAILED}:
+        return not summary.faults and bool(failed & {ResultKind.STEP, ResultKind.MISSED_DEADLINE})
+    return any(UNREADABLE in each.data for each in summary.expectations)
 
 
-def _seeds_by_cause(failed: Sequence[ScenarioResult], reports: Path) -> Iterator[str]:
+def seeds_by_cause(failed: Sequence[ScenarioResult], reports: Path) -> Iterator[str]:
     """List the seeds of the first failure, and then those of any that ended in another way."""
     causes: dict[tuple[str, ...], list[ScenarioResult]] = {}
     for each in failed:
@@ -200,24 +168,6 @@ def _listed_seeds(runs: Sequence[ScenarioResult]) -> str:
         row = [str(seed) for _, seed in group]
         parts += row if len(row) < 3 else [f"{row[0]} to {row[-1]}"]
     return ", ".join(parts[:SEEDS]) + (" and others" if len(parts) > SEEDS else "")
-
-
-def _without_breaks(found: re.Match[str]) -> str:
-    return found[0].replace(" ", "\N{NO-BREAK SPACE}")
-
-
-def _print(console: Console, text: str, indent: int, style: str | None = None) -> None:
-    """Print text wrapped at spaces. A word that is wider than the console is not split."""
-    for line in sanitize(text).splitlines() or [""]:
-        protected = _WITH_UNIT.sub("\\1\N{NO-BREAK SPACE}", line)
-        protected = _INSTALL_COMMAND.sub(_without_breaks, protected)
-        shown = textwrap.fill(
-            protected, console.width, subsequent_indent=" " * indent, break_long_words=False,
-            break_on_hyphens=False, drop_whitespace=True, replace_whitespace=False,
-        )  # fmt: skip
-        # Quote again, because wrapping may have moved a CI command to the start of a line.
-        shown = sanitize(shown.replace("\N{NO-BREAK SPACE}", " "))
-        console.print(shown, style=style, soft_wrap=True)
 
 
 def crowding(outcomes: Sequence[ScenarioResult], at_once: int, cores: int) -> str:

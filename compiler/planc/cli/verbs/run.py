@@ -22,6 +22,7 @@ from planc.cli.output.exit_reason import show_exit_reason
 from planc.cli.output.gates import show_gates
 from planc.cli.output.progress import progress_display
 from planc.cli.output.run_summary import show_run, status_of
+from planc.cli.output.transcript import Transcript
 from planc.cli.run_options import (
     has_workers,
     ignored_options,
@@ -206,6 +207,9 @@ class _Run:
 
     def __post_init__(self) -> None:
         self.reports = RunReports(self.directory, self.project.root)
+        self.transcript = Transcript(
+            self.directory.folder, verbose=self.options.verbose, repeats=self.options.repeat > 1
+        )
         self.id = new_run_id()
         remove_stale_junit(self.directory.folder, self.project.root)
 
@@ -379,7 +383,7 @@ class _Run:
 
     def show(self, result: RunResult) -> int:
         """Print the result and return its status without gates. Raises UsageError."""
-        show_run(result, self.request(), self.selection.compiled, self.reports)
+        show_run(result, self.request(), self.selection.compiled, self.reports, self.transcript)
         sys.stdout.flush()
         return status_of(result, self.reports.folder, self.project.root)
 
@@ -387,7 +391,7 @@ class _Run:
         if self.options.dask:
             from planc.execution.runner.dask_executor import DaskExecutor
 
-            return _run_with_display(DaskExecutor(self.project, self.options.dask), request)
+            return self._display(DaskExecutor(self.project, self.options.dask), request)
         if self.options.k:
             from planc.execution.runner.scenario_listing import index_of
 
@@ -401,8 +405,12 @@ class _Run:
 
             executor = Holder(local, partial(ClusterConsole().attend_failure, request.root))
         if phases := self.options.phases:
-            return run_phases(request, phases, lambda r: _run_with_display(executor, r), print_line)
-        return _run_with_display(executor, request)
+            return run_phases(request, phases, partial(self._display, executor), print_line)
+        return self._display(executor, request)
+
+    def _display(self, executor: RunsJobs, request: RunRequest) -> RunResult:
+        with progress_display(self.transcript) as observer, on_stop_signal(executor.stop):
+            return executor.run(request, observer)
 
     def _check_gates(
         self,
@@ -453,11 +461,6 @@ class _Run:
         )
 
 
-def _run_with_display(executor: RunsJobs, request: RunRequest) -> RunResult:
-    with progress_display() as observer, on_stop_signal(executor.stop):
-        return executor.run(request, observer)
-
-
 def _watch(
     options: argparse.Namespace, extra: Sequence[str], project: Project, paths: Sequence[str]
 ) -> None:
@@ -476,7 +479,7 @@ def _watch(
             run = _Run(
                 options, extra, project, compiled, replace(selection, unaffected=()), directory
             )
-            with progress_display() as observer:
+            with progress_display(run.transcript) as observer:
                 result = watch.run_until_edit(run.request(), observer)
             if result.started or not result.interrupted:
                 run.analyze(result)

@@ -11,8 +11,10 @@ from dataclasses import dataclass, field
 from planc.errors import UsageError
 from planc.execution.runner.time_account import TimeAccount
 from planc_runtime.results.progress_messages import (
+    CheckFailed,
     ErrorInTest,
     Notice,
+    Phase,
     PytestUnneeded,
     ScenarioAdvanced,
     ScenarioResult,
@@ -42,11 +44,14 @@ class RunningScenario:
     phase: str = ""
     text: str = ""
     run: str = ""
+    failures: list[tuple[float, CheckFailed]] = field(default_factory=list)
+    """The checks that have failed, with their times. A display removes them as it prints them."""
 
     @property
     def activity(self) -> str:
-        """What it is doing, such as "stress run, load: crash db"."""
-        phase = ", ".join(filter(None, (self.run and f"{self.run} run", self.phase)))
+        """What it is doing, such as "load: crash db"."""
+        is_stress = self.run and self.phase == Phase.LOAD
+        phase = "load in bursts" if is_stress else self.phase
         return ": ".join(filter(None, (phase, self.text)))
 
 
@@ -89,6 +94,8 @@ class RunProgress:
                 self.notices += [message.text] * message.milestone
                 if message.id in self.running:
                     self.running[message.id].text = message.text
+            case CheckFailed() if message.id in self.running:
+                self.running[message.id].failures.append((now, message))
             case ScenarioResult():
                 self.running.pop(message.id, None)
                 self.time.end(message.id, now)

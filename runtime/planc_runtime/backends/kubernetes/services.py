@@ -16,6 +16,7 @@ from planc_runtime.backends.kubernetes.workloads import workload_of
 from planc_runtime.interfaces.node import Balancer
 from planc_runtime.kubernetes.memory_headroom import lasting_containers
 from planc_runtime.kubernetes.resources import Object
+from planc_vocabulary.remarks import Routine
 
 PUBLISH_TIMEOUT = 40.0
 """Seconds for a ready pod to appear in a Service. DNS may cache an empty headless one for 30 s."""
@@ -153,7 +154,8 @@ async def find_entrances(
     for name, found in chosen.items():
         for each in found:
             problem = await _problem(each, closed)
-            remarks.append(f"clients reach the port `{name}` of {cluster} at {each}{problem}")
+            route = f"clients reach the port `{name}` of {cluster} at {each}"
+            remarks.append(route + problem if problem else Routine(route))
     if ports and not chosen:
         remarks.append(
             f"no Service leads to {cluster}, so clients address its pods, whether or not they are "

@@ -13,7 +13,7 @@ from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import FaultWindow, Result, Verdict
 from planc_runtime.plan.value_formatting import show
-from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.result_kinds import UNREADABLE, ResultKind
 
 _LISTED = 200
 """The maximum number of keys, or of rows on each side, in the evidence."""
@@ -77,7 +77,9 @@ def agreement_verdict(
             lines = [each.comparison.error or _results(each) for each in found[:_FIRST]]
             kind = ResultKind.UNSTABLE if state == "unstable" else ResultKind.CHECK
             measured = f"{scope}the results {reason}"
-            return Verdict(Result.INCONCLUSIVE, measured, evidence=lines, kind=kind)
+            is_unread = state == "unreadable" and len(found) == len(subjects)
+            cause = {UNREADABLE: True} if is_unread else {}
+            return Verdict(Result.INCONCLUSIVE, measured, evidence=lines, data=cause, kind=kind)
     rows = sum(each.comparison.rows for each in subjects)
     if not rows:
         scope = f" for {total}" if keyed else ""

@@ -23,7 +23,7 @@ from planc_runtime.checkers.durability_coverage_check import Fault
 from planc_runtime.checkers.operation_formatting import plural, value_text
 from planc_runtime.history.operation import Outcome
 from planc_runtime.history.verdict import FaultWindow, Result, Verdict
-from planc_vocabulary.result_kinds import DUPLICATED, ResultKind
+from planc_vocabulary.result_kinds import DUPLICATED, UNREADABLE, ResultKind
 
 _FIRST = 6
 """The number of violations of each kind that come first, so that a terminal shows all kinds."""
@@ -51,7 +51,8 @@ def appearance_verdict(
         return _failure(findings, rule, faults)
     if doubt := _doubt(findings, requests, snapshots, rule, faults, error):
         kind = ResultKind.CHECK if findings.required else ResultKind.VACUOUS
-        return Verdict(Result.INCONCLUSIVE, doubt[0], evidence=doubt[1:], kind=kind)
+        cause = {UNREADABLE: True} if error and not snapshots else {}
+        return Verdict(Result.INCONCLUSIVE, doubt[0], evidence=doubt[1:], data=cause, kind=kind)
     similar = 0
     if rule.never:
         polled = {id(each.ids): each.ids for each in snapshots}.values()

@@ -25,6 +25,7 @@ from planc_runtime.plan.entities import Client
 from planc_runtime.results.summary import FaultSummary, Reason
 from planc_vocabulary.faults import CLOCK_SHIFTS, HEALED_BY_START
 from planc_vocabulary.operation_verbs import VERBS
+from planc_vocabulary.remarks import Routine
 from planc_vocabulary.result_kinds import ResultKind
 
 _ADVICE = "to test that a session survives, `call` the login in a client without `auth call`"
@@ -112,9 +113,11 @@ class SecondLogins:
         for client, count in rejected.items():
             sessions = plural(count, "session")
             answer = "401, 403 or the login page" if client in shared else "401 or 403"
-            yield f"the client {client} logged in again after {sessions} got {answer}; {_ADVICE}"
+            yield Routine(
+                f"the client {client} logged in again after {sessions} got {answer}; {_ADVICE}"
+            )
         for client in sorted(self._reconnected - rejected.keys()) if had_faults else ():
-            yield f"the client {client} logged in again for a new connection; {_ADVICE}"
+            yield Routine(f"the client {client} logged in again for a new connection; {_ADVICE}")
 
     def _restart(self, session: Session, now: float) -> FaultSummary | None:
         """Return a fault that has ended a process since the session was last accepted."""

@@ -89,6 +89,8 @@ class UnexpectedExits:
         self.all: list[NodeExit] = []
         self.on_violation: Callable[[bool], None] = lambda _: None
         """Called for each exit that nothing in the plan explains, with `_started_under_fault`."""
+        self.announce: Callable[[str], None] = lambda _: None
+        """Called with the description of such an exit."""
 
     def check(self, node: ClusterNode, *, is_starting: bool = False) -> None:
         if node.running:
@@ -125,6 +127,8 @@ class UnexpectedExits:
             description += f": {raised}"
         elif status and end.message:
             description += f"; its last message: {end.message}"
+        if not cause:
+            self.announce(f"{node.display_name} {description}")
         symptom = (
             _SIGNALS.get(-(status or 0))
             or exception_name([raised])

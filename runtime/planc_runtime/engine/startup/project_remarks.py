@@ -25,6 +25,7 @@ from planc_runtime.engine.startup.stale_programs.files import closure, name_in
 from planc_runtime.engine.startup.start_advice import start_advice
 from planc_runtime.interfaces.setups import Reuse
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
+from planc_vocabulary.remarks import Routine
 from planc_vocabulary.source_languages import language_of
 
 _MAX_FILES = 5000
@@ -61,8 +62,10 @@ def _copied_setups(nodes: Sequence[ClusterNode], verdict: ScenarioVerdict) -> It
     )
     if services:
         yield (
-            f"a copy of an earlier result replaced the `setup` of {', '.join(services)} "
-            "(see setups.log; `setup always` prevents that)"
+            Routine(
+                f"a copy of an earlier result replaced the `setup` of {', '.join(services)} "
+                "(see setups.log; `setup always` prevents that)"
+            )
         )
 
 

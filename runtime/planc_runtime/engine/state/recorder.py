@@ -23,7 +23,7 @@ from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.plan.location import MarkedLocation, SourceLocation
 from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.results.progress_messages import Phase
-from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
+from planc_runtime.results.summary import NO_UNEXPECTED_EXIT, ExpectationSummary, ScenarioSummary
 from planc_runtime.session_request import ANY_CHECK
 from planc_vocabulary.result_kinds import ResultKind
 
@@ -56,7 +56,10 @@ class Recorder:
         """Whether a node has exited, and its round goes on because it may start that node."""
         self.has_failed_since_fault = False
         """A known bug counts, because it does the same damage."""
+        self.is_searching = False
+        """True in a trial of `find largest`, which expects some of its checks to fail."""
         self._is_recording = True
+        self._announced: set[tuple[str, str]] = set()
 
     @contextmanager
     def off_the_record(self) -> Iterator[None]:
@@ -86,6 +89,38 @@ class Recorder:
     def show_phase(self, phase: Phase, statement: SourceLocation | None = None) -> None:
         if not self.quiet and self._config.options.progress is not None:
             self._config.show_phase(phase, self._config.line(statement).text.strip())
+
+    @property
+    def counts_failures(self) -> bool:
+        """Whether a check without `xfail` that failed now would fail this run."""
+        options = self._config.options
+        is_marked = self.is_scenario_marked or (options.has_xfail_mark and not options.ignore_xfail)
+        return self._is_recording and not (is_marked or self.quiet or self.is_searching)
+
+    def announce(self, location: SourceLocation | None, text: str, measured: str) -> None:
+        """Show the user a violation whose result is recorded only later."""
+        if not self.known_bug_at(location):
+            line = self._config.line(location)
+            self._announce(str(line), line.text or text, measured)
+
+    def announce_exit(self, measured: str) -> None:
+        line = locate_scenario(self._config.declaration)
+        self._announce(str(line), NO_UNEXPECTED_EXIT, measured)
+
+    def announce_failures(self) -> None:
+        """Show the failures so far. The verdict may wait for a second run or another scenario."""
+        for each in self.summary.expectations:
+            if each.result is Result.FAILED:
+                self._announce(each.line, each.text, each.measured)
+
+    def _announce(self, line: str, text: str, measured: str) -> None:
+        listener = self._config.options.progress
+        if listener is None or not self.counts_failures or (line, text) in self._announced:
+            return
+        self._announced.add((line, text))
+        is_evicted = Seat.current is not None and Seat.current.eviction is not None
+        if not is_evicted and self.notes.claims.get(line) is not Claim.WITNESS:
+            listener({"kind": "failing", "line": line, "text": text, "measured": measured})
 
     def note(self, text: str) -> None:
         """Record an incidental error that does not affect the observations."""
@@ -226,6 +261,7 @@ class Recorder:
             measured=verdict.measured,
         )
         if result is Result.FAILED:
+            self._announce(str(line), line.text or text, verdict.measured)
             # An evicted simulation is repeated with the same history, so it loses no finding.
             is_real = not traits_of(self._config.options.backend).simulated
             if concern is Concern.SAFETY and Seat.current is not None and is_real:

@@ -104,6 +104,7 @@ class LargestSearch(AsyncIterator[Expr]):
         value = self._values[self._current_index]
         self._first_expectation = len(self._recorder.summary.expectations)
         self._phases.since = self._context.now()
+        self._recorder.is_searching = True
         self._recorder.emit_step(self._location, f"{self._name} = {self._format_value(value)}")
         return NamedValue(value, self._name)
 
@@ -116,6 +117,7 @@ class LargestSearch(AsyncIterator[Expr]):
         for block in self._phases.measured_blocks:
             block.lag_checked = True
         self._phases.since = -math.inf
+        self._recorder.is_searching = False
         thresholds = set(map(id, self._thresholds))
         self._thresholds.clear()
         invariants = [e for e in results if e.concern is Concern.SAFETY and id(e) not in thresholds]

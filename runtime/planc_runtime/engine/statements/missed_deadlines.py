@@ -14,6 +14,7 @@ from typing import Any
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.monitor.condition_sampler import is_plain
 from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.statements.known_symptoms import KnownSymptoms
 from planc_runtime.engine.temporal_condition_evaluator import EXTENDED_BY, Conditions
 from planc_runtime.errors import PlancError
 from planc_runtime.faults.active_fault_registry import ActiveFaults
@@ -49,6 +50,7 @@ class MissedDeadlines:
     config: ScenarioConfig
     conditions: Conditions
     faults: ActiveFaults
+    symptoms: KnownSymptoms
     _misses: list[_Miss] = field(default_factory=list)
 
     def add(self, expectation: ExpectationSummary, condition: Any, within: float) -> None:
@@ -115,6 +117,8 @@ class MissedDeadlines:
                 miss.condition, seconds, miss.began
             )
             elapsed = now() - miss.began
+            if after is not None:
+                self.symptoms.forget(miss.condition)
             if after is None:
                 miss.outcome = f"still not true after {elapsed:.1f} s"
                 miss.outcome += f", when {dead}" if dead else ""

@@ -43,6 +43,7 @@ from planc_runtime.history.windows import Window, WindowKind
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.call_conditions import UNSENT_HELP
 from planc_runtime.plan.call_results import AbsentResult, DataResult, MultiNodeResult, UnsentResult
+from planc_runtime.plan.cross_service import Agrees, Appears
 from planc_runtime.plan.expectations import LevelsOff
 from planc_runtime.plan.expr import CallResult, Expr, NamedValue, describe, value_of
 from planc_runtime.plan.location import SourceLocation
@@ -87,6 +88,7 @@ class StepRunner:
         self._conditions = conditions
         self._evaluator = evaluator
         self._missed_deadlines = missed_deadlines
+        self._symptoms = missed_deadlines.symptoms
         self.thresholds: list[ExpectationSummary] = []
         """The expectations that `find largest` may exceed without failing the scenario."""
 
@@ -180,7 +182,9 @@ class StepRunner:
 
     async def wait_until(self, condition: Any, within: Any) -> None:
         seconds = check_limit(limits.TIME_BOUND, number(within, self._context.scope()))
-        await self._conditions.wait_until(condition, seconds)
+        async with self._symptoms.limiting(None, condition, seconds):
+            await self._conditions.wait_until(condition, seconds)
+        self._symptoms.forget(condition)
 
     async def eventually(
         self, location: SourceLocation | None, condition: Any, within: Any
@@ -188,11 +192,14 @@ class StepRunner:
         seconds = check_limit(limits.TIME_BOUND, number(within, self._context.scope()))
         statement_text = f"eventually within {seconds:g}s {describe(condition)}"
         with self._controls.check(location, condition):
-            verdict = await self._checked(location, self._conditions.eventually(condition, seconds))
+            async with self._symptoms.limiting(location, condition, seconds):
+                check = self._conditions.eventually(condition, seconds)
+                verdict = await self._checked(location, check)
             # A check that follows many incidents has one line for all of them.
             if verdict.result is Result.FAILED and (incident := self._faults.last_incident()):
                 verdict = replace(verdict, measured=f"after {incident}: {verdict.measured}")
             self._recorder.record_expectation(location, statement_text, verdict, Concern.LIVENESS)
+        self._symptoms.note(condition, seconds, self._recorder.summary.expectations[-1])
         if verdict.result is Result.FAILED:
             self._missed_deadlines.add(self._recorder.summary.expectations[-1], condition, seconds)
 
@@ -233,12 +240,19 @@ class StepRunner:
         statement_text = f"expect {describe(expectation)}"
         statement_text = statement_text if window is None else f"{statement_text} {window}"
         earlier = {name: len(each.history) for name, each in self._oplog.call_histories.items()}
+        is_awaited = isinstance(expectation, Appears | Agrees)
+        bound = number(expectation.within, self._context.scope()) if is_awaited else 0.0
+        if ending := self._symptoms.ending(location, expectation, bound):
+            present = await self._evaluator.cross_service_checks().check_now(expectation)
+            if present.result is Result.FAILED:
+                raise ending
         with self._controls.check(location, expectation, window):
             check = self._evaluator.evaluate_expectation(expectation, window)
             verdict = await self._checked(location, check)
             self._recorder.record_expectation(
                 location, statement_text, verdict, concern_of(expectation)
             )
+        self._symptoms.note(expectation, bound, self._recorder.summary.expectations[-1])
         if verdict.result is Result.INCONCLUSIVE and "bounds" in verdict.data:
             self._note_recovery_bound(location, expectation, window)
         is_quiet = not (self._faults.all or self._phases.blocks or self._phases.load_since)

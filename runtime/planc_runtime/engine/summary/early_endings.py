@@ -14,6 +14,7 @@ from planc_runtime.errors import (
     Aborted,
     BuildFailed,
     Inconclusive,
+    KnownSymptom,
     NotInstalled,
     NotSupported,
     OutOfTime,
@@ -44,6 +45,7 @@ from planc_vocabulary.result_kinds import IS_CHECK, ResultKind
 
 _KINDS = {
     Aborted: ResultKind.ABORTED,
+    KnownSymptom: ResultKind.KNOWN_SYMPTOM,
     Overloaded: ResultKind.OVERLOAD,
     UnusableSuite: ResultKind.SUITE_UNUSABLE,
     UserCodeFailed: ResultKind.USER_CODE,

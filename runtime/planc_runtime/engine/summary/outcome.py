@@ -39,6 +39,7 @@ from planc_runtime.interfaces.external_nodes import HasOtherLogs
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.results.failure_text import failure_rows
 from planc_runtime.results.summary import (
+    NO_UNEXPECTED_EXIT,
     ExpectationSummary,
     NodeSummary,
     OmissionSummary,
@@ -52,8 +53,6 @@ from planc_runtime.workloads import LoadStats
 from planc_vocabulary.result_kinds import NODE, ResultKind
 from planc_vocabulary.simulator_versions import CURRENT
 
-NO_UNEXPECTED_EXIT = "no node ends by itself"
-"""The implicit expectation of every scenario. Stored results identify it by this text."""
 _EXPLAINED = 3
 """The number of violations for which the logs are searched."""
 

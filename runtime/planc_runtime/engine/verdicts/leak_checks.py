@@ -18,6 +18,7 @@ from planc_runtime.plan.expectations import LevelsOff
 from planc_runtime.plan.expr import Probe
 from planc_runtime.plan.location import SourceLocation
 from planc_vocabulary.limits import LEVEL_SAMPLES, LOOP_EXTENSION
+from planc_vocabulary.remarks import Routine
 
 _WANTED = "it stops growing with the repetitions"
 _SHOWN = 40
@@ -150,7 +151,9 @@ class LeakChecks:
             rounds += 1
         if rounds > count:
             summary.remarks.append(
-                f"`repeat {count} times` ran {rounds} times, to see whether {name} levels off"
+                Routine(
+                    f"`repeat {count} times` ran {rounds} times, to see whether {name} levels off"
+                )
             )
         for key, series in own.items():
             self._ends.setdefault(key, replace(series, samples=[])).samples += series.samples[-1:]

@@ -20,6 +20,7 @@ from planc_runtime.plan.entities import Workload
 from planc_runtime.results.detection_power import KEY
 from planc_runtime.results.summary import Reached, ScenarioSummary
 from planc_vocabulary.measures import ERROR_MEASURES
+from planc_vocabulary.remarks import Routine
 from planc_vocabulary.scenario_facts import Feature
 
 if TYPE_CHECKING:
@@ -136,6 +137,6 @@ class Reach:
         if self.summary.run is None:
             return
         if declaration.stress is False:
-            yield "no race was provoked, because of `stress off`"
+            yield Routine("no race was provoked, because of `stress off`")
         elif declaration.stress is None and self.notes.is_running_system:
             yield "no race was provoked, because a running system needs `stress on` for that"

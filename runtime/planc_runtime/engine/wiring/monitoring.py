@@ -56,6 +56,7 @@ def build_monitoring(run: RunState, clients: Callable[[], ClientFactory]) -> Mon
     log_timestamps = LogTimestamps(config.folder / "arrivals.jsonl", world.now)
     exits = UnexpectedExits(config, world, faults)
     faults.before_healing = exits.check_child_crashes
+    exits.announce = recorder.announce_exit
     exits.on_violation = lambda started_under_fault: recorder.node_exited(
         is_after_step=bool(faults.at_steps()), started_under_fault=started_under_fault
     )

@@ -17,11 +17,13 @@ from planc_runtime.engine.startup.cluster_launcher import ClusterLauncher
 from planc_runtime.engine.startup.start_waiter import StartWaiter
 from planc_runtime.engine.statements.abort_monitor import AbortMonitor
 from planc_runtime.engine.statements.backlog_drain import BacklogDrain
+from planc_runtime.engine.statements.known_symptoms import KnownSymptoms
 from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
 from planc_runtime.engine.statements.run_block import BlockRunner
 from planc_runtime.engine.statements.search_loop_factory import Searches
 from planc_runtime.engine.statements.step_runner import StepRunner
 from planc_runtime.engine.upgrades.upgrader import Upgrader
+from planc_runtime.engine.verdicts.load_errors import count_turned_away
 from planc_runtime.engine.wiring.checks import Checks
 from planc_runtime.engine.wiring.evidence import Evidence
 from planc_runtime.engine.wiring.monitoring import Monitoring
@@ -54,7 +56,8 @@ def build_statements(
 ) -> Statements:
     config, context, recorder = run.config, run.context, run.recorder
     oplog, phases, faults, conditions = run.oplog, run.phases, run.faults, checks.conditions
-    missed_deadlines = MissedDeadlines(config, conditions, faults)
+    symptoms = KnownSymptoms(config, recorder, lambda: count_turned_away(oplog, phases, faults))
+    missed_deadlines = MissedDeadlines(config, conditions, faults, symptoms)
     steps = StepRunner(
         context,
         recorder,

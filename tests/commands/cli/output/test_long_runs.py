@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import pytest
 
 from planc.cli.output.progress import LineDisplay, NoticeDisplay
 from planc.cli.output.run_summary import describe_time
+from planc.cli.output.transcript import Transcript
 from planc.execution.runner.result import RunProgress, RunResult, combine
 from planc_runtime.results.progress_messages import (
     Phase,
@@ -79,17 +82,17 @@ def lines_until(display_type, seconds, capsys):
 
 
 def test_a_log_lists_the_running_scenarios_after_a_silence(capsys: pytest.CaptureFixture[str]):
-    printed = lines_until(LineDisplay, 3600, capsys)
+    printed = lines_until(lambda clock: LineDisplay(Transcript(Path()), clock), 3600, capsys)
     times = list(printed)
     assert times[:3] == [10, 20, 30]
     assert times[-1] - times[-2] == 60
     [line] = printed[10].splitlines()
-    assert line.startswith('running      a.plan:3  it recovers (10 s)  stress run, load: exec "x')
+    assert line.startswith('running a.plan:3  it recovers (10 s)  load in bursts: exec "x')
     assert "\x1b" not in line
 
 
 def test_a_run_that_the_user_did_not_ask_for_stays_silent(capsys: pytest.CaptureFixture[str]):
-    assert lines_until(NoticeDisplay, 100, capsys) == {}
+    assert lines_until(lambda _: NoticeDisplay(), 100, capsys) == {}
 
 
 def test_a_loop_of_incidents_shows_its_latest_fault():

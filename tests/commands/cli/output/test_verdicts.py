@@ -14,10 +14,12 @@ from tests.runtime.report.conftest import summary
 from planc.cli.console import rich_console, text_width
 from planc.cli.output import verdicts
 from planc.cli.output.progress import LineDisplay, LiveDisplay
+from planc.cli.output.transcript import Transcript
 from planc.execution.runner.report_pipeline import RunReports
 from planc.execution.runner.result import RunProgress, RunResult, totals
 from planc_host.report_dir_lock import ReportDir
 from planc_runtime.results.progress_messages import ScenarioResult
+from planc_runtime.results.summary import ScenarioSummary
 
 
 def outcome(verdict: str = "passed", seed: int = 0, **fields: str) -> ScenarioResult:
@@ -43,18 +45,15 @@ def printed(console: Console) -> str:
     return console.file.getvalue()
 
 
-def test_the_table_names_verdict_time_plan_and_scenario(console: Console) -> None:
-    verdicts.show_table(console, [outcome(), outcome("skipped", because="needs root\nsudo")])
-    header, first, second, third = printed(console).splitlines()
-    assert header.split() == ["verdict", "time", "plan", "scenario"]
-    assert re.split(r" {2,}", first.strip()) == [
-        "passed",
-        "1.2 s",
-        "consensus/first",
-        "a write is kept",
-    ]
-    assert second.startswith("skipped")
-    assert third.split() == ["needs", "root"]
+def transcript_on(console: Console, reports: Path = Path()) -> Transcript:
+    transcript = Transcript(reports)
+    transcript.console = console
+    return transcript
+
+
+def show_failure(console: Console, failed: ScenarioResult, reports: Path) -> None:
+    stored = ScenarioSummary.find(reports / failed.folder)
+    verdicts.show_failure(console, failed, stored, verbose=False)
 
 
 @pytest.mark.parametrize("width", [80, 100])
@@ -72,8 +71,7 @@ def test_nothing_but_a_command_is_wider_than_the_screen(
         "wanted": long, "evidence": [long],
     }  # fmt: skip
     summary(expectations=[expectation], not_reached=[expectation]).write(folder)
-    verdicts.show_failures(console, [failed], tmp_path)
-    verdicts.show_table(console, [failed])
+    show_failure(console, failed, tmp_path)
     commands = [line for line in printed(console).splitlines() if len(line) > width]
     assert [line.strip() for line in commands] == [f"replay: {failed.replay}".strip()]
 
@@ -90,15 +88,14 @@ def test_a_reason_is_printed_once(console: Console, tmp_path: Path) -> None:
         "measured": "it was y",
     }
     summary(expectations=[expectation]).write(folder)
-    verdicts.show_failures(console, [failed], tmp_path)
+    show_failure(console, failed, tmp_path)
     assert printed(console).count("it was y") == 1
     assert "note: node n1 died" in printed(console)
 
 
 def test_text_of_a_plan_is_never_markup(console: Console) -> None:
     evil = "[bold]x[/nothing] :smile:"
-    verdicts.show_table(console, [outcome("failed", title=evil, because=evil)])
-    verdicts.show_failures(console, [outcome("failed", title=evil, because=evil)], Path("none"))
+    transcript_on(console).finish([outcome("failed", title=evil, because=evil)])
     assert printed(console).count(evil) == 3
 
 
@@ -121,10 +118,9 @@ def test_a_failure_shows_line_measured_wanted_evidence_and_replay(
     ]
     reached = [{"line": "first.plan:40", "text": "expect recovery < 3s"}]
     summary(expectations=expectations, not_reached=reached).write(folder)
-    verdicts.show_failures(console, [outcome(), failed], tmp_path)
+    show_failure(console, failed, tmp_path)
     lines = [line.strip() for line in printed(console).splitlines() if line.strip()]
-    assert lines[:5] == [
-        "first.plan:22  a write is kept",
+    assert lines[:4] == [
         "failed: not linearizable",
         "first.plan:34  expect history is linearizable",
         "measured: 4 operations have no order",
@@ -139,11 +135,11 @@ def test_a_failure_shows_line_measured_wanted_evidence_and_replay(
 def test_repeated_runs_print_one_failure_with_its_seeds(console: Console) -> None:
     runs = [outcome("failed", seed, because=f"{seed} writes lost") for seed in (9, 3, 4, 5, 7)]
     runs += [outcome(seed=6), outcome("error", 1, because="no start")]
-    verdicts.show_failures(console, runs, Path("none"))
-    assert printed(console).splitlines()[2:-1] == [
-        "  failed: 3 writes lost",
+    transcript_on(console).finish(runs)
+    assert printed(console).split("\n\n")[1].splitlines()[1:-1] == [
         "  failed with seeds 3 to 5, 7, 9",
         "  error with seed 1: no start",
+        "  failed: 3 writes lost",
     ]
 
 
@@ -174,12 +170,10 @@ def test_a_killed_runs_verdicts_come_from_its_reports(tmp_path: Path) -> None:
 
 
 def test_lines_for_files_are_numbered(capsys: pytest.CaptureFixture[str]) -> None:
-    plain = LineDisplay()
+    plain = LineDisplay(Transcript(Path()))
     plain.tick(RunProgress(expected=2))
     plain.ended(outcome("failed"))
-    assert capsys.readouterr().out == (
-        "[1/2] failed       first.plan:22  a write is kept (1.2 s)\n"
-    )
+    assert capsys.readouterr().out == ("[1/2] failed  first.plan:22  a write is kept (1.2 s)\n")
 
 
 def test_the_live_display_shows_running_scenarios_and_totals() -> None:
@@ -189,7 +183,7 @@ def test_the_live_display_shows_running_scenarios_and_totals() -> None:
     progress.apply('{"kind": "begin", "id": "x", "title": "a [b]write[/b] is kept"}', 0.0)
     progress.apply('{"kind": "phase", "id": "x", "phase": "drive", "text": "crash n1"}', 0.0)
     with Live(console=console, auto_refresh=False) as live:
-        moving = LiveDisplay(console, live)
+        moving = LiveDisplay(transcript_on(console), live)
         moving.tick(progress)
         live.refresh()
         moving.ended(outcome("failed"))
@@ -197,7 +191,7 @@ def test_the_live_display_shows_running_scenarios_and_totals() -> None:
     assert "a [b]write[/b] is kept" in text
     assert "drive: crash n1" in text
     assert "0 of 3 scenarios  sim, seed 7" in text
-    assert "failed       a write is kept  1.2 s" in text
+    assert "failed  first.plan:22  a write is kept (1.2 s)" in text
 
 
 def test_a_failure_on_an_oversubscribed_host_gets_a_note() -> None:
@@ -213,5 +207,5 @@ def test_an_allowed_exit_follows_the_failure(console: Console, tmp_path: Path) -
     failure = {"line": "a.plan:3", "text": "expect x", "result": "failed", "measured": "it was y"}
     exited = {"node": "n1", "at": 1.0, "status": 1, "cause": "the service says `restart always`"}
     summary(expectations=[failure], exits=[exited]).write(folder)
-    verdicts.show_failures(console, [failed], tmp_path)
+    show_failure(console, failed, tmp_path)
     assert printed(console).index("it was y") < printed(console).index("note: n1 is gone")

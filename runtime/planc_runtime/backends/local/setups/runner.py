@@ -21,6 +21,7 @@ from planc_runtime.backends.local.setups.store import Record, Store
 from planc_runtime.backends.local.setups.write_back import write_back
 from planc_runtime.interfaces.backend import RunningCommand
 from planc_runtime.linux.syscalls.access_observer import Report
+from planc_vocabulary.remarks import Routine
 
 T = TypeVar("T")
 
@@ -221,8 +222,10 @@ class SetupRunner:
             info, seconds = self._config.launch.info, record.ended - record.started
             name = f"{info.cluster}.{info.name}"
             self._config.step.remark(
-                f"setup {self._config.step.number} of {name} takes {seconds:.1f} s in each run, "
-                f"because it {record.objection}"
+                Routine(
+                    f"setup {self._config.step.number} of {name} takes {seconds:.1f} s in each "
+                    f"run, because it {record.objection}"
+                )
             )
 
     def _log(self, sentence: str) -> None:
