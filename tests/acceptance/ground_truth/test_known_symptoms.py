@@ -82,7 +82,7 @@ def test_a_simulation_keeps_its_history(project):
 
 
 ANNOUNCED = {
-    "once": (broken(f"repeat 2 times {{ {READ} }}", 'mark "later"'), [READ]),
+    "once": (broken(f"repeat 2 times {{\n{READ}\n}}", 'mark "later"'), [READ]),
     "an invariant": (
         broken('mark "later"', before="always store.n1.running"),
         ["always store.n1.running"],
