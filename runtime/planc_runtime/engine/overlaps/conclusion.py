@@ -16,6 +16,7 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.plan.overlaps import ExploreTogether, KnownHarm
 from planc_vocabulary.overlaps import Harm
+from planc_vocabulary.remarks import Routine
 from planc_vocabulary.result_kinds import ResultKind
 
 TEXT = "explore together"
@@ -34,6 +35,11 @@ class Conclusion:
     recorder: Recorder
     block: ExploreTogether
     search: Search
+
+    def announce_findings(self) -> None:
+        # A later alarm may show that an `xfail` line covers an earlier one.
+        for alarm, _ in () if self.block.known else self._findings():
+            self.recorder.announce(alarm.culprit.location, TEXT, finding_text.headline(alarm))
 
     def record_findings(self) -> None:
         findings = self._findings()
@@ -65,7 +71,7 @@ class Conclusion:
         if gaps and not (is_allowed or has_failed):
             verdict = Verdict(Result.INCONCLUSIVE, "; ".join(gaps), data=data, remarks=remarks)
         else:
-            remarks = [f"`{TEXT}` ran {measured}", *gaps, *remarks]
+            remarks = [Routine(f"`{TEXT}` ran {measured}"), *gaps, *remarks]
             verdict = Verdict(Result.PASSED, measured, data=data, remarks=remarks)
         self.recorder.record_expectation(self.block.location, TEXT, verdict)
 

@@ -23,6 +23,7 @@ async def explore(
     limits = (config.options.overlap_seconds, block.seconds, DEFAULT_SECONDS)
     began, seconds = now(), next(each for each in limits if each is not None)
     conclusion = Conclusion(config, recorder, block, search)
+    search.on_alarm = conclusion.announce_findings
     try:
         await session.run()
         if seconds:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from itertools import combinations_with_replacement
@@ -46,6 +46,7 @@ class Search:
     known: Sequence[KnownHarm]
     tally: Tally = field(default_factory=Tally)
     alarms: list[Alarm] = field(default_factory=list)
+    on_alarm: Callable[[], None] = lambda: None
 
     async def run(self, began: float, seconds: float, overtime: float) -> None:
         """Only the first round gets `overtime`, because a pass without it would mean little."""
@@ -155,6 +156,7 @@ class Search:
             alarm = await self._confirmed(subject, alarm)
         if alarm is not None and not self._is_known(alarm):
             self.alarms.append(alarm)
+            self.on_alarm()
             session = self.runner.session
             if not session.may_restore:
                 session.reads = [each for each in session.reads if each not in alarm.broken]
