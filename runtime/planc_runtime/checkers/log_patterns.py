@@ -18,6 +18,7 @@ from planc_runtime.history.log_timestamps import LogSizes
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Intervals
 from planc_runtime.interfaces.exchange import EXAMPLES
+from planc_vocabulary.result_kinds import PERIOD
 
 WINDOW_MARGIN = 1.0
 """The number of seconds by which an excepted window is extended."""
@@ -125,6 +126,8 @@ def _verdict(
     verb = "matches" if len(found) == 1 else "match"
     text = f"{len(found):,} of {scanned} {verb}, on {', '.join(nodes)}; the first: {found[0].shown}"
     data = {"count": len(found), "lines": [line.data() for line in found[:_SHOWN]]}
+    if found[0].moment is not None:
+        data[PERIOD] = [found[0].moment] * 2
     symptom = exception_name([found[0].text])
     return Verdict(
         Result.FAILED,

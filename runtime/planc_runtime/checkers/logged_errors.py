@@ -81,13 +81,15 @@ def summarize_errors(
     any_line: bool = False,
     accepted: Mapping[str, int] | None = None,
     unaccepted: int = 0,
+    period: tuple[float, float] | None = None,
 ) -> list[str]:
     """Describe the errors that began at `since`. Those that outlasted the faults lead.
 
     An exception is listed even if it began earlier, because it names a line of code. With
     `any_line`, a new line without a level counts too, if it is repeated after the faults.
     `accepted` counts each node's first error responses that the plan expected. Their exceptions are
-    left out, as far as that leaves one for each of the `unaccepted` ones.
+    left out, as far as that leaves one for each of the `unaccepted` ones. With a `period`,
+    only what was logged in it is described.
     """
     expected = {
         (log.node, shape)
@@ -95,12 +97,14 @@ def summarize_errors(
         if (count := (accepted or {}).get(log.node))
         for shape in only_among_first(log, count, unaccepted)
     }
-    groups = [
-        each
-        for each in _new_errors(_error_lines(logs, any_line), ready, since)
-        if _is_notable(each, healed)
-    ]
+    lines, texts = _error_lines(logs, any_line), set[str]()
+    if period is not None:
+        lines = _within(lines, period, min(since, period[0]), texts)
+        since = max(since, period[0]) if since <= period[1] else period[0]
+    groups = [each for each in _new_errors(lines, ready, since) if _is_notable(each, healed)]
     for raised, nodes in reversed(count_exceptions(logs, root, SHOWN + len(expected))):
+        if period is not None and not any(shape_of(raised.message) in each for each in texts):
+            continue
         groups = _with_exception(groups, raised, nodes)
         if all((node, shape_of(raised.message)) in expected for node in nodes):
             del groups[0]
@@ -113,6 +117,18 @@ def summarize_errors(
         turns[nodes_of := frozenset(each.nodes)] += 1
         ranks.append((turns[nodes_of] >= (SHOWN if each.level is _Level.ERROR else 2), place))
     return [str(groups[place]) for *_, place in sorted(ranks)[:SHOWN]]
+
+
+def _within(
+    lines: Iterator[tuple[Line, _Level]], period: tuple[float, float], calm: float, shapes: set[str]
+) -> Iterator[tuple[Line, _Level]]:
+    """Keep the lines of a period and add their shapes. Those before `calm` show what is usual."""
+    for line, level in lines:
+        moment = inf if line.moment is None else line.moment
+        if is_inside := period[0] <= moment <= period[1]:
+            shapes.add(shape_of(line.text))
+        if is_inside or moment < calm:
+            yield line, level
 
 
 def _is_notable(group: _Group, healed: float) -> bool:

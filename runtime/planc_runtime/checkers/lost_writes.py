@@ -22,7 +22,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Hashable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from planc_runtime.checkers.budget import Budget
@@ -34,6 +34,7 @@ from planc_runtime.checkers.final_read_deduplication import without_repeated
 from planc_runtime.checkers.linearizable.container_models import elements, number
 from planc_runtime.checkers.missed_write_detection import Miss, misses
 from planc_runtime.checkers.operation_formatting import (
+    action,
     describe,
     describe_missing,
     list_some,
@@ -49,8 +50,10 @@ from planc_runtime.checkers.realtime_order import (
     precedes,
 )
 from planc_runtime.checkers.verdicts import truncate_evidence, vacuous, violated
+from planc_runtime.checkers.witnesses import witness_of
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
 from planc_runtime.history.operation import READS
+from planc_runtime.history.witness import Witness
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_vocabulary.operation_verbs import names_of
 from planc_vocabulary.result_kinds import LOST
@@ -305,6 +308,20 @@ def _first_loss(losses: Sequence[_Loss]) -> tuple[str, str]:
     return lines[lost.index(min(write.index for write in losses[0].lost))], lines[len(lost)]
 
 
+def _witness(losses: Sequence[_Loss]) -> Witness:
+    """Choose the last lost write, because the fewest faults lie between it and its loss."""
+    pairs = [(write, loss) for loss in losses for write in loss.lost]
+    write, loss = max(pairs, key=lambda pair: pair[0].invoked)
+    return replace(
+        witness_of(write, (each for each, _ in pairs)),
+        call=f"client {write.process} {action(write)}",
+        found=[_Loss([write], loss.read).describe_read()],
+        until=loss.read.completed,
+        read_at=loss.read.invoked,
+        is_loss=True,
+    )
+
+
 def _lost(by_key: Sequence[Sequence[_Loss]], acknowledged: int) -> Verdict:
     losses = [loss for key_losses in by_key for loss in key_losses]
     lost = {write.index: write for loss in losses for write in loss.lost}
@@ -315,6 +332,7 @@ def _lost(by_key: Sequence[Sequence[_Loss]], acknowledged: int) -> Verdict:
         wanted=_EXPECTATION,
         evidence=truncate_evidence(evidence),
         symptom=LOST,
+        witness=_witness(losses),
         data={
             "acknowledged": acknowledged,
             "lost": len(lost),

@@ -91,15 +91,19 @@ def _first_and_last_line(output: str, width: int) -> str:
 
 def operation_text(operation: spec.OperationSpec, scope: spec.Scope, at: spec.Endpoint) -> str:
     """Build the request of an operation again, which spares the fast path from keeping it."""
+    arguments = (f"{name}={_json(scope[name])}" for name in operation.parameters)
+    text = built_text(operation, {**at.names, **scope})
+    return text or f"{operation.name}({', '.join(arguments)})"
+
+
+def built_text(operation: spec.OperationSpec, scope: spec.Scope) -> str:
     # The arguments may be the reason why the request failed.
     with suppress(PlancError, LookupError, TypeError, ValueError, ArithmeticError):
-        request = operation.build({**at.names, **scope}) if operation.build else None
+        request = operation.build(scope) if operation.build else None
         if isinstance(request, spec.Queries):
             return "; ".join(request_text(each(scope)) for each in request.statements)
-        if text := request_text(request):
-            return text
-    arguments = (f"{name}={_json(scope[name])}" for name in operation.parameters)
-    return f"{operation.name}({', '.join(arguments)})"
+        return request_text(request)
+    return ""
 
 
 def request_text(request: spec.Request | spec.Statement | None) -> str:

@@ -44,7 +44,7 @@ from planc_runtime.plan.expr import describe
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scope import Missing
 from planc_runtime.results.summary import Reason
-from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.result_kinds import PERIOD, ResultKind
 
 if TYPE_CHECKING:
     from planc_runtime.engine.calls.dead_nodes import DeadNodes
@@ -543,6 +543,7 @@ class InvariantMonitor:
                 violated,
                 wanted,
                 self.violation.seen,
+                {PERIOD: [self.violated_at] * 2},
                 examples=self.violation.examples,
             )
         if not self.samples:

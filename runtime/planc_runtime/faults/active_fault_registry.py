@@ -22,6 +22,7 @@ from planc_runtime.interfaces.fault_evidence import (
 )
 from planc_runtime.interfaces.timed_fault_handle import TimedFaultHandle
 from planc_runtime.plan.actions import Fault
+from planc_runtime.plan.fault_formatting import applied_text
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.results.summary import FaultSummary
@@ -31,6 +32,7 @@ from planc_vocabulary.faults import (
     HEALING_FAULTS,
     INTERRUPTING,
     KILLING_FAULTS,
+    VERSION_CHANGES,
 )
 
 _KIND_KEY = "trouble"
@@ -122,7 +124,10 @@ class ActiveFaults:
             targets=[node.display_name for node in nodes],
             start=min(starts, default=since),
             hold=InjectionStatus.SKIPPED,
+            incident=DECLARED_FAULT.get(),
         )
+        if fault.kind in VERSION_CHANGES:
+            record.applied = applied_text(fault, [record.targets], fault.params)
         injected = ActiveFault(self._next_number(), fault.kind, record, nodes, handles, fault)
         injected.since = min(starts, default=self._topology.world.now())
         injected.divide = divide if self.heals_by_node else None
@@ -164,6 +169,8 @@ class ActiveFaults:
             start=cause.record.start,
             hold=handle.evidence.hold,
             proof=handle.evidence.proof,
+            applied=f"the resulting exit of {node.display_name}",
+            incident=cause.part_of,
         )
         number, statement = self._next_number(), cause.statement
         self._register(

@@ -62,6 +62,7 @@ from planc_runtime.plan.actions import (
 )
 from planc_runtime.plan.ambiguous_names import stable_text
 from planc_runtime.plan.expr import Expr, NamedValue, evaluate, let, value_of
+from planc_runtime.plan.fault_formatting import applied_text
 from planc_runtime.plan.node_targets import NodeGroup
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Missing
@@ -449,6 +450,7 @@ class FaultInjector:
         else:
             applying = apply_fault(fault, targets, self._topology, rng)
         nodes = _recorded_targets(fault, targets)
+        leaders = [e.display_name for e in nodes if not e.is_mock and e.role == "leader"]
         divide = division_of(fault, targets, self._topology, rng)
         is_of_pod = fault.kind in POD_FAULTS and isinstance(self._topology.world, ManagesPods)
         if is_of_pod or fault.kind == "crash_child":
@@ -460,6 +462,9 @@ class FaultInjector:
         else:
             handles = await applying
             injected = self._faults.enter(fault, nodes, handles, since, divide)
+        sides = [[each.display_name for each in side] for side in targets.sides]
+        injected.record.applied = applied_text(fault, sides, targets.amounts)
+        injected.record.leaders = leaders
         injected.is_permanent = _is_permanent(fault)
         if not injected.is_permanent:
             self.injected.append(injected)

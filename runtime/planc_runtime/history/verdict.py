@@ -12,6 +12,7 @@ from enum import StrEnum
 from itertools import islice
 from typing import Any
 
+from planc_runtime.history.witness import Witness
 from planc_runtime.interfaces.exchange import EXAMPLES, Exchange
 from planc_vocabulary.result_kinds import ResultKind
 
@@ -58,6 +59,7 @@ class Verdict:
     """The lines of the evidence that are only further examples. The report alone shows them."""
     remarks: Sequence[str] = ()
     """What a pass does not cover. The scenario prints them."""
+    witness: Witness | None = None
 
     def leading_with(self, examples: Iterable[Sequence[str]]) -> Verdict:
         """Mark all evidence as further, except for the lines of the first of these examples."""

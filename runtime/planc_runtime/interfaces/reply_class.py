@@ -142,3 +142,9 @@ def derive_class(outcome: Outcome, error: str | None) -> ReplyClass:
     status = word.partition(",")[0]
     is_error = status in ("401", "408", "421", "429") or (len(status) == 3 and status[0] == "5")
     return ReplyClass.ERROR if is_error or text.startswith("no ") else ReplyClass.DENIED
+
+
+def in_plain_words(text: str) -> str:
+    """Reword the errors of `unknown when` and `fails when`, which stored histories must keep."""
+    text = text.replace("the plan calls it unknown", "a response that does not confirm success")
+    return text.replace("the plan calls it failed", "a response that reports a failure")

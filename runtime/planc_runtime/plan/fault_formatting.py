@@ -5,10 +5,11 @@ Reports and terminal output show a fault as the user wrote it, without parameter
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.plan.expr import describe
+from planc_runtime.plan.expr import Expr, describe
 from planc_vocabulary.faults import FAULTS
 
 if TYPE_CHECKING:
@@ -32,6 +33,22 @@ def fault_text(fault: Fault) -> str:
     if fault.every is not None:
         text += f" every {duration(fault.every)}"
     return text
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class _Names(Expr):
+    names: Sequence[str]
+
+    def describe(self) -> str:
+        return ", ".join(self.names)
+
+
+def applied_text(fault: Fault, sides: Sequence[Sequence[str]], amounts: Mapping[str, Any]) -> str:
+    """Return a fault with the nodes and amounts that its expressions had, and without its times."""
+    targets = tuple(map(_Names, sides))
+    links = fault.links and replace(fault.links, first=targets[0], second=targets[-1])
+    applied = replace(fault, targets=targets, links=links, params=amounts, seconds=None, every=None)
+    return applied.describe()
 
 
 def _values(fault: Fault) -> Callable[[str], str]:

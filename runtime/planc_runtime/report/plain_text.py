@@ -6,7 +6,7 @@ import re
 
 from planc_host.text_sanitizer import sanitize
 from planc_runtime.report.model import WORST_FIRST, RunReport
-from planc_runtime.results.failure_text import failure_rows, failures_of
+from planc_runtime.results.failure_text import failure_text, failures_of
 from planc_runtime.results.manifest import DID_NOT_RUN, omission_totals
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.result_kinds import ResultKind
@@ -19,7 +19,7 @@ _NEXT_SENTENCE = re.compile(r"(?<=[\w)'`])\. (?=[A-Z])")
 def describe(summary: ScenarioSummary) -> str:
     """Describe why a scenario did not pass: the plan's lines, followed by the evidence."""
     lines = [f"{summary.line}  scenario {summary.title!r}".strip()]
-    lines += map(str, failure_rows(summary))
+    lines += failure_text(summary).splitlines()
     lines += [f"network of {condition}" for condition in summary.conditions]
     lines += summary.remarks
     if summary.replay:

@@ -9,7 +9,6 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 from urllib.parse import quote
 
-from planc_runtime.interfaces.exchange import EXAMPLES
 from planc_runtime.report import (
     annotated_source,
     counterexample_diagram,
@@ -25,7 +24,7 @@ from planc_runtime.report.plain_text import seconds
 from planc_runtime.report.timeline_data import PageShares, shares_of, timeline_data
 from planc_runtime.report.verdict_explanation import Explanation, explain_verdict
 from planc_runtime.results.coverage_totals import Coverage
-from planc_runtime.results.failure_text import Row, examples_for, exchange_rows, failures_of
+from planc_runtime.results.failure_text import Row, Told, background_rows, reason_rows, stories_of
 from planc_runtime.results.manifest import line_number
 from planc_runtime.results.summary import (
     ExpectationSummary,
@@ -76,7 +75,9 @@ class ScenarioView:
     """The duration in virtual time, on the simulator."""
     conflict: Conflict | None
     sentences: Explanation
-    exchanges: list[Row]
+    stories: Sequence[Told]
+    reason: Sequence[Row]
+    background: Sequence[Row]
     proofs: Sequence[CounterexampleView]
     charts: Sequence[metric_chart.Chart]
     faults: Sequence[FaultRow]
@@ -168,8 +169,10 @@ def _scenario(
         wall=seconds(summary.wall),
         simulated=seconds(summary.duration) if virtual else "",
         conflict=_conflict(summary),
-        sentences=explain_verdict(summary, scenario_events),
-        exchanges=[] if summary.verdict is ScenarioVerdict.PASSED else _exchanges(summary),
+        sentences=explain_verdict(summary),
+        stories=stories_of(summary),
+        reason=reason_rows(summary),
+        background=[] if summary.verdict is ScenarioVerdict.PASSED else background_rows(summary),
         proofs=[_counterexample(each, summary) for each in summary.expectations if each.evidence],
         charts=metric_chart.charts(summary.expectations, summary.faults, scenario_events.length),
         faults=[_fault_row(fault, scenario_events) for fault in summary.faults],
@@ -195,13 +198,6 @@ def _conflict(summary: ScenarioSummary) -> Conflict | None:
     from planc_runtime.report.conflict_diagram import first_conflict
 
     return first_conflict(summary)
-
-
-def _exchanges(summary: ScenarioSummary) -> list[Row]:
-    later = (example for each in failures_of(summary) for example in each.examples)
-    shown = list(dict.fromkeys([*examples_for(summary), *later]))[: 3 * EXAMPLES]
-    rows = (row for each in shown for row in (*exchange_rows(each), Row("output", each.output)))
-    return [row for row in rows if row.text]
 
 
 def _counterexample(

@@ -1,47 +1,75 @@
-"""The account of a failure that the terminal, pytest, JUnit and the reports have in common."""
+"""The stories of a scenario as labelled rows for the HTML report, and as lines for all the rest."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
-from typing import NamedTuple
+import textwrap
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, field
+from typing import Literal, NamedTuple
 
+from planc_host.text_sanitizer import sanitize
 from planc_runtime.history.verdict import Result
-from planc_runtime.interfaces.exchange import EXAMPLES, Exchange
+from planc_runtime.history.witness import Witness
+from planc_runtime.interfaces.exchange import Exchange
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.interfaces.reply_class import in_plain_words
+from planc_runtime.results.story import Story, StoryFault
+from planc_runtime.results.story_builder import WITHOUT_SERVICE, story_of
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.result_kinds import ResultKind
 
-EVIDENCE_LINES = 12
-"""The maximum number of lines of a counterexample. The report has all of them."""
-_IN_FULL, _LISTED = 2, 6
-"""The number of failed statements that are shown with their evidence, and at all."""
+_IN_FULL, LISTED = 3, 6
+"""The number of failures that are told in full, and at all."""
+_QUOTED = 120
+"""The characters of a request or a statement that fit into two lines of a terminal."""
+_BRIEF = 48
+"""The longest statement or result that is quoted for a check without a story of its own."""
 _MIN_REPEAT = 6
 """A shorter text may occur in another one by coincidence."""
-_WITHOUT_SERVICE = frozenset(
-    {
-        ResultKind.FLOWS_STOPPED,
-        ResultKind.KEY_NEVER_FOUND,
-        ResultKind.NOT_SERVING,
-        ResultKind.WORKLOAD_REJECTED,
-        ResultKind.WORKLOAD_UNANSWERED,
-    }
+_UNBROKEN = re.compile(
+    r"`[^`]*\b(?:pip install|uv tool install|pipx inject) [^`]*`|\d (?:s|ms|µs|min)\b|\(to \S+\)"
 )
-"""The results that a routine error, such as 404 or a timeout, can explain."""
+_SUFFIXES = {Result.INCONCLUSIVE: " [inconclusive]", Result.XFAILED: " [known bug]"}
+
+Role = Literal["heading", "detail", "command"]
 
 
 class Row(NamedTuple):
-    """A line of the account. The continuation of a long text is indented to its start."""
-
     label: str
     text: str
 
-    def __str__(self) -> str:
-        return self.label + self.text.replace("\n", "\n" + " " * len(self.label))
+
+class Line(NamedTuple):
+    text: str
+    role: Role
 
 
-class CommandRow(Row):
-    """A row that is never wrapped, so that it can be copied."""
+@dataclass(slots=True)
+class Told:
+    """A story, with the results that it stands for."""
+
+    story: Story
+    rounds: list[ExpectationSummary]
+    """The results of its own statement."""
+    also: list[Story] = field(default_factory=list)
+    """The other checks that have seen the same violation."""
+
+    @property
+    def heading(self) -> str:
+        count = f"  ({len(self.rounds):,} times)" if self.rounds[1:] else ""
+        return self.story.promise + _SUFFIXES.get(self.rounds[0].result, "") + count
+
+    @property
+    def rows(self) -> list[Row]:
+        rows = story_rows(self.story)
+        for each in self.also[:_IN_FULL]:
+            promise = f" `{each.promise}`" if len(each.promise) <= _BRIEF else ""
+            measured = f": {each.measured}" if len(each.measured) <= _BRIEF else ""
+            rows.append(Row("also", f"this fails {each.line}{promise}{measured}"))
+        if more := self.also[_IN_FULL:]:
+            rows.append(Row("also", f"and {', '.join(each.line for each in more)}"))
+        return rows
 
 
 def failures_of(summary: ScenarioSummary) -> list[ExpectationSummary]:
@@ -54,153 +82,270 @@ def failures_of(summary: ScenarioSummary) -> list[ExpectationSummary]:
     return [each for result in results for each in summary.expectations if each.result is result]
 
 
-def examples_for(summary: ScenarioSummary) -> list[Exchange]:
-    """Return the exchanges that explain the first failure: its own, or errors of the load."""
-    failures = failures_of(summary)
-    if failures and failures[0].examples:
-        return failures[0].examples
-    kinds = {each.kind for each in failures[:1]} | {each.kind for each in summary.reasons}
-    later = {example.response for each in failures[:_LISTED] for example in each.examples}
-    telling = (each for each in summary.errors if kinds & _WITHOUT_SERVICE or not each.is_routine)
-    return [each for each in telling if each.response not in later][:EXAMPLES]
-
-
-def failure_rows(summary: ScenarioSummary, separator: str = "  ") -> list[Row]:
-    """Return the cause, the examples and the context. `separator` follows each location."""
-    failures, account = failures_of(summary), _Account(separator)
-    reason, _, context = summary.because.partition("\n")
-    if stated := next((e for e in failures if _is_only_repeated(summary.because, e)), None):
-        context = summary.because.partition(stated.measured)[2].partition("\n")[2]
-    elif reason:
-        account.add("", f"{summary.verdict}: {summary.because}".replace("\n", "\n  "))
-        context = ""
+def by_statement(failures: Iterable[ExpectationSummary]) -> list[list[ExpectationSummary]]:
     rounds: dict[tuple[str, str, Result], list[ExpectationSummary]] = {}
     for each in failures:
-        # One call can be the cause of several races.
-        text = each.measured if each.kind is ResultKind.RACE else each.text
+        # One call can be the cause of several races, and several nodes can exit.
+        is_distinct = each.kind in (ResultKind.RACE, ResultKind.UNEXPECTED_EXIT)
+        text = str(each.data.get("node", each.measured)) if is_distinct else each.text
         rounds.setdefault((each.line, text, each.result), []).append(each)
-    if not failures:
-        account.causes(summary.logged, examples_for(summary))
-    for place, (first, *others) in enumerate(list(rounds.values())[:_LISTED]):
-        account.statement(first, others)
-        if first.kind is ResultKind.RACE:
-            account.rows += [Row("    ", line) for line in first.evidence]
-            if (replay := first.data["replay"]) != summary.replay:
-                account.rows.append(CommandRow("    replay: ", replay))
-            continue
-        if place == 0:
-            account.causes(summary.logged, examples_for(summary))
+    return list(rounds.values())
+
+
+def stories_of(summary: ScenarioSummary) -> list[Told]:
+    """Return one story for each violation, however many checks have seen it."""
+    told: list[Told] = []
+    for rounds in by_statement(failures_of(summary)):
+        first = rounds[0]
+        # The faults and the errors of a scenario's other run are not stored.
+        faults, errors = ([], []) if first.run else (summary.faults, summary.errors)
+        story = first.story or story_of(first, faults, errors)
+        alike = (
+            e for e in told if (e.rounds[0].run, e.rounds[0].result) == (first.run, first.result)
+        )
+        if same := next((each for each in alike if story.has_cause_of(each.story)), None):
+            same.also.append(story)
         else:
-            account.causes((), first.examples)
-        if place < _IN_FULL:
-            account.evidence(first, with_logs=place == 0)
-    if len(rounds) > _LISTED:
-        account.add("", f"... and {len(rounds) - _LISTED} more, which are in the report")
-    account.rows += [Row("    ", line) for line in summary.stacks]
-    for note in _notes(summary, context):
-        account.add_new("note: ", note)
-    if summary.not_reached:
-        omitted, *rest = summary.not_reached
-        more = f", nor the {len(rest)} after it" if rest else ""
-        account.add("", f"{omitted.line}{separator}{omitted.text}  (not reached{more})")
-    return account.rows
+            told.append(Told(story, rounds))
+    return told
 
 
-def _is_only_repeated(because: str, failure: ExpectationSummary) -> bool:
-    line, measured = failure.line, failure.measured
-    starts = (f"{line}: {failure.text}: {measured}", f"{line}: {measured}")
-    return bool(measured) and because.startswith(starts)
+# --- rows ---
 
 
-def _compact(text: str) -> str:
-    """Remove what differs between the plan's spelling of a condition and the runtime's."""
-    return re.sub(r'[ "]|\.0+\b', "", text)
+def story_rows(story: Story) -> list[Row]:
+    witness = story.witness
+    rows = [Row("measured", story.measured), Row("wanted", story.wanted)]
+    if witness:
+        rows += _witness_rows(witness, story.exchanges)
+    elif story.replay:
+        rows += _race_rows(story)
+    else:
+        rows += (row for each in story.exchanges for row in exchange_rows(each, story.measured))
+    rows += (Row("fault", _fault_text(each, witness)) for each in story.faults)
+    if story.other_faults:
+        rows.append(Row("fault", f"and {story.other_faults:,} more in between"))
+    elif witness and not story.faults:
+        rows.append(Row("fault", "none had been injected"))
+    rows += (Row("found", each) for each in story.found)
+    if witness and witness.span and witness.span[0] < witness.span[1]:
+        first, last = witness.span
+        rows.append(Row("found", f"likewise for the others sent from {first:.3f} to {last:.3f} s"))
+    rows += (Row("log", each) for each in story.logs)
+    return [Row(label, in_plain_words(text)) for label, text in rows if text]
 
 
-def _notes(summary: ScenarioSummary, context: str) -> Iterator[str]:
-    yield context
-    for fault in summary.faults:
-        if fault.hold is not InjectionStatus.INSTALLED:
-            yield f"fault {fault.hold.value}: {fault.line}: {fault.name}: {fault.proof}"
-    yield from summary.describe_rollbacks()
-    yield from summary.describe_cut_replies()
+def _witness_rows(witness: Witness, exchanges: Sequence[Exchange]) -> Iterator[Row]:
+    node = f"  (to {witness.node})" if witness.node else ""
+    yield Row("request", witness.call + node)
+    yield from (Row("request", _cut(each.request, _QUOTED)) for each in exchanges)
+    if witness.answered is None:
+        yield Row("response", f"{witness.outcome}  (sent at {witness.sent:.3f} s)")
+    else:
+        took = _duration(witness.answered - witness.sent)
+        yield Row("response", f"{witness.outcome}  (at {witness.answered:.3f} s, after {took})")
 
 
-def exchange_rows(exchange: Exchange) -> tuple[Row, Row]:
+def _race_rows(story: Story) -> Iterator[Row]:
+    def lettered(label: str, texts: list[str]) -> Iterator[Row]:
+        letters = ("A: ", "B: ") if len(set(texts)) > 1 else ("A and B: " if texts[1:] else "",)
+        return (Row(label, _cut(a + b, _QUOTED)) for a, b in zip(letters, texts, strict=False))
+
+    yield from lettered("request", [each.request for each in story.exchanges])
+    yield from (Row("order", _cut(each, _QUOTED)) for each in story.order)
+    yield from lettered("response", [each.response for each in story.exchanges])
+
+
+def exchange_rows(exchange: Exchange, measured: str = "") -> Iterator[Row]:
     node = f"  (to {exchange.node})" if exchange.node else ""
     times = "" if exchange.first is None else f"  (at {exchange.first:.1f} s)"
     if exchange.count > 1:
         period = f"from {exchange.first:.1f} to {exchange.last:.1f} s"
         times = f"  ({exchange.count:,} times in the run, {period})"
-    return Row("request", exchange.request + node), Row("response", exchange.response + times)
+    if exchange.request:
+        yield Row("request", exchange.request + node)
+    # The error of a Redis or SQL call, or a timeout, is already its whole response.
+    words = exchange.response.split(" ", 2)[-1]
+    if times or len(words) <= _MIN_REPEAT or words not in measured:
+        yield Row("response", exchange.response + times)
 
 
-class _Account:
-    """Collects rows, and leaves out what an earlier row has said."""
+def _fault_text(fault: StoryFault, witness: Witness | None) -> str:
+    text = fault.text + (f" ({fault.count} times)" if fault.count > 1 else "")
+    if fault.end is None:
+        text += f" from {fault.start:.3f} s on"
+    elif fault.end - fault.start < 0.001:
+        text += f" at {fault.start:.3f} s"
+    else:
+        text += f" from {fault.start:.3f} to {fault.end:.3f} s"
+    if witness and witness.answered is not None and fault.start >= witness.answered:
+        text += f", {_duration(fault.start - witness.answered)} after the response"
+    elif witness and fault.end is not None and fault.end < witness.sent:
+        text += f", until {_duration(witness.sent - fault.end)} before the request"
+    elif witness and witness.answered is not None and fault.count == 1:
+        text += ", during the request"
+    return text + "".join(f"; {each} was the leader" for each in fault.leaders)
 
-    def __init__(self, separator: str) -> None:
-        self.rows: list[Row] = []
-        self._separator = separator
-        self._exchanges: set[tuple[str, ...]] = set()
 
-    def add(self, label: str, text: str) -> None:
-        self.rows.append(Row(label, text))
+def _duration(seconds: float) -> str:
+    return f"{seconds * 1000:.0f} ms" if seconds < 1 else f"{seconds:.1f} s"
 
-    def add_new(self, label: str, text: str) -> None:
-        if text and not self._has(text):
-            self.add(label, text)
 
-    def _has(self, text: str) -> bool:
-        return any(row.text.endswith(text) for row in self.rows)
+def _cut(text: str, width: int) -> str:
+    return text if len(text) <= width else f"{text[: width - 1]}…"
 
-    def _field(self, name: str, text: str) -> None:
-        self.add(f"    {name + ':':<10}", text)
 
-    def statement(self, failure: ExpectationSummary, others: Sequence[ExpectationSummary]) -> None:
-        result = "" if failure.result is Result.FAILED else f" [{failure.result.value}]"
-        run = f"  (in the {failure.run} run)" if failure.run else ""
-        count = f"  ({len(others) + 1:,} times)" if others else ""
-        self.add("", f"{failure.line}{self._separator}{failure.text}{result}{run}{count}")
-        for measured in list(dict.fromkeys(e.measured for e in (failure, *others)))[:EXAMPLES]:
-            self._field("measured", measured)
-        is_stated = _compact(failure.wanted) in _compact(failure.text)
-        if not is_stated and failure.kind is not ResultKind.MISSED_DEADLINE:
-            self._field("wanted", failure.wanted)
+def reason_rows(summary: ScenarioSummary) -> list[Row]:
+    """Return the error that explains why a load got no service, if no story can."""
+    if failures_of(summary) or not {each.kind for each in summary.reasons} & WITHOUT_SERVICE:
+        return []
+    errors = (row for each in summary.errors[:1] for row in exchange_rows(each))
+    return [*errors, *(Row("log", each) for each in summary.logged[:2])]
 
-    def causes(self, logged: Sequence[str], examples: Sequence[Exchange]) -> None:
-        measured = [row.text for row in self.rows[-2:] if row.label]
-        for line in logged:
-            if not self._has(line.partition(": ")[2]):
-                self._field("log", line)
-        for each in examples:
-            of_load = each.first is not None
-            key = (each.response,) if of_load else (each.response, each.request, each.node)
-            if key not in self._exchanges:
-                self._exchanges |= {key, (each.response, each.request, each.node)}
-                request, response = exchange_rows(each)
-                # The error of a Redis or SQL call, or a timeout, is already its whole response.
-                words = each.response.split(" ", 2)[-1]
-                is_said = (
-                    not of_load
-                    and len(words) > _MIN_REPEAT
-                    and any(words in text for text in measured)
-                )
-                if each.request:
-                    self._field(*request)
-                if not is_said:
-                    self._field(*response)
 
-    def evidence(self, failure: ExpectationSummary, *, with_logs: bool) -> None:
-        further = set(failure.further)
-        lines = [line for at, line in enumerate(failure.evidence) if at not in further]
-        lines = lines if len(lines) <= EVIDENCE_LINES + 1 else lines[:EVIDENCE_LINES]
-        new = [line for line in lines if not failure.measured.endswith(line.strip())]
-        # A counterexample stays whole, unless all of it has been shown.
-        if new and all(self._has(line) or line.endswith(":") for line in new):
-            return
-        self.rows += [Row("    ", line) for line in new]
-        if omitted := len(failure.evidence) - len(lines):
-            more = "1 more line is" if omitted == 1 else f"{omitted:,} more lines are"
-            self.add("    ", f"... {more} in the report")
-        if with_logs:
-            self.rows += [Row("    ", line) for line in failure.log_lines]
+def background_rows(summary: ScenarioSummary) -> list[Row]:
+    """Return the errors of the whole run, whether or not they concern a failure."""
+    examples = (example for each in failures_of(summary) for example in each.examples)
+    exchanges = list(dict.fromkeys([*examples, *summary.errors]))[: 2 * LISTED]
+    rows = [Row("log", each) for each in summary.logged]
+    for each in exchanges:
+        rows += (*exchange_rows(each), Row("output", each.output))
+    for ended in summary.exits[-LISTED:]:
+        rows.append(Row("exit", f"{ended.node} at {ended.at:.3f} s: {ended.reason or ended.cause}"))
+    rows += (Row("note", each) for each in summary.describe_rollbacks())
+    return [row for row in rows if row.text]
+
+
+# --- lines ---
+
+
+def failure_lines(
+    summary: ScenarioSummary, width: int | None = None, *, verbose: bool = False
+) -> list[Line]:
+    """Return why a scenario did not pass, and its replay command, for a terminal of some width."""
+    page = _Page(width, margin="  ")
+    page.scenario(summary, verbose=verbose)
+    if summary.replay:
+        page.add("replay: ", summary.replay, "command")
+    return page.lines
+
+
+def story_lines(story: Story, width: int | None = None) -> list[Line]:
+    """Return one story for a terminal, as while its scenario is still running."""
+    page = _Page(width, margin="  ")
+    page.heading(story.line, story.promise)
+    page.rows(story_rows(story))
+    return page.lines
+
+
+def failure_text(summary: ScenarioSummary, separator: str = "  ") -> str:
+    """Return the same lines unwrapped and without the command. `separator` follows a location."""
+    page = _Page(separator=separator)
+    page.scenario(summary, verbose=False)
+    return "\n".join(each.text for each in page.lines)
+
+
+@dataclass(slots=True)
+class _Page:
+    width: int | None = None
+    margin: str = ""
+    separator: str = "  "
+    lines: list[Line] = field(default_factory=list)
+
+    def scenario(self, summary: ScenarioSummary, *, verbose: bool) -> None:
+        told, context = stories_of(summary), ""
+        if stated := next((e for e in failures_of(summary) if _repeats(summary.because, e)), None):
+            context = summary.because.partition(stated.measured)[2].partition("\n")[2]
+        elif summary.because:
+            self.add("", f"{summary.verdict}: {summary.because}".replace("\n", "\n  "), "heading")
+        self.rows(reason_rows(summary))
+        # A scenario that planc has cut short must always say so.
+        listed = told[:LISTED] + [
+            e for e in told[LISTED:] if verbose or e.rounds[0].kind is ResultKind.KNOWN_SYMPTOM
+        ]
+        self._stories(listed, summary.replay, verbose=verbose)
+        if len(told) > len(listed):
+            self.add("", f"... and {len(told) - len(listed)} more, which are in the report")
+        for line in summary.stacks:
+            self.add("    ", line)
+        notes = (note for each in told[:_IN_FULL] for note in each.story.notes)
+        for note in dict.fromkeys(filter(None, (context, *notes, *_caveats(summary)))):
+            self.add("note: ", note)
+        if summary.not_reached:
+            omitted, *rest = summary.not_reached
+            more = f", nor the {len(rest)} after it" if rest else ""
+            self.heading(omitted.line, f"{omitted.text}  (not reached{more})")
+        if verbose:
+            self._everything_else(summary)
+
+    def _stories(self, told: Sequence[Told], replay: str, *, verbose: bool) -> None:
+        said: set[Row] = set()
+        for place, each in enumerate(told):
+            story, rows = each.story, each.rows
+            if not (verbose or story.replay):
+                rows = _shortened(rows, story, said, is_brief=place >= _IN_FULL)
+            said.update(rows)
+            self.heading(story.line, each.heading)
+            self.rows(rows)
+            if story.replay not in ("", replay):
+                self.add("    replay: ", story.replay, "command")
+
+    def _everything_else(self, summary: ScenarioSummary) -> None:
+        for each in failures_of(summary):
+            self.heading(each.line, f"all evidence of `{each.text}`")
+            for line in (each.measured, *each.evidence, *each.log_lines):
+                self.add("    ", line)
+        if rows := background_rows(summary):
+            self.add("", "in the whole run:", "heading")
+            self.rows(rows)
+
+    def heading(self, location: str, text: str) -> None:
+        self.add("", f"{location}{self.separator}{text}", "heading")
+
+    def rows(self, rows: Iterable[Row]) -> None:
+        previous = ""
+        for label, text in rows:
+            self.add(f"    {'' if label == previous else label + ':':<10}", text)
+            previous = label
+
+    def add(self, label: str, text: str, role: Role = "detail") -> None:
+        """Add a text with a hanging indent. A command is never wrapped, so it can be copied."""
+        indent = self.margin + " " * len(label)
+        for place, part in enumerate(sanitize(text).split("\n")):
+            line = (indent if place else self.margin + label) + part
+            if self.width is not None and role != "command":
+                line = wrapped(line, self.width, len(indent) + (0 if label else 4))
+            self.lines += (Line(each, role) for each in sanitize(line).split("\n"))
+
+
+def wrapped(line: str, width: int, indent: int) -> str:
+    """Wrap a line at spaces. Sanitize the result, which may have a CI command at a line's start."""
+    protected = _UNBROKEN.sub(lambda found: found[0].replace(" ", "\N{NO-BREAK SPACE}"), line)
+    return textwrap.fill(
+        protected, width, subsequent_indent=" " * indent, break_long_words=False,
+        break_on_hyphens=False, replace_whitespace=False,
+    ).replace("\N{NO-BREAK SPACE}", " ")  # fmt: skip
+
+
+def _shortened(rows: list[Row], story: Story, said: set[Row], *, is_brief: bool) -> list[Row]:
+    """Leave out each part of a story that an earlier story has told completely."""
+    parts = [{"log"}] if story.witness else [{"request", "response"}, {"fault"}, {"found"}, {"log"}]
+    if is_brief:
+        rows = [row for row in rows if row.label not in ("found", "log")]
+    for labels in parts:
+        if all(row in said for row in rows if row.label in labels):
+            rows = [row for row in rows if row.label not in labels]
+    return rows
+
+
+def _repeats(because: str, failure: ExpectationSummary) -> bool:
+    line, measured = failure.line, failure.measured
+    starts = (f"{line}: {failure.text}: {measured}", f"{line}: {measured}")
+    return bool(measured) and because.startswith(starts)
+
+
+def _caveats(summary: ScenarioSummary) -> Iterator[str]:
+    for fault in summary.faults:
+        if fault.hold is not InjectionStatus.INSTALLED:
+            yield f"fault {fault.hold.value}: {fault.line}: {fault.name}: {fault.proof}"
+    yield from summary.describe_cut_replies()

@@ -16,10 +16,12 @@ from typing import Any, Literal
 from pydantic import Field
 
 from planc_runtime.history.verdict import Concern, Result
+from planc_runtime.history.witness import Witness
 from planc_runtime.interfaces.exchange import Exchange
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.fault_caveats import cut_replies, shortfalls, spared_code
 from planc_runtime.results.json_record import Record, find_record, read_record, write_record
+from planc_runtime.results.story import Story
 from planc_vocabulary.additions import Added, describe_added
 from planc_vocabulary.format_versions import SUMMARY
 from planc_vocabulary.remarks import Routine
@@ -76,6 +78,12 @@ class ExpectationSummary(Record):
     """The run that gave this result, if it is not that of the summary."""
     known_bug: str = ""
     """The reason of the statement's `xfail`, whatever the result is."""
+    at: float | None = None
+    """The time of a result that is no pass. It is None if that is the end of the run."""
+    witness: Witness | None = None
+    """The operation that the checker has chosen for the story, if it has chosen one."""
+    story: Story | None = None
+    """Only the first failure of a statement has one. Read it with `failure_text.stories_of`."""
 
 
 def known_bugs_of(results: Iterable[ExpectationSummary]) -> str:
@@ -133,6 +141,12 @@ class FaultSummary(Record):
     """What the statement asks for and the fault did not do, such as tearing a write."""
     spared: list[str] = Field(default_factory=list)
     """The installed code and the caches that a disk fault left intact."""
+    applied: str = ""
+    """The fault with the nodes that it hit, and without its duration: "crash n2"."""
+    leaders: list[str] = Field(default_factory=list)
+    """The targets that were leaders when it began."""
+    incident: tuple[str, int] | None = None
+    """The `fault` block that injected it, and the number of faults before that block."""
 
     def describe_rollback(self) -> list[str]:
         """Return one sentence for each node on which a power cut undid changes."""

@@ -156,7 +156,7 @@ def test_a_finding_shows_its_statements_and_its_replay_passes_on_the_fix(tmp_pat
     text = "\n".join(race.evidence)
 
     assert findings(summary) == ['lost-update by api.move in "shows"']
-    assert text.index("select seats") < text.index("(held here)") < text.index("set seats")
+    assert text.index("select seats") < text.index("(held here") < text.index("set seats")
     assert "A, then B: seats = 49" in text
     assert "now:       seats = 50" in text
     report = (tmp_path / "reports/office/index.html").read_text()

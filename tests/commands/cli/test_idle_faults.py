@@ -60,7 +60,7 @@ def test_an_idle_fault_is_listed_and_a_failed_step_names_the_last_fault(
     assert "inconclusive first.plan:9 strict" in output
     assert "passed first.plan:18 allowed" in output
     assert "no effect, as allowed: `partition n1 | n2 for 1s`" in output
-    assert "the last fault was `crash n2` at first.plan:32" in output
+    assert "crash n2 from " in output
 
 
 @pytest.mark.process

@@ -101,7 +101,7 @@ def test_the_verdict_comes_first_and_the_counterexample_is_drawn(page: Any, foun
     words = first.locator("dl.sentences").inner_text()
     assert "Expected" in words
     assert "Measured" in words
-    assert "Because" in words
+    assert "Fault" in words
     assert first.locator("svg [data-operation]").count() >= 2
     assert "although client" in words
     assert first.locator("svg .culprit").count() == 1

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -12,7 +13,7 @@ from lxml import html
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.history import Operation, Result
 from planc_runtime.report import assemble
-from planc_runtime.report.property_definitions import MEANING, meaning
+from planc_runtime.results.property_definitions import MEANING, meaning
 from planc_vocabulary.operation_semantics import Meaning
 from support.histories import history, op
 
@@ -94,15 +95,13 @@ def test_a_stale_read_is_pointed_at_by_what_it_missed(page: Callable[..., Any]) 
     )
     assert "wrote x = 9" in accuser
     words = explanation(document)
-    assert words["Expected"] == (
-        "history is linearizable: each operation takes effect atomically between its call"
-        " and its response first.plan:34"
-    )
+    assert words["Expected"] == "history is linearizable first.plan:34"
+    assert words["Wanted"] == MEANING["linearizable"]
     assert words["Measured"] == (
         "client 3 read x = 7 although client 2 had written x = 9, "
         "acknowledged 220 ms before the read began"
     )
-    assert words["Because"].startswith("client 3 sent the request to n3 at 4.120 s")
+    assert words["Found"] == "client 3 read x = 7 on n3 at 4.120 s"
 
 
 def test_a_delivery_is_not_called_a_request(page: Callable[..., Any]) -> None:
@@ -114,8 +113,9 @@ def test_a_delivery_is_not_called_a_request(page: Callable[..., Any]) -> None:
     write = op(0, "publish", "k", "a", at=(2.0, 2.1), workload="w")
     deliveries = [event("delivery", at, "a") for at in (3.0, 4.0)]
     document = page("exactly-once", [event("connect", 0.0), write, *deliveries, event("end", 9.0)])
-    because = explanation(document)["Because"]
-    assert because.startswith("subscriber 1 received the message from n2 at 4.000 s")
+    words = explanation(document)
+    assert "Request" not in words
+    assert "feed(k) = a" in words["Found"]
 
 
 @pytest.mark.parametrize(
@@ -135,5 +135,5 @@ def test_a_cycle_is_a_graph_whose_arrows_name_their_keys(
     tips = document.xpath("//marker/@id")
     assert len(tips) == len(set(tips)) == 1
     assert f"url(#{tips[0]})" in document.xpath("//g[contains(@class, 'edge')]/path/@marker-end")
-    assert "T1 before T2: it " in explanation(document)["Because"]
+    assert "T1 before T2: it " in re.sub(r" \(.*?\)", "", document.xpath("string(//ol[@class='why-order'])"))
     assert "the next one" not in document.xpath("string(//ol[@class='why-order'])")

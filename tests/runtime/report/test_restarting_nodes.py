@@ -20,23 +20,10 @@ EVENTS = [
 ]
 
 
-@pytest.mark.parametrize(
-    ("at", "outcome", "state"),
-    [
-        (3, "unknown", ", which was down at that time"),
-        (3, "ok", ""),
-        (5, "unknown", ", which was restarting at that time"),
-        (5, "ok", ", which was restarting at that time"),
-    ],
-)
-def test_the_state_of_the_node_of_a_request(
-    tmp_path: Path, at: int, outcome: str, state: str
-) -> None:
+@pytest.mark.parametrize(("at", "state"), [(3, "down"), (5, "restarting")])
+def test_the_state_of_a_node(tmp_path: Path, at: int, state: str) -> None:
     lines = (json.dumps({**each, "node": "n1"}) + "\n" for each in EVENTS)
     (tmp_path / "events.jsonl").write_text("".join(lines))
     summary: Any = SimpleNamespace(duration=7.0, faults=[], nodes=[])
-    request = {"process": 4, "node": "n1", "start": at, "outcome": outcome}
 
-    text = _circumstances(request, summary, read_events(tmp_path, summary))
-
-    assert text == f"client 4 sent the request to n1 at {at}.000 s{state}; no fault was active"
+    assert read_events(tmp_path, summary).lane("n1").at(at).role == state

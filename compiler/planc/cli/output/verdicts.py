@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import textwrap
+from planc_runtime.results.summary import ScenarioVerdict
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 from pathlib import Path
@@ -14,7 +15,7 @@ from planc.execution.runner.determinism_check import Difference
 from planc.execution.runner.flake_rates import by_scenario, flake_rates
 from planc_host.system_calls.paths import relative_path
 from planc_host.text_sanitizer import sanitize
-from planc_runtime.results.failure_text import CommandRow, Row, failure_rows, failures_of
+from planc_runtime.results.failure_text import failure_lines, failures_of
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.run_remarks import once_each
 from planc_runtime.results.summary import ScenarioSummary
@@ -110,20 +111,12 @@ def show_failure(
 
     Lines are wrapped at the console's width. The command is not, so that it can be copied.
     """
-    if summary is None:
-        rows = [Row("", f"{outcome.verdict}: {outcome.because}")]
-    else:
-        known = {"verdict": outcome.verdict, "because": outcome.because}
-        rows = failure_rows(summary.model_copy(update=known))
-    for row in rows:
-        if isinstance(row, CommandRow):
-            console.print(sanitize(f"  {row}"), style="cyan", soft_wrap=True)
-            continue
-        style = None if row.label else STYLE.get(outcome.verdict)
-        indent = len(row.label) + (2 if row.label.strip() else 6)
-        print_wrapped(console, textwrap.indent(str(row), "  "), indent, style)
-    if outcome.replay:
-        console.print(f"  replay: {outcome.replay}", style="cyan", soft_wrap=True)
+    summary = summary or ScenarioSummary(plan=outcome.plan, source="", title="", test="")
+    verdict = ScenarioVerdict(outcome.verdict)
+    known = {"verdict": verdict, "because": outcome.because, "replay": outcome.replay}
+    styles = {"heading": STYLE.get(outcome.verdict), "command": "cyan"}
+    for line in failure_lines(summary.model_copy(update=known), console.width, verbose=verbose):
+        console.print(line.text, style=styles.get(line.role), soft_wrap=True)
 
 
 def suggest_recording(

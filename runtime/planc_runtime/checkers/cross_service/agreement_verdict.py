@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from planc_runtime.checkers.counterexample import counterexample_data
 from planc_runtime.checkers.cross_service.agreement import Comparison, Values
 from planc_runtime.checkers.cross_service.evidence import faults_around, operation_line
 from planc_runtime.checkers.operation_formatting import plural
+from planc_runtime.checkers.witnesses import at_edge_of_loss
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import FaultWindow, Result, Verdict
+from planc_runtime.history.witness import Witness
 from planc_runtime.plan.value_formatting import show
 from planc_vocabulary.result_kinds import UNREADABLE, ResultKind
 
@@ -68,9 +70,12 @@ def agreement_verdict(
             measured += ", except in some reads"
         measured += left_out
         lines = [line for each in failed[:_LISTED] for line in _lines(each, faults, keyed)]
-        return Verdict(Result.FAILED, measured, evidence=lines, data=_data(failed)).leading_with(
-            list(_lines(each, faults, keyed)) for each in failed
+        witness = _witness(failed, subjects)
+        verdict = Verdict(
+            Result.FAILED, measured, evidence=lines, data=_data(failed), witness=witness
         )
+        # The last line names the faults, which the story tells itself.
+        return verdict.leading_with([list(_lines(failed[0], faults, keyed))[:-1]])
     for state, reason in _DOUBTS.items():
         if found := [each for each in subjects if each.comparison.state == state]:
             scope = f"for {len(found):,} of {total}, " if keyed else ""
@@ -103,6 +108,16 @@ def agreement_verdict(
         f"if not, exclude them in the first, as in `returns without(json, {quoted})`"
     )
     return Verdict(Result.INCONCLUSIVE, measured, data=data, kind=ResultKind.FIELDS_NOT_COMPARED)
+
+
+def _witness(failed: Sequence[ComparedPart], subjects: Sequence[ComparedPart]) -> Witness | None:
+    if not (harmed := [each.operation for each in failed if each.operation]):
+        return None
+    intact = (e.operation for e in subjects if e.operation and e.comparison.state != "differs")
+    seen = max(each.since for part in failed for each in part.comparison.differences)
+    operation, witness = at_edge_of_loss(harmed, intact, seen)
+    part = next(each for each in failed if each.operation is operation)
+    return replace(witness, found=[f"at {part.comparison.read_at:.3f} s, {_results(part)}"])
 
 
 def _lines(subject: ComparedPart, faults: Sequence[FaultWindow], keyed: bool) -> Iterator[str]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import Any, get_args
 
 from planc_runtime.checkers.counterexample import counterexample_data
@@ -21,8 +22,10 @@ from planc_runtime.checkers.cross_service.remarks import SLOW_PASS
 from planc_runtime.checkers.cross_service.repeats_across_restarts import repeats_across, unspanned
 from planc_runtime.checkers.durability_coverage_check import Fault
 from planc_runtime.checkers.operation_formatting import plural, value_text
+from planc_runtime.checkers.witnesses import at_edge_of_loss, witness_of
 from planc_runtime.history.operation import Outcome
 from planc_runtime.history.verdict import FaultWindow, Result, Verdict
+from planc_runtime.history.witness import Witness
 from planc_vocabulary.result_kinds import DUPLICATED, UNREADABLE, ResultKind
 
 _FIRST = 6
@@ -48,7 +51,7 @@ def appearance_verdict(
     """
     findings = check_appearances(requests, snapshots, rule)
     if findings.violations or (findings.unexplained and rule.nothing_else):
-        return _failure(findings, rule, faults)
+        return replace(_failure(findings, rule, faults), witness=_witness(findings, requests, rule))
     if doubt := _doubt(findings, requests, snapshots, rule, faults, error):
         kind = ResultKind.CHECK if findings.required else ResultKind.VACUOUS
         cause = {UNREADABLE: True} if error and not snapshots else {}
@@ -163,6 +166,35 @@ def _failure(findings: Findings, rule: Rule, faults: Sequence[FaultWindow]) -> V
     return verdict.leading_with([each] for each in examples)
 
 
+def _witness(findings: Findings, requests: Sequence[Request], rule: Rule) -> Witness | None:
+    """Choose one operation of the first kind of violation."""
+    if not findings.violations:
+        return None
+    kind = min((each.kind for each in findings.violations), key=get_args(Kind).index)
+    pairs = [
+        (_blamed(each)[0].operation, each) for each in findings.violations if each.kind == kind
+    ]
+    operation, violation = min(pairs, key=lambda pair: pair[0].invoked)
+    harmed, seen = [each for each, _ in pairs], violation.snapshot.ended
+    if kind in ("missing", "still present"):
+        ids = {id(request) for _, each in pairs for request in each.requests}
+        intact = (
+            e.operation for e in requests if id(e) not in ids and e.acknowledged_by(rule.since)
+        )
+        operation, witness = at_edge_of_loss(harmed, intact, seen)
+        violation = next(found for each, found in pairs if each is operation)
+        if violation.last_seen is not None and not violation.count:
+            witness = replace(witness, span=None, since=violation.last_seen, until=violation.snapshot.ended)
+    else:
+        witness = replace(witness_of(operation, harmed), until=seen)
+    found = [f"{_seen(violation)} for the id {value_text(violation.requests[0].id)}"]
+    if repeats := [e.operation for e in violation.requests if e.operation is not operation]:
+        found.append(f"the request was also sent at {repeats[-1].invoked:.3f} s")
+    if findings.other_rows and not findings.found:
+        found.append(f"{_other_rows(findings)}; check that the query returns the id after `by`")
+    return replace(witness, found=found)
+
+
 def _counterexample(violations: Sequence[Violation]) -> dict[str, Any]:
     """Return the data of the report's diagram. Calls that the history omits are not part of it."""
     marks = {
@@ -188,14 +220,18 @@ def _blamed(violation: Violation) -> list[Request]:
     return [each for each in violation.requests if each.acknowledged or not is_promise][:_EXAMPLES]
 
 
-def _line(violation: Violation, faults: Sequence[FaultWindow]) -> str:
-    snapshot, requests = violation.snapshot, _blamed(violation)
+def _seen(violation: Violation) -> str:
+    snapshot = violation.snapshot
     rows = plural(violation.count, "row") if violation.count else "no row"
     seen = f"{rows}{f' on {snapshot.node}' if snapshot.node else ''} at {snapshot.ended:.3f} s"
     if violation.last_seen is not None and not violation.count:
         seen += f", but present at {violation.last_seen:.3f} s"
-    operations = "; also ".join(operation_line(each.operation, faults) for each in requests)
-    return f"{violation.kind} ({seen}): {operations}"
+    return seen
+
+
+def _line(violation: Violation, faults: Sequence[FaultWindow]) -> str:
+    operations = (operation_line(each.operation, faults) for each in _blamed(violation))
+    return f"{violation.kind} ({_seen(violation)}): {'; also '.join(operations)}"
 
 
 def _other_rows(findings: Findings) -> str:

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from planc_runtime.checkers.operation_formatting import value_text
-from planc_runtime.history.operation import Operation, Outcome
+from planc_runtime.checkers.witnesses import call_text, outcome_text
+from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import FaultWindow
 
 _NAMED_FAULTS = 3
@@ -18,19 +19,11 @@ def tolerance(within: float) -> float:
 
 def operation_line(operation: Operation, faults: Sequence[FaultWindow]) -> str:
     """Describe an operation with its times, its outcome and the faults that were active."""
-    call = f"{operation.called}({', '.join(map(value_text, operation.args))})"
+    call = call_text(operation)
     result = "" if operation.value is None else f" = {value_text(operation.value)}"
     node = f" to {operation.display_node}" if operation.display_node else ""
     end = operation.completed
-    error = f" ({operation.error})" if operation.error else ""
-    if end is None:
-        outcome = "still in flight"
-    elif operation.succeeded:
-        outcome = f"acknowledged{error} at {end:.3f} s"
-    elif operation.outcome is Outcome.FAIL:
-        outcome = f"refused{error} at {end:.3f} s"
-    else:
-        outcome = f"outcome unknown{error} at {end:.3f} s"
+    outcome = outcome_text(operation) + ("" if end is None else f" at {end:.3f} s")
     around = faults_around(operation.invoked, operation.invoked if end is None else end, faults)
     return f"{call}{result}, sent{node} at {operation.invoked:.3f} s, {outcome}; {around}"
 

@@ -28,6 +28,7 @@ from planc_runtime.checkers.operation_formatting import describe, plural
 from planc_runtime.history import Operation, Outcome, Timeline, Window
 from planc_runtime.interfaces.reply_class import OUT_OF_TIME, ReplyClass
 from planc_runtime.interfaces.unit_formatting import show
+from planc_vocabulary.result_kinds import PERIOD
 
 _WORST = 5
 
@@ -77,7 +78,9 @@ def latency(operations: Sequence[Operation], stat: str, now: float = -inf) -> Me
     low = statistic(waits, stat)
     worst = nlargest(_WORST, range(len(waits)), key=waits.__getitem__)
     evidence = [f"{show(waits[at], 's')}: {describe(operations[at])}" for at in worst]
-    found = Measurement(low, "s", len(operations), evidence)
+    due = operations[worst[0]].intended
+    data = {PERIOD: [due, due + waits[worst[0]]]}
+    found = Measurement(low, "s", len(operations), evidence, data=data)
     # Load shedding that the client declares is not served, but it is timed.
     shed = ReplyClass.SHED if any(o.served for o in operations) else None
     exact = [o.served or o.reply_class is shed for o in operations]

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from math import inf, isinf
+from typing import Any
 
 from planc_runtime.checkers.measures.hidden_outages import hidden_outages
 from planc_runtime.checkers.measures.interval_comparison import Bounds
@@ -28,6 +29,7 @@ from planc_runtime.checkers.measures.stream_outages import stream_outages
 from planc_runtime.checkers.operation_formatting import plural, seconds
 from planc_runtime.history import FaultWindow, History, Intervals, Operation, Timeline, WindowKind
 from planc_runtime.interfaces.unit_formatting import show
+from planc_vocabulary.result_kinds import PERIOD
 
 _RUN_LONGER = "let the load run longer after the last fault"
 _TOO_SPARSE = (
@@ -100,7 +102,7 @@ def recovery(
     widest = max(found, key=lambda each: each.bounds.high)
     bounds = Bounds(max(each.bounds.low for each in found), widest.bounds.high)
     lines = [_recovery_line(each) for each in found]
-    data = {"faults": len(faults)}
+    data: dict[str, Any] = {"faults": len(faults), PERIOD: [found[0].fault.start] * 2}
     measured = Measurement(
         found[0].value, "s", len(faults), lines, widest.reason, data, within=bounds
     )
@@ -220,7 +222,9 @@ def downtime(
         if o.length > GRACE
     ]
     quiet = f"no gap above {show(GRACE, 's')} over {plural(len(operations), 'operation')}"
-    found = Measurement(total, "s", len(operations), lines or [quiet])
+    longest = max(observed, key=lambda outage: outage.length, default=None)
+    data = {PERIOD: [longest.start, longest.end]} if longest else {}
+    found = Measurement(total, "s", len(operations), lines or [quiet], data=data)
     if ongoing is not None:
         return found.widened(Bounds(low, inf), _not_recovered(ongoing))
     outlasted = any(outage.end > timeline.end and outage.length > GRACE for outage in possible)
@@ -258,6 +262,6 @@ def availability_over_time(
         down,
         value=max(0.0, 1 - down.value / spans.duration),
         unit="ratio",
-        data={"downtime": down.value, "seconds": spans.duration},
+        data={**down.data, "downtime": down.value, "seconds": spans.duration},
         within=Bounds(least, most),
     )

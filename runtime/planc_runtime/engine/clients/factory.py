@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from planc_host.bundled_libraries import BUNDLED_FOLDER, STALE_REPLICAS, STAND_INS
 from planc_runtime.clients import spec as clients
+from planc_runtime.clients.exchange_text import built_text
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.clients.prepared_requests import (
@@ -39,6 +40,7 @@ from planc_runtime.plan.builtin_functions import reads_cookie, uses_tls
 from planc_runtime.plan.compiled_expr import compile_expr, compile_unguarded
 from planc_runtime.plan.compound_expr import Text
 from planc_runtime.plan.entities import Client, Operation, Service
+from planc_runtime.plan.excerpts import excerpt
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.flows import Flow
 from planc_runtime.plan.requests import (
@@ -139,6 +141,15 @@ class ClientFactory:
         if client.python is not None:
             spec = self.user_code.client(spec, client.python, folders, part, host or TESTER)
         return self.controls.intercepted(spec, client)
+
+    def request_text(self, client: Client, name: str, args: Sequence[Any]) -> str:
+        """Build a past request again. The text is empty if its arguments do not suffice."""
+        declared = client.operations.get(name)
+        if declared is None or client.over == "python":
+            return ""
+        spec = _operation(declared, self.context.scope())
+        arguments = dict(zip(spec.parameters, args, strict=False))
+        return excerpt(built_text(spec, arguments), is_request=True)
 
     def _hang_ups_of(self, client: Client) -> HangUps | None:
         if "hang_up" not in self.config.declaration.facts.faults:

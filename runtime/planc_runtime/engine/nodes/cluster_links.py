@@ -22,6 +22,16 @@ def cluster_links(topology: Topology) -> set[tuple[str, str]]:
     return topology.dependencies | seen
 
 
+def linked_clusters(topology: Topology, names: set[str]) -> set[str]:
+    """Return some clusters and all that links lead to. If no link can be known, return all."""
+    links = cluster_links(topology)
+    if not links and observed_calls(topology) is None:
+        return set(topology.clusters)
+    while more := {name for pair in links if not names.isdisjoint(pair) for name in pair} - names:
+        names = names | more
+    return names
+
+
 def lone_nodes(topology: Topology) -> list[str]:
     """Return the display names of the nodes whose data no other node can hold.
 

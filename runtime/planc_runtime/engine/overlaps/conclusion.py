@@ -83,7 +83,7 @@ class Conclusion:
         return replay_command.command(summary, options.stretch, options.allow_hosts, alarm.calls)
 
     def _verdict(self, alarm: Alarm, known: KnownHarm | None) -> Verdict:
-        calls = finding_text.columns(finding_text.side_by_side(alarm, is_whole=False))
+        telling = finding_text.side_by_side(alarm, is_whole=False)
         rows = list(finding_text.rows(alarm))
         if known is None:
             rows += ["to accept it, add to the block:", *(f"  {e}" for e in self._xfails(alarm))]
@@ -92,12 +92,13 @@ class Conclusion:
             "tables": alarm.tables,
             "replay": self._replay(alarm),
             "side_by_side": finding_text.side_by_side(alarm, is_whole=True),
+            "telling": telling,
             "rows": rows,
         }
         return Verdict(
             Result.FAILED,
             finding_text.headline(alarm),
-            evidence=[*calls, *rows],
+            evidence=[*finding_text.in_order(telling), *rows],
             data=data,
             kind=ResultKind.RACE,
             symptom=str(alarm.kind),

@@ -1,11 +1,10 @@
-"""The words for an alarm: the calls side by side, the rows, and the usual remedy."""
+"""The words for an alarm: the calls in order, the rows, and the usual remedy."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
 from decimal import Decimal
-from itertools import zip_longest
 from typing import Any
 
 from planc_runtime.checkers.operation_formatting import plural
@@ -20,7 +19,9 @@ from planc_vocabulary.overlaps import Harm
 
 _WIDTH = 74
 """What a terminal of 80 columns leaves for evidence."""
-_SHOWN_STATEMENTS, _STORED_STATEMENTS, _SHOWN_COLUMNS = 10, 200, 4
+_LINE = 61
+"""What it leaves for a statement. Only an UPDATE gets more, since its values show the harm."""
+_SHOWN_STATEMENTS, _STORED_STATEMENTS, _SHOWN_COLUMNS = 6, 200, 4
 _COLUMN_LIST = re.compile(r"(?is)(?<=^select ).{24,}?(?= from )")
 _COMMENT = re.compile(r"(?ms)^[ \t]*--[^\n]*|/\*.*?\*/")
 _QUOTING = re.compile(r"""('[^']*')|["`]\w+["`]\.|["`]""")
@@ -36,7 +37,7 @@ _REMEDIES = {
     Harm.DOUBLE_WRITE: "retry only with a unique key, because a lost COMMIT may have succeeded",
 }
 _EVENTS = {
-    Method.HOLD: "(held here)",
+    Method.HOLD: "(held here, so that the other request overtakes it)",
     Method.LOST_ANSWER: "(the connection is lost before the answer)",
     Method.CRASH: "(the service crashes here, and starts again)",
 }
@@ -124,9 +125,12 @@ def _telling(alarm: Alarm) -> list[tuple[int, SqlStatement]]:
     """Return the statements that concern the harm, or those nearest to the hold."""
     held = next((at for at, (_, each) in enumerate(alarm.order) if each is alarm.held), 0)
 
+    columns = [each.column for each in alarm.places if each.column]
+
     def rank(at: int) -> tuple[bool, bool, bool, int]:
         each = alarm.order[at][1]
-        return at != held, not mentions(each, alarm.tables), not each.changes, abs(at - held)
+        does_harm = each.changes and (not columns or mentions(each, columns))
+        return at != held, not mentions(each, alarm.tables), not does_harm, abs(at - held)
 
     chosen = (
         at
@@ -139,23 +143,17 @@ def _telling(alarm: Alarm) -> list[tuple[int, SqlStatement]]:
 def _sql(statement: SqlStatement, *, is_whole: bool) -> str:
     text = _COMMENT.sub("", statement.sql[:EXAMINED] or statement.label)
     text = _COLUMN_LIST.sub("…", " ".join(text.split()))
-    return excerpt(text if is_whole else _QUOTING.sub(r"\1", text))
+    if is_whole:
+        return excerpt(text)
+    text = excerpt(_UUID.sub(r"\1…", _QUOTING.sub(r"\1", text)))
+    return text if text.upper().startswith("UPDATE") else _cut(text, _LINE)
 
 
-def columns(lines: Sequence[Line]) -> list[str]:
-    width = _WIDTH // len(lines[0]) - 2
-    cells = ([_two_lines(each, width) for each in line] for line in lines)
-    wrapped = (part for each in cells for part in zip_longest(*each, fillvalue=""))
-    return [" | ".join(each.ljust(width) for each in part).rstrip() for part in wrapped]
-
-
-def _two_lines(text: str, width: int) -> list[str]:
-    text = _UUID.sub(r"\1…", text)
-    if len(text) <= width:
-        return [text]
-    space = text.rfind(" ", width // 2, width + 1)
-    end = space if space > 0 else width
-    return [text[:end], _cut(f"  {text[end:].lstrip()}", width)]
+def in_order(lines: Sequence[Line]) -> list[str]:
+    """Return the texts of all calls in one column."""
+    requests, *rest = lines
+    letters = ("A: ", "B: ") if len(requests) > 1 else ("",)
+    return [*requests, *(a + b for line in rest for a, b in zip(letters, line, strict=True) if b)]
 
 
 def rows(alarm: Alarm) -> Iterator[str]:
@@ -168,8 +166,11 @@ def rows(alarm: Alarm) -> Iterator[str]:
         own = (e.column for e in changed if e.column and (e.table, e.row) == place[1:3])
         names = list(dict.fromkeys(own))[:_SHOWN_COLUMNS]
         yield excerpt(f"{place.table} where {place.row}" if place.row else place.table)
+        previous = ""
         for caption, run in runs.items():
-            yield f"  {caption + ':':<11}{excerpt(_row_after(run, place, names, alarm))}"
+            row = excerpt(_row_after(run, place, names, alarm))
+            yield f"  {caption + ':':<11}{'the same' if row == previous else row}"
+            previous = row
     for reply in list(alarm.broken.values())[:1]:
         exchange = exchange_of(reply)
         yield f"from then on, {exchange.request} gets {_cut(exchange.response, _WIDTH)}"

@@ -40,7 +40,7 @@ from planc_runtime.history.verdict import Concern, Verdict
 from planc_runtime.plan.entities import Workload
 from planc_vocabulary.additions import Added
 from planc_vocabulary.recovery_exemptions import Checked
-from planc_vocabulary.result_kinds import NODE
+from planc_vocabulary.result_kinds import NODE, OPERATION
 
 _SHORTEST, _BURST, _PAUSE = 3.0, 0.5, 0.2
 
@@ -161,6 +161,7 @@ class LoadExtension:
         if suspect := problem.suspect:
             last = [each for each in asked if each.received(suspect.requests[-1])]
             verdict.data[NODE] = next((each.display_name for each in last), "")
+            verdict.data[OPERATION] = suspect.operation
             asked = last or asked
         if problem.is_silent:
             verdict.data[SILENT_NODES] = [each.display_name for each in asked]

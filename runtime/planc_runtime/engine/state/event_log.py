@@ -36,6 +36,9 @@ class EventLog:
                 "w", encoding="utf-8", errors=SURROGATE_ERRORS, newline="\n", buffering=1
             )
 
+    def now(self) -> float:
+        return self._clock()
+
     def add(self, kind: str, **fields: Any) -> None:
         """Write an event. Raises CannotRun if the file cannot be written."""
         event = {"t": round(self._clock(), 6), "kind": kind, **fields}

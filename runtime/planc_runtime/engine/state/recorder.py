@@ -250,6 +250,8 @@ class Recorder:
                 data=verdict.data,
                 examples=list(verdict.examples),
                 further=[at for at, e in enumerate(verdict.evidence) if e in further],
+                at=None if result is Result.PASSED else self._events.now(),
+                witness=verdict.witness,
             )
         )
         self.summary.remarks += [e for e in verdict.remarks if e not in self.summary.remarks]

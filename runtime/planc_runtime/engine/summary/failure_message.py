@@ -8,7 +8,7 @@ import re
 from collections.abc import Iterator
 
 from planc_host.text_sanitizer import sanitize
-from planc_runtime.results.failure_text import failure_rows, failures_of
+from planc_runtime.results.failure_text import failure_text, failures_of
 from planc_runtime.results.summary import ScenarioSummary
 
 _LOCATION_PREFIX = re.compile(r"\S+\.plan:\d+: ")
@@ -35,7 +35,7 @@ def render(summary: ScenarioSummary) -> str:
 
 
 def _lines(summary: ScenarioSummary) -> Iterator[str]:
-    lines = [str(row) for row in failure_rows(summary, ": ")] or [""]
+    lines = failure_text(summary, ": ").split("\n")
     # Editors and build servers take the location from the start of the message.
     yield _located(lines[0].removeprefix(f"{summary.verdict}: "), summary)
     yield from lines[1:]

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from math import inf
 
 from planc_runtime.checkers.log_patterns import WINDOW_MARGIN, Log
+from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.engine.clients.second_logins import SecondLogins
 from planc_runtime.engine.monitor.merged_log import LINE_TIMES, POLLED_TIMES
 from planc_runtime.engine.monitor.status_poller import Observer
@@ -37,7 +38,7 @@ from planc_runtime.interfaces.backend import (
 )
 from planc_runtime.interfaces.external_nodes import HasOtherLogs
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.results.failure_text import failure_rows
+from planc_runtime.results.failure_text import LISTED, by_statement, failure_text, failures_of
 from planc_runtime.results.summary import (
     NO_UNEXPECTED_EXIT,
     ExpectationSummary,
@@ -71,6 +72,7 @@ class ScenarioOutcome:
     observer: Observer
     inconclusive: InconclusiveReasons
     second_logins: SecondLogins
+    clients: ClientFactory
 
     def conclude(self, unreached: Sequence[Reason] = ()) -> None:
         """Complete the results and the reasons, and store the verdict with its explanation."""
@@ -98,7 +100,7 @@ class ScenarioOutcome:
         set_verdict(summary, ending, because)
         if summary.verdict is ScenarioVerdict.XFAILED:
             failed = [e for e in summary.expectations if e.result is Result.XFAILED]
-        self._explain(failed, step_failed=step_failed)
+        self._explain(failed)
 
     def _ending_of_backend(self) -> tuple[Ending, str] | None:
         """Return the ending and its text if the backend has made the results void."""
@@ -122,24 +124,23 @@ class ScenarioOutcome:
         )
         return list({(each.kind, str(each)): each for each in found}.values())
 
-    def _explain(self, failed: list[ExpectationSummary], *, step_failed: bool) -> None:
+    def _explain(self, failed: list[ExpectationSummary]) -> None:
         """Add the exits, faults, probes and log lines that help to understand the verdict."""
         summary = self.recorder.summary
-        self._mention_expected_exits()
-        self._mention_faults(step_failed=step_failed)
+        if summary.verdict in JUDGED and summary.verdict is not ScenarioVerdict.PASSED:
+            self._tell_stories(failed)
+        self._mention_idle_faults()
         self._mention_rejected_load()
         if summary.verdict is ScenarioVerdict.FAILED:
             for node in (each for each in self.topology.nodes() if each.failed_probe):
                 summary.because += f"\n{node.display_name} was not ready: {node.failed_probe}"
-        if failed and all(each.kind is ResultKind.RACE for each in failed):
-            return  # The errors in the logs are those of all the other trials.
-        if summary.verdict in JUDGED and summary.verdict is not ScenarioVerdict.PASSED:
-            self._mention_logs(failed)
 
-    def _mention_logs(self, failed: list[ExpectationSummary]) -> None:
-        """Add the errors that the nodes logged, and their log lines about each violation."""
+    def _tell_stories(self, failed: list[ExpectationSummary]) -> None:
+        """Add the story of each failure, and all that the nodes logged for the report."""
         # Imported late, because a run that passes does not need it.
         from planc_runtime.checkers.logged_errors import summarize_errors
+        from planc_runtime.engine.summary.story_details import Period, StoryDetails
+        from planc_runtime.engine.summary.violation_log_lines import lines_near
 
         summary, folder = self.recorder.summary, self.config.folder
         times = read_arrivals(folder / LINE_TIMES) or read_arrivals(folder / POLLED_TIMES)
@@ -151,25 +152,41 @@ class ScenarioOutcome:
         since = min((each.record.start for each in self.faults.all), default=ready)
         errors = self.config.errors.ranked(self._settled_at)
         got_errors = any(e.examples for e in failed) or not all(e.is_routine for e in errors)
-        summary.logged = summarize_errors(
-            logs,
-            self.config.root,
-            ready=round(ready, 6),
-            since=since,
-            healed=self._settled_at,
-            any_line=got_errors and bool(self.faults.all),
-            accepted=self.oplog.server_errors.accepted([x for e in failed for x in e.examples]),
-            unaccepted=self.oplog.server_errors.unaccepted,
-        )
-        operations, faults = (
-            self.oplog.history.operations,
-            [each.record for each in self.faults.all],
-        )
-        for failure in [each for each in failed if each.kind is not ResultKind.UNEXPECTED_EXIT][
-            :_EXPLAINED
-        ]:
-            from planc_runtime.engine.summary.violation_log_lines import lines_near
 
+        def logged_errors(some: Sequence[Log], period: Period | None) -> list[str]:
+            return summarize_errors(
+                some,
+                self.config.root,
+                ready=round(ready, 6),
+                since=since,
+                healed=self._settled_at,
+                any_line=got_errors and bool(self.faults.all),
+                accepted=self.oplog.server_errors.accepted([x for e in failed for x in e.examples]),
+                unaccepted=self.oplog.server_errors.unaccepted,
+                period=period,
+            )
+
+        faults, periods = [each.record for each in self.faults.all], []
+        details = StoryDetails(
+            self.config,
+            self.topology,
+            self.oplog,
+            self.phases,
+            self.clients,
+            faults,
+            logs,
+            logged_errors,
+        )
+        # Beside a failure, an undecided check needs no logs.
+        for first, *_ in by_statement(failed or failures_of(summary))[:LISTED]:
+            first.story = details.story(first)
+            periods.append(details.period(first, first.story))
+        self._mention_expected_exits(periods or [(0.0, inf)])
+        if failed and all(each.kind is ResultKind.RACE for each in failed):
+            return  # The errors in the logs are those of all the other trials.
+        summary.logged = logged_errors(logs, None)
+        operations = self.oplog.history.operations
+        for failure in [e for e in failed if e.kind is not ResultKind.UNEXPECTED_EXIT][:_EXPLAINED]:
             failure.log_lines = lines_near(failure, operations, logs, faults, self.phases.now())
 
     @property
@@ -189,6 +206,7 @@ class ScenarioOutcome:
                 kind=ResultKind.UNEXPECTED_EXIT,
                 symptom=exited.symptom,
                 data={NODE: exited.node},
+                at=exited.at,
                 measured=f"{exited.node} {exited.description}",
                 wanted="no node exits, unless the scenario or the service is `mortal`",
                 evidence=[f"the last lines of {exited.log}:", *exited.last]
@@ -200,26 +218,24 @@ class ScenarioOutcome:
         ]
         self.recorder.summary.expectations[:0] = exit_failures
 
-    def _mention_expected_exits(self) -> None:
-        """List the exits that the plan caused or allowed, if the scenario did not pass."""
-        summary = self.recorder.summary
-        if summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):
-            shown = "\n".join(map(str, failure_rows(summary)))
-            from planc_runtime.engine.summary.expected_exits import describe_expected_exits
+    def _mention_expected_exits(self, periods: Sequence[tuple[float, float]]) -> None:
+        """List the exits that the plan caused or allowed, if they are near a failure or final."""
+        from planc_runtime.engine.summary.expected_exits import describe_expected_exits
 
-            for text in describe_expected_exits(self.exits.all, shown):
+        summary = self.recorder.summary
+        down = {each.display_name for each in self.topology.nodes() if not each.running}
+        exits = [
+            each
+            for each in self.exits.all
+            if each.node in down or any(start <= each.at <= end for start, end in periods)
+        ]
+        if summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):
+            for text in describe_expected_exits(exits, failure_text(summary)):
                 summary.because += f"\n{text}"
 
-    def _mention_faults(self, *, step_failed: bool) -> None:
-        """Name the fault before a failed step, and the faults that the plan allows to be idle."""
-        summary, faults = self.recorder.summary, self.faults.all
-        # The line of a stack's shared recovery check does not show which fault it followed.
-        is_stack = any(node.service.compose for node in self.topology.nodes())
-        if step_failed and faults and (is_stack or len({e.record.line for e in faults}) > 1):
-            last = faults[-1].record
-            summary.because += f"\nthe last fault was `{last.name}` at {last.line}"
-            if incident := self.faults.last_incident():
-                summary.because += f", in {incident}"
+    def _mention_idle_faults(self) -> None:
+        """Name the faults that the plan allows to be idle."""
+        summary = self.recorder.summary
         if self.config.declaration.idle_faults:
             summary.idle_faults = [
                 StatementSummary(line=each.line, text=each.name)

@@ -9,15 +9,17 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from planc_runtime.checkers.log_patterns import Line, Log, lines_of
+from planc_runtime.checkers.log_patterns import WINDOW_MARGIN, Line, Log, lines_of
 from planc_runtime.engine.monitor.merged_log import fault_markers
 from planc_runtime.history import Operation
+from planc_runtime.plan.excerpts import excerpt
 from planc_runtime.results.summary import ExpectationSummary, FaultSummary
 
 SHOWN = 6
 """The maximum number of log lines, and of fault markers between them."""
 _MAX_OPERATIONS = 3
 _MAX_TERMS = 8
+_DISTINCT_DIGITS = 4
 _MAX_TERM_LENGTH = 60
 _QUOTED = re.compile(r'"([^"{}\s]{2,})"')
 
@@ -70,6 +72,21 @@ def lines_near(
         f"the log lines nearest to the violation that mention {', '.join(subject.names[:3])}:",
         *(f"{at:9.3f} s  {text}" for at, _, text in sorted(rows + markers[-SHOWN:])),
     ]
+
+
+def line_about(operation: Operation, logs: Sequence[Log]) -> str:
+    """Return the first line from the time of an operation that has all its arguments, or ""."""
+    terms = _terms(operation.args)
+    # A small number occurs in many lines by coincidence.
+    if all(term.isdecimal() and len(term) < _DISTINCT_DIGITS for term in terms):
+        return ""
+    patterns = [_pattern([term]) for term in terms]
+    end = (operation.completed or operation.invoked) + WINDOW_MARGIN
+    for line in _lines(logs):
+        is_near = line.moment is not None and operation.invoked <= line.moment <= end
+        if is_near and all(each.search(line.text) for each in patterns):
+            return f"{line.node} at {line.moment:.1f} s: {excerpt(line.text)}"
+    return ""
 
 
 def _keep(best: list[Any], entry: Any, count: int) -> None:

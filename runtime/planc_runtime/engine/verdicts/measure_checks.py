@@ -54,7 +54,7 @@ from planc_runtime.plan.expr import Binary, describe, value_of
 from planc_runtime.plan.node_targets import nodes_in
 from planc_runtime.plan.scope import Missing
 from planc_vocabulary.measures import MEASURES_BY_LABEL, METRIC
-from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.result_kinds import PERIOD, ResultKind
 
 _WORST_FIRST = (Result.FAILED, Result.INCONCLUSIVE, Result.PASSED)
 _MIN_LOAD_SECONDS = 0.5
@@ -244,7 +244,13 @@ class MeasureChecks:
         of = None if wanted.of is None else str(value_of(wanted.of, self.context.scope()))
         operations = counted(wanted.name, with_absences(self._of(wanted.on).operations), of)
         chosen, _ = sampled(wanted.name, operations, timeline, wanted.window or window or Window())
-        examples = self.errors.of_operations(chosen, timeline.healed)[:EXAMPLES]
+        failed = [each for each in chosen if not each.served]
+        if period := verdict.data.get(PERIOD):
+            start, end = period[0], period[1] + timeline.settle
+            failed = [o for o in failed if o.invoked <= end and start <= (o.completed or end)]
+        elif failed:
+            verdict.data[PERIOD] = [failed[0].invoked, failed[-1].completed or failed[-1].invoked]
+        examples = self.errors.of_operations(failed, timeline.healed)[:EXAMPLES]
         further = verdict.evidence[1 if examples else EXAMPLES :]
         return replace(verdict, examples=examples, further=further)
 
@@ -351,6 +357,7 @@ def _verdict(
         filter(None, (f"{wanted.describe()} was {measurement.text}{where}", measurement.note))
     )
     if result is Result.PASSED:
+        data.pop(PERIOD, None)
         return Verdict(result, text, requirement, (), data, remarks=measurement.remarks)
     if low < high:
         data["bounds"] = [None if isinf(bound) else bound for bound in (low, high)]

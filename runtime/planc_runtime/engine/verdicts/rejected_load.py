@@ -19,7 +19,7 @@ from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result
 from planc_runtime.history.windows import SETTLE
-from planc_runtime.interfaces.reply_class import SERVED, UNANSWERED, ReplyClass
+from planc_runtime.interfaces.reply_class import SERVED, UNANSWERED, ReplyClass, in_plain_words
 from planc_runtime.results.summary import ExpectationSummary
 
 FIRST_SUCCESS_TIMEOUT = 5.0
@@ -99,5 +99,7 @@ def _accepts_total_failure(expectation: ExpectationSummary) -> bool:
 
 def describe_errors(operations: Sequence[Operation]) -> str:
     counts = Counter((each.error or each.outcome.value)[:_MAX_QUOTED] for each in operations)
-    listed = [f"{count:,} got {error}" for error, count in counts.most_common(_MAX_LISTED)]
+    listed = [
+        f"{count:,} got {in_plain_words(error)}" for error, count in counts.most_common(_MAX_LISTED)
+    ]
     return ", ".join(listed + ["and others got other errors"] * (len(counts) > _MAX_LISTED))

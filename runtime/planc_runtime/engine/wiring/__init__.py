@@ -99,4 +99,5 @@ def _outcome(
         monitoring.observer,
         checks.inconclusive,
         requests.logins,
+        requests.client_factory,
     )

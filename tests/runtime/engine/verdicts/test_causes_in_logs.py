@@ -103,7 +103,8 @@ def test_the_verdict_and_the_logs_show_lines_around_the_fault(project: Path, bac
         "stored apple red",
         "served apple None",
     ]
-    assert lines[-1] in render(summary)
+    assert "served apple None" in render(summary)
+    assert "pineapple" not in render(summary)
     timed = next(project.glob("reports/**/timed-logs/n1.log")).read_text()
     assert ">>> fault: restart n1" in timed
     assert timed.index(">>> fault") < timed.index("served apple")

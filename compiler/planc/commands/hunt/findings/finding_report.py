@@ -6,7 +6,7 @@ import shutil
 from pathlib import Path
 
 from planc_runtime.errors import PlancError
-from planc_runtime.results.failure_text import examples_for, exchange_rows
+from planc_runtime.results.failure_text import reason_rows, stories_of
 from planc_runtime.results.summary import ScenarioSummary
 
 _NODE_DATA = "data"
@@ -16,10 +16,8 @@ def decisive_lines(run: Path | None) -> list[str]:
     """Return the logged errors and the failed request with which `planc run` explains a failure."""
     if run is None or (summary := ScenarioSummary.find(run)) is None:
         return []
-    lines = [f"log: {each}" for each in summary.logged]
-    for example in examples_for(summary)[:1]:
-        lines += (f"{name}: {text}" for name, text in exchange_rows(example) if example.request)
-    return lines
+    rows = next((each.rows for each in stories_of(summary)), reason_rows(summary))
+    return [f"{label}: {text}" for label, text in rows if label in ("log", "request", "response")]
 
 
 def render_report(run: Path | None, reports: Path, title: str, replay: str) -> Path | None:

@@ -1,0 +1,57 @@
+"""Choice of the operation that shows best when, and so by which fault, a harm was done."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+from itertools import islice, takewhile
+
+from planc_runtime.checkers.operation_formatting import value_text
+from planc_runtime.history.operation import Operation, Outcome
+from planc_runtime.history.witness import Witness
+
+_AFFECTED = 200
+_PENDING = 3.0
+"""The seconds for which the effect of an operation may be pending after a later one is safe."""
+
+
+def call_text(operation: Operation) -> str:
+    return f"{operation.called}({', '.join(map(value_text, operation.args))})"
+
+
+def outcome_text(operation: Operation) -> str:
+    error = f" ({operation.error})" if operation.error else ""
+    if operation.completed is None:
+        return "still in flight"
+    if operation.succeeded:
+        return f"acknowledged{error}"
+    return f"refused{error}" if operation.outcome is Outcome.FAIL else f"outcome unknown{error}"
+
+
+def witness_of(operation: Operation, affected: Iterable[Operation] = ()) -> Witness:
+    result = "" if operation.value is None else f" with {value_text(operation.value)}"
+    return Witness(
+        call=call_text(operation),
+        node=operation.display_node or "",
+        sent=operation.invoked,
+        answered=operation.completed,
+        outcome=outcome_text(operation) + result,
+        affected=[each.invoked for each in islice(affected, _AFFECTED)],
+    )
+
+
+def at_edge_of_loss(
+    lost: Sequence[Operation], intact: Iterable[Operation], seen: float
+) -> tuple[Operation, Witness]:
+    """Choose among the first lost operations that no intact one separates.
+
+    The first of them shows when the harm began. But if nothing earlier is intact, all data may have
+    been erased, and the last one is the nearest to that. `seen` is the time of the observation.
+    """
+    lost, times = sorted(lost, key=lambda each: each.invoked), [each.invoked for each in intact]
+    first = lost[0]
+    resumed = min((each for each in times if each > first.invoked), default=seen)
+    last = next((each for each in reversed(lost) if each.invoked <= resumed), first)
+    chosen = first if any(each < first.invoked for each in times) else last
+    span, until = (first.invoked, last.invoked), min(seen, resumed + _PENDING)
+    return chosen, replace(witness_of(chosen, lost), span=span, until=until, is_loss=True)

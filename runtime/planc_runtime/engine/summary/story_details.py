@@ -1,0 +1,147 @@
+"""The parts of a failure's story that only its run knows: the request, the onset and the logs."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
+from itertools import takewhile
+from math import inf
+
+from planc_runtime.checkers.log_patterns import WINDOW_MARGIN, Log
+from planc_runtime.checkers.witnesses import witness_of
+from planc_runtime.engine.clients.factory import ClientFactory
+from planc_runtime.engine.nodes.cluster_links import linked_clusters
+from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.run_notes import UNRECOVERED
+from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.summary.violation_log_lines import line_about
+from planc_runtime.history.operation import Operation, Outcome
+from planc_runtime.history.operation_kinds import FLOW, FLOW_PROCESS, kind_of
+from planc_runtime.history.verdict import Concern, Result
+from planc_runtime.interfaces.exchange import Exchange
+from planc_runtime.plan.entities import Client
+from planc_runtime.plan.requests import Http
+from planc_runtime.results.story import Story
+from planc_runtime.results.story_builder import period_of, story_of
+from planc_runtime.results.summary import ExpectationSummary, FaultSummary
+from planc_vocabulary.result_kinds import NODE, OPERATION, PERIOD, ResultKind
+
+_LOG_LINES = 2
+_RECENT = 5.0
+"""The seconds before a failed step or an exit in which its cause is sought."""
+_EXITS = (ResultKind.UNEXPECTED_EXIT, ResultKind.CRASH_LOOP)
+
+Period = tuple[float, float]
+
+
+@dataclass(frozen=True, slots=True)
+class StoryDetails:
+    config: ScenarioConfig
+    topology: Topology
+    oplog: OperationLog
+    phases: RunPhases
+    clients: ClientFactory
+    faults: Sequence[FaultSummary]
+    logs: Sequence[Log]
+    logged_errors: Callable[[Sequence[Log], Period], list[str]]
+
+    def story(self, failure: ExpectationSummary) -> Story:
+        name = failure.data.get(UNRECOVERED, [failure.data.get(OPERATION)])[-1]
+        errors = self.config.errors.ranked(0.0, lambda kind: kind.operation == name)
+        if name and (outage := self._last_failures(lambda each: each.called == name)):
+            first = outage[0]
+            failure.data[PERIOD] = [first.invoked, first.completed or first.invoked]
+        story = story_of(failure, self.faults, errors or self.config.errors.ranked(0.0))
+        if failure.kind is ResultKind.RACE:
+            return story  # The errors in the logs are those of all the other trials.
+        if failure.kind is ResultKind.UNEXPECTED_EXIT and (last := self._unanswered(failure)):
+            story.witness = witness_of(last)
+        if story.witness and (sent := self._sent_at(story.witness.sent, story.witness.node)):
+            if request := self._request(*sent):
+                story.exchanges = [Exchange(request, story.witness.outcome, story.witness.node)]
+            read = self._sent_at(story.witness.read_at)
+            for _, each in filter(None, (sent, read)):
+                line = line_about(each, self._logs_on_path({each.display_node or ""}))
+                story.logs += [line] if line and line not in story.logs else []
+        if failure.kind in _EXITS or "lines" in failure.data:
+            story.logs = []  # Its evidence is a part of the log.
+        else:
+            asked = {story.witness.node} if story.witness else {e.node for e in story.exchanges}
+            logged = self.logged_errors(self._logs_on_path(asked), self.period(failure, story))
+            said = "\n".join([story.measured, *story.found, *story.logs])
+            new = [each for each in logged if each.partition(": ")[2] not in said]
+            story.logs = [*new[:1], *story.logs, *new[1:]][:_LOG_LINES]
+        return story
+
+    def period(self, failure: ExpectationSummary, story: Story) -> Period:
+        """Return the time in which a log line or an exit may concern a failure."""
+        end = self.phases.now() if failure.at is None else failure.at
+        if witness := story.witness:
+            start, end = witness.sent, witness.answered or witness.sent
+        elif failure.result is Result.INCONCLUSIVE:
+            start = 0.0
+        elif failure.concern is Concern.LIVENESS or failure.kind in _EXITS:
+            start = min((each.start for each in story.faults), default=0.0)
+        else:
+            start, end = period_of(failure) or (end - _RECENT, end)
+        # The lines after the last poll have no time, so a period at the end stays open.
+        end += WINDOW_MARGIN
+        return start, inf if end >= self.phases.now() else end
+
+    def _logs_on_path(self, names: set[str]) -> list[Log]:
+        """Return the logs of the node that was asked, and of the other services linked to it."""
+        nodes = self.topology.nodes()
+        asked = {each.cluster for each in nodes if each.display_name in names}
+        others = linked_clusters(self.topology, asked) - asked
+        names = names | {each.display_name for each in nodes if each.cluster in others}
+        return [each for each in self.logs if each.node in names or not asked]
+
+    def _operations(self) -> Iterator[tuple[Client, Operation]]:
+        clients = {each.name: each.client for each in self.phases.workloads}
+        yield from ((clients[o.workload], o) for o in self.oplog.history if o.workload in clients)
+        for (client, _), calls in self.oplog.calls.items():
+            yield from ((client, each) for each in calls)
+        for called in self.oplog.call_histories.values():
+            yield from zip(called.clients, called.history, strict=False)
+
+    def _sent_at(self, moment: float | None, node: str = "") -> tuple[Client, Operation] | None:
+        """Return the operation that began at a time, unless several different ones did."""
+        found = [
+            (client, each)
+            for client, each in self._operations()
+            if each.invoked == moment and node in ("", each.display_node)
+        ]
+        found = [each for each in found if kind_of(each[1]) == FLOW] or found
+        return found[0] if len({(o.f, repr(o.args)) for _, o in found}) == 1 else None
+
+    def _request(self, client: Client, operation: Operation) -> str:
+        """Return the text of a request. Of a flow, that is the last one that is no GET."""
+        if kind_of(operation) == FLOW:
+            steps = [
+                each
+                for each in self.oplog.history
+                if each.extra.get(FLOW_PROCESS) == operation.process
+                and operation.began < each.began < operation.ended
+                and each.f in client.operations
+                and isinstance(action := client.operations[each.f].action, Http)
+                and action.method != "GET"
+            ]
+            operation = steps[-1] if steps else operation
+        return self.clients.request_text(client, operation.f, operation.args)
+
+    def _last_failures(self, concerns: Callable[[Operation], bool]) -> list[Operation]:
+        """Return those of some operations that were sent after the last one that was served."""
+        chosen = sorted((o for _, o in self._operations() if concerns(o)), key=lambda o: -o.invoked)
+        return list(takewhile(lambda each: not each.served, chosen))[::-1]
+
+    def _unanswered(self, exited: ExpectationSummary) -> Operation | None:
+        """Return the first request that a node received and did not answer before its exit."""
+        node, at = exited.data[NODE], exited.at or 0.0
+        failed = self._last_failures(
+            lambda each: each.display_node == node and at - _RECENT <= each.invoked <= at
+        )
+        # A request that an injected fault has interrupted says nothing about the exit.
+        since = max((each.start for each in self.faults if each.start <= at), default=0.0)
+        return next((o for o in failed if o.outcome is Outcome.UNKNOWN and o.invoked > since), None)

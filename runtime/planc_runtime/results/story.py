@@ -1,0 +1,54 @@
+"""The story of one failure, which the terminal, pytest, JUnit and the reports all render."""
+
+from __future__ import annotations
+
+from pydantic import Field
+
+from planc_runtime.history.witness import Witness
+from planc_runtime.interfaces.exchange import Exchange
+from planc_runtime.results.json_record import Record
+
+
+class StoryFault(Record):
+    text: str
+    """The fault with the nodes that it hit: "partition n2 | n1, n3"."""
+    start: float
+    end: float | None = None
+    """None if it was never healed."""
+    count: int = 1
+    """How often it was injected between `start` and `end`."""
+    leaders: list[str] = Field(default_factory=list)
+    destroys: bool = False
+    """Whether it can destroy data, as a crash can and a pause cannot."""
+
+
+class Story(Record):
+    line: str
+    promise: str
+    """The statement of the plan, or a promise that every scenario makes."""
+    measured: str
+    wanted: str = ""
+    """What the promise means, unless it says so itself."""
+    witness: Witness | None = None
+    exchanges: list[Exchange] = Field(default_factory=list)
+    """The request and its response. There are two if the failure is between two requests."""
+    order: list[str] = Field(default_factory=list)
+    """The database statements of overlapping requests."""
+    faults: list[StoryFault] = Field(default_factory=list)
+    other_faults: int = 0
+    """The number of further faults between the operation and what was found."""
+    found: list[str] = Field(default_factory=list)
+    logs: list[str] = Field(default_factory=list)
+    notes: list[str] = Field(default_factory=list)
+    replay: str = ""
+    """The command that repeats this failure alone, if there is one."""
+
+    def has_cause_of(self, other: Story) -> bool:
+        """Return whether both concern one operation, or are losses to the same faults."""
+        own, others = self.witness, other.witness
+        if own is None or others is None:
+            return False
+        if own.sent in others.affected or others.sent in own.affected:
+            return True
+        faults = [[each.start for each in story.faults if each.destroys] for story in (self, other)]
+        return own.is_loss and others.is_loss and bool(faults[0]) and faults[0] == faults[1]

@@ -1,0 +1,116 @@
+"""Selection of the faults that touched an operation or preceded a failure.
+
+The selection goes by time and by what a kind of fault can do. It proves no cause.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Sequence
+from itertools import takewhile
+from math import inf
+
+from planc_runtime.history.witness import Witness
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.results.story import StoryFault
+from planc_runtime.results.summary import FaultSummary
+from planc_vocabulary import faults as kinds
+
+_SHOWN = 3
+_NEAR = 1.0
+"""The seconds for which a service may still work on a request, or still suffer from a fault."""
+_BY_HARM = (
+    kinds.POWER_CUTS | kinds.DAMAGING,
+    kinds.KILLING_FAULTS | kinds.REPLACING,
+    kinds.DOWN_KINDS,
+)
+"""The faults that can destroy data: on a disk, without a warning, and in memory."""
+
+Faults = Sequence[FaultSummary]
+
+
+def disturbances(faults: Faults) -> list[FaultSummary]:
+    """Return the faults that were applied and end no other, in the order of their start."""
+    applied = (each for each in faults if each.hold is not InjectionStatus.SKIPPED)
+    return sorted((e for e in applied if e.kind not in kinds.HEALING_FAULTS), key=lambda e: e.start)
+
+
+def overlapping(faults: Faults, start: float, end: float) -> list[FaultSummary]:
+    return [each for each in faults if each.start <= end and start <= _end(each)]
+
+
+def touching(witness: Witness, faults: Faults) -> list[FaultSummary]:
+    """Return the faults during an operation, and those that may have undone it afterwards."""
+    start = witness.sent if witness.since is None else witness.since
+    end = max(start, witness.answered or witness.sent)
+    later = [each for each in faults if end < each.start <= (witness.until or end)]
+    chosen = overlapping(faults, start, end)[-_SHOWN:]
+    if witness.read_at is not None:
+        chosen += overlapping(faults, witness.read_at, witness.until or witness.read_at)[-_SHOWN:]
+    chosen += [each for each in later[:1] if each.start <= end + _NEAR]
+    if not chosen:
+        chosen += overlapping(faults, start - _NEAR, start)[-1:]
+    # A pause or a partition only lets work pile up. What loses it is the crash that follows.
+    for each in _destructive(witness, faults, later):
+        chosen += [each, *overlapping(later, each.start, each.start)[-_SHOWN:]]
+    chosen = chosen or later[-_SHOWN:] or preceding(faults, start)
+    return [each for each in faults if each in chosen]
+
+
+def _destructive(witness: Witness, faults: Faults, later: Faults) -> list[FaultSummary]:
+    """Return the next fault that can destroy data, and any that can destroy more than it."""
+    suspects = [each for each in later if _harm(each)]
+    found = suspects[:1]
+    if witness.span:
+        first, last = witness.span
+        found += [each for each in suspects if each.start >= last][:1]
+        suspects = [each for each in faults if _harm(each) and first <= each.start <= last]
+    return [*found, max([*found, *suspects], key=_harm)] if found else []
+
+
+def at_onset(faults: Faults, start: float, end: float) -> list[FaultSummary]:
+    """Return the faults under which a symptom began."""
+    return overlapping(faults, start, end)[:_SHOWN] or preceding(faults, end)
+
+
+def preceding(faults: Faults, moment: float) -> list[FaultSummary]:
+    """Return the faults that are active at a time, and the last incident or faults before it."""
+    earlier = [each for each in faults if each.start <= moment]
+    if not earlier:
+        return []
+    last = earlier[-1]
+    recent = list(takewhile(lambda each: each.incident == last.incident, reversed(earlier)))
+    chosen = recent if last.incident else recent[:_SHOWN]
+    chosen += overlapping(earlier, moment, moment)[-_SHOWN:]
+    return [each for each in earlier if each in chosen]
+
+
+def for_story(faults: Iterable[FaultSummary]) -> list[StoryFault]:
+    """Describe faults by their real nodes, and count the repetitions of each."""
+    told: dict[str, StoryFault] = {}
+    for each in faults:
+        if same := told.get(text := each.applied or _with_targets(each)):
+            same.count, same.end = same.count + 1, each.end
+            continue
+        told[text] = StoryFault(
+            text=text,
+            start=each.start,
+            end=each.end,
+            leaders=each.leaders,
+            destroys=bool(_harm(each)),
+        )
+    return list(told.values())
+
+
+def _with_targets(fault: FaultSummary) -> str:
+    """Earlier releases stored only the statement, which may have a variable for its nodes."""
+    is_named = set(fault.targets) <= set(re.findall(r"[\w.-]+", fault.name))
+    return fault.name + ("" if is_named else f" (on {', '.join(fault.targets)})")
+
+
+def _harm(fault: FaultSummary) -> int:
+    return next((len(_BY_HARM) - at for at, each in enumerate(_BY_HARM) if fault.kind in each), 0)
+
+
+def _end(fault: FaultSummary) -> float:
+    return inf if fault.end is None else fault.end
