@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
-from itertools import islice, takewhile
+from itertools import islice
 
 from planc_runtime.checkers.operation_formatting import value_text
 from planc_runtime.history.operation import Operation, Outcome

@@ -19,6 +19,7 @@ from planc_runtime.checkers.counterexample import IMPOSSIBLE
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.report.cycle_diagram import named
+from planc_runtime.results.story_faults import disturbances, touching
 from planc_runtime.results.summary import ExpectationSummary, FaultSummary, ScenarioSummary
 from planc_vocabulary.result_kinds import LOST
 from planc_vocabulary.rolled_back import describe_changes
@@ -76,6 +77,15 @@ def first_conflict(summary: ScenarioSummary) -> Conflict | None:
 
 
 def _steps(expectation: ExpectationSummary, faults: Sequence[FaultSummary]) -> list[Step]:
+    if witness := expectation.witness:
+        sent = {"start": witness.sent}
+        note = ", on ".join(filter(None, (witness.outcome, witness.node)))
+        role = Role.ACKNOWLEDGED if witness.is_loss else Role.NEUTRAL
+        return [
+            Step(role, "A client sent this", [witness.call], _at(witness.sent), note),
+            _faults(touching(witness, disturbances(faults)), sent, None),
+            Step(Role.VIOLATION, "Later, planc found this", witness.found[:1]),
+        ]
     evidence = expectation.data.get("evidence")
     if not isinstance(evidence, dict):
         return []
@@ -175,7 +185,9 @@ def _faults(
     heading = f"planc {verb} {'a fault' if len(active) == 1 else f'{len(active):,} faults'}"
     more = len(active) - len(shown)
     note = f"and {more:,} more" if more else _effect(shown)
-    return Step(Role.FAULT, heading, [fault.name for fault in shown], _at(shown[0].start), note)
+    return Step(
+        Role.FAULT, heading, [f.applied or f.name for f in shown], _at(shown[0].start), note
+    )
 
 
 def _effect(faults: Sequence[FaultSummary]) -> str:

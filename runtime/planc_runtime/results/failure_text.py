@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import re
-import textwrap
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 
 from planc_host.text_sanitizer import sanitize
+from planc_host.text_wrapping import wrapped
 from planc_runtime.history.verdict import Result
 from planc_runtime.history.witness import Witness
 from planc_runtime.interfaces.exchange import Exchange
@@ -27,9 +26,6 @@ _BRIEF = 48
 """The longest statement or result that is quoted for a check without a story of its own."""
 _MIN_REPEAT = 6
 """A shorter text may occur in another one by coincidence."""
-_UNBROKEN = re.compile(
-    r"`[^`]*\b(?:pip install|uv tool install|pipx inject) [^`]*`|\d (?:s|ms|µs|min)\b|\(to \S+\)"
-)
 _SUFFIXES = {Result.INCONCLUSIVE: " [inconclusive]", Result.XFAILED: " [known bug]"}
 
 Role = Literal["heading", "detail", "command"]
@@ -230,14 +226,6 @@ def failure_lines(
     return page.lines
 
 
-def story_lines(story: Story, width: int | None = None) -> list[Line]:
-    """Return one story for a terminal, as while its scenario is still running."""
-    page = _Page(width, margin="  ")
-    page.heading(story.line, story.promise)
-    page.rows(story_rows(story))
-    return page.lines
-
-
 def failure_text(summary: ScenarioSummary, separator: str = "  ") -> str:
     """Return the same lines unwrapped and without the command. `separator` follows a location."""
     page = _Page(separator=separator)
@@ -316,15 +304,6 @@ class _Page:
             if self.width is not None and role != "command":
                 line = wrapped(line, self.width, len(indent) + (0 if label else 4))
             self.lines += (Line(each, role) for each in sanitize(line).split("\n"))
-
-
-def wrapped(line: str, width: int, indent: int) -> str:
-    """Wrap a line at spaces. Sanitize the result, which may have a CI command at a line's start."""
-    protected = _UNBROKEN.sub(lambda found: found[0].replace(" ", "\N{NO-BREAK SPACE}"), line)
-    return textwrap.fill(
-        protected, width, subsequent_indent=" " * indent, break_long_words=False,
-        break_on_hyphens=False, replace_whitespace=False,
-    ).replace("\N{NO-BREAK SPACE}", " ")  # fmt: skip
 
 
 def _shortened(rows: list[Row], story: Story, said: set[Row], *, is_brief: bool) -> list[Row]:

@@ -7,11 +7,11 @@ what only a run knows in `engine.summary.story_details`.
 from __future__ import annotations
 
 import re
-from planc_runtime.history.operation_kinds import SUBSCRIBERS
 from collections.abc import Mapping, Sequence
 from math import inf
 from typing import Any
 
+from planc_runtime.history.operation_kinds import SUBSCRIBERS
 from planc_runtime.history.verdict import Result
 from planc_runtime.history.witness import Witness
 from planc_runtime.interfaces.exchange import Exchange

@@ -115,7 +115,7 @@ def test_a_delivery_is_not_called_a_request(page: Callable[..., Any]) -> None:
     document = page("exactly-once", [event("connect", 0.0), write, *deliveries, event("end", 9.0)])
     words = explanation(document)
     assert "Request" not in words
-    assert "feed(k) = a" in words["Found"]
+    assert words["Found"] == "subscriber 1 of k received 2 copies of a"
 
 
 @pytest.mark.parametrize(
@@ -135,5 +135,7 @@ def test_a_cycle_is_a_graph_whose_arrows_name_their_keys(
     tips = document.xpath("//marker/@id")
     assert len(tips) == len(set(tips)) == 1
     assert f"url(#{tips[0]})" in document.xpath("//g[contains(@class, 'edge')]/path/@marker-end")
-    assert "T1 before T2: it " in re.sub(r" \(.*?\)", "", document.xpath("string(//ol[@class='why-order'])"))
+    assert "T1 before T2: it " in re.sub(
+        r" \(.*?\)", "", document.xpath("string(//ol[@class='why-order'])")
+    )
     assert "the next one" not in document.xpath("string(//ol[@class='why-order'])")

@@ -10,7 +10,6 @@ from typing import Any
 import pytest
 
 from planc_runtime.report.node_role_timeline import read_events
-from planc_runtime.report.verdict_explanation import _circumstances
 
 EVENTS = [
     {"kind": "node", "state": "running", "t": 1},

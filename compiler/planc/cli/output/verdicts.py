@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import textwrap
-from planc_runtime.results.summary import ScenarioVerdict
 from collections.abc import Iterator, Sequence
 from itertools import groupby
 from pathlib import Path
@@ -18,7 +16,7 @@ from planc_host.text_sanitizer import sanitize
 from planc_runtime.results.failure_text import failure_lines, failures_of
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.run_remarks import once_each
-from planc_runtime.results.summary import ScenarioSummary
+from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.results.verdict_rule import Result
 from planc_vocabulary.result_kinds import UNREADABLE, ResultKind
 

@@ -184,7 +184,9 @@ def _witness(findings: Findings, requests: Sequence[Request], rule: Rule) -> Wit
         operation, witness = at_edge_of_loss(harmed, intact, seen)
         violation = next(found for each, found in pairs if each is operation)
         if violation.last_seen is not None and not violation.count:
-            witness = replace(witness, span=None, since=violation.last_seen, until=violation.snapshot.ended)
+            witness = replace(
+                witness, span=None, since=violation.last_seen, until=violation.snapshot.ended
+            )
     else:
         witness = replace(witness_of(operation, harmed), until=seen)
     found = [f"{_seen(violation)} for the id {value_text(violation.requests[0].id)}"]

@@ -10,7 +10,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from math import inf, isinf
-from typing import Any
 
 from planc_runtime.checkers.measures.hidden_outages import hidden_outages
 from planc_runtime.checkers.measures.interval_comparison import Bounds
@@ -102,7 +101,8 @@ def recovery(
     widest = max(found, key=lambda each: each.bounds.high)
     bounds = Bounds(max(each.bounds.low for each in found), widest.bounds.high)
     lines = [_recovery_line(each) for each in found]
-    data: dict[str, Any] = {"faults": len(faults), PERIOD: [found[0].fault.start] * 2}
+    began, longest = found[0].fault.start, found[0].worst
+    data = {"faults": len(faults), PERIOD: [began, longest.end if longest else began]}
     measured = Measurement(
         found[0].value, "s", len(faults), lines, widest.reason, data, within=bounds
     )

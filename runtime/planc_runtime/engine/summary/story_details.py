@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from itertools import takewhile
 from math import inf
 
-from planc_runtime.checkers.log_patterns import WINDOW_MARGIN, Log
+from planc_runtime.checkers.log_patterns import WINDOW_MARGIN, Log, lines_of
 from planc_runtime.checkers.witnesses import witness_of
 from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.engine.nodes.cluster_links import linked_clusters
@@ -28,7 +29,7 @@ from planc_runtime.results.story_builder import period_of, story_of
 from planc_runtime.results.summary import ExpectationSummary, FaultSummary
 from planc_vocabulary.result_kinds import NODE, OPERATION, PERIOD, ResultKind
 
-_LOG_LINES = 2
+_LOG_LINES, _INNERMOST = 2, 3
 _RECENT = 5.0
 """The seconds before a failed step or an exit in which its cause is sought."""
 _EXITS = (ResultKind.UNEXPECTED_EXIT, ResultKind.CRASH_LOOP)
@@ -65,6 +66,10 @@ class StoryDetails:
             for _, each in filter(None, (sent, read)):
                 line = line_about(each, self._logs_on_path({each.display_node or ""}))
                 story.logs += [line] if line and line not in story.logs else []
+            if read and not self.faults:
+                story.notes += self._role_of(read[1].display_node)
+        if failure.kind in _EXITS:
+            story.found = self._end_of_log(failure)
         if failure.kind in _EXITS or "lines" in failure.data:
             story.logs = []  # Its evidence is a part of the log.
         else:
@@ -89,6 +94,24 @@ class StoryDetails:
         # The lines after the last poll have no time, so a period at the end stays open.
         end += WINDOW_MARGIN
         return start, inf if end >= self.phases.now() else end
+
+    def _end_of_log(self, exited: ExpectationSummary) -> list[str]:
+        """Return the end of a log without old lines, and without a traceback's outer frames."""
+        heading, *lines = exited.evidence
+        since, is_old = (exited.at or 0.0) - _RECENT, {}
+        for log in (each for each in self.logs if each.node == exited.data[NODE]):
+            with suppress(OSError):
+                quoted = (each for each in lines_of(log) if each.text in lines)
+                is_old = {e.text: e.moment is not None and e.moment < since for e in quoted}
+        lines = [each for each in lines if not is_old.get(each)]
+        if lines and lines[-1].strip() in exited.measured:
+            lines = lines[-_INNERMOST:]
+        return [heading, *lines] if lines else []
+
+    def _role_of(self, name: str | None) -> list[str]:
+        """Without a fault, a read from a follower is the usual cause of an old value."""
+        nodes = (each for each in self.topology.nodes() if each.display_name == name)
+        return [f"{name} was last seen as {each.last_role}" for each in nodes if each.last_role]
 
     def _logs_on_path(self, names: set[str]) -> list[Log]:
         """Return the logs of the node that was asked, and of the other services linked to it."""

@@ -124,8 +124,9 @@ def test_a_failure_shows_line_measured_wanted_evidence_and_replay(
         "failed: not linearizable",
         "first.plan:34  expect history is linearizable",
         "measured: 4 operations have no order",
-        "operation 0",
+        "wanted:   each operation takes effect atomically between its call and its response",
     ]
+    assert lines[4] == "found:    operation 0"
     assert "... 8 more lines are in the report" in lines
     assert "first.plan:40  expect recovery < 3s  (not reached)" in lines
     assert lines[-1] == f"replay: {failed.replay}"

@@ -1,0 +1,116 @@
+"""Each kind of failure names its own operation and fault, and nothing of an earlier outage."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from planc_runtime.report.plain_text import describe
+from planc_runtime.results.failure_text import failure_lines, failure_text, stories_of
+from planc_runtime.results.summary import ScenarioVerdict
+from support.running import ran
+
+NODE = """import asyncio, json
+
+async def main(node):
+    file, loop = node.data / "values", asyncio.get_running_loop()
+    is_restarted, began, poisoned = file.exists(), loop.time(), asyncio.Event()
+    values = json.loads(file.read_text()) if is_restarted else {}
+
+    def answer(verb, key="", value=""):
+        if not is_restarted and 0.5 < loop.time() - began < 1:
+            print("ERROR an unrelated outage")
+            return "error"
+        if verb == "pay" and is_restarted:
+            print("ERROR the ledger is closed")
+            return "error"
+        if verb == "pay":
+            file.write_text("{}")
+        if verb == "set":
+            values[key] = value
+            loop.call_later(0.5, file.write_text, json.dumps(values))
+        return values.get(key, "") if verb == "get" else "ok"
+
+    async def serve(reader, writer):
+        while words := (await reader.readline()).decode().split():
+            if words == ["get", "poison"]:
+                poisoned.set()
+                await asyncio.sleep(9)
+            writer.write(f"{answer(*words)}\\n".encode())
+
+    await asyncio.start_server(serve, node.address, node.ports["tcp"])
+    await poisoned.wait()
+    raise ValueError("poisoned")
+"""
+PLAN = """plan "Stories"
+service s {
+  python "node:main"
+  ports  tcp 7000
+  ready  tcp on tcp within 20s
+}
+client kv over tcp on port tcp {
+  write(key, value) line "set {key} {value}" fails when reply == "error"
+  read(key)         line "get {key}" returns reply fails when reply == "error"
+  place(value)      line "set {value} {value}" fails when reply == "error"
+  rows(id)          line "get {id}" returns [reply]
+  pay()             line "pay" unknown when reply == "error"
+}
+cluster one { nodes 1 of s }
+workload load on one {
+  client  kv
+  clients 2
+  rate    10/s
+  mix     MIX
+}
+fault busy_crash(victim) {
+  pause victim for 300ms
+  wait 100ms
+  crash victim for 1s
+}
+scenario "it fails" {
+  stress off
+  run load for 7s {
+    at 1s slow links of n1 by 5ms for 200ms
+    at 4s busy_crash(n1)
+  }
+  CHECKS
+}
+"""
+APPEARS = "expect every acknowledged kv.place appears {} once in call kv.rows(value) within 1s\n"
+WRITES = "write 100%\nkeys 200 uniform"
+CASES = {
+    "missing": ("place 100%", APPEARS.format("exactly") + APPEARS.format("at least"), "set 1000"),
+    "lost": (WRITES, "expect no acknowledged write is lost", "set load-"),
+    "deadline": (WRITES, "eventually within 2s call kv.pay()", "the ledger is closed"),
+    "recovery": ("pay 100%", "expect n1.running", "the ledger is closed"),
+    "measure": (WRITES, "expect recovery after each fault < 500ms", "set load-"),
+    "exit": (
+        WRITES,
+        'let r = call kv.read("poison")\nexpect r.outcome != "ok"\nwait 1s',
+        "get poison",
+    ),
+}
+
+
+@pytest.mark.parametrize("case", CASES)
+def test_one_story(case: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    mix, checks, quoted = CASES[case]
+    (tmp_path / "plans").mkdir()
+    (tmp_path / "plans/node.py").write_text(NODE)
+    (tmp_path / "planc.yaml").touch()
+    monkeypatch.chdir(tmp_path)
+
+    [summary] = ran(tmp_path, PLAN.replace("MIX", mix).replace("CHECKS", checks), "sim")
+
+    [told], text = stories_of(summary), failure_text(summary)
+    assert told.story.faults[-1].text == "crash n1"
+    assert quoted in text
+    for noise in ("unrelated", "slow links", "victim", "the plan calls"):
+        assert noise not in text
+    assert case == "exit" or len(failure_lines(summary, 80)) <= 16
+    assert text in describe(summary)
+    assert "response: error" in str(failure_lines(summary, verbose=True))
+
+    summary.verdict, summary.because, summary.expectations = ScenarioVerdict.INTERRUPTED, "^C", []
+    assert failure_text(summary) == "interrupted: ^C"
