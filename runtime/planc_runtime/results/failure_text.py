@@ -60,9 +60,9 @@ class Told:
     def rows(self) -> list[Row]:
         rows = story_rows(self.story)
         for each in self.also[:_IN_FULL]:
-            promise = f" `{each.promise}`" if len(each.promise) <= _BRIEF else ""
+            promise = f"  {each.promise}\n" if len(each.promise) <= _BRIEF else " "
             measured = f": {each.measured}" if len(each.measured) <= _BRIEF else ""
-            rows.append(Row("also", f"this fails {each.line}{promise}{measured}"))
+            rows.append(Row("also", f"{each.line}{promise}fails with it{measured}"))
         if more := self.also[_IN_FULL:]:
             rows.append(Row("also", f"and {', '.join(each.line for each in more)}"))
         return rows

@@ -184,7 +184,11 @@ def test_availability_over_time_is_the_share_of_time_that_is_no_downtime() -> No
     available = measured("availability over time", operations)
     assert available.value == pytest.approx(1 - 2.31 / 10)
     assert available.evidence == ["nothing was served from 5.200 to 7.510 s"]
-    assert available.data == {"downtime": pytest.approx(2.31), "seconds": 10}
+    assert available.data == {
+        "period": pytest.approx([5.2, 7.51]),
+        "downtime": pytest.approx(2.31),
+        "seconds": 10,
+    }
 
 
 def test_a_thousand_refusals_in_one_second_count_as_one_second() -> None:
