@@ -16,7 +16,7 @@ from tests.commands.init.recorded_shop import Shop
 from tests.commands.init.test_init_command import planc, require_sandbox
 from tests.commands.init.test_learning import DOOR, Person, basic, learned, sender
 
-from planc.commands.init.learning import learner, offers, replay, write_trials
+from planc.commands.init.learning import fitting, learner, offers, replay, write_trials
 from planc.commands.init.learning.acknowledgements import acknowledgement_of, is_accepted
 from planc.commands.init.learning.binding import script_of
 from planc.commands.init.learning.credentials import Credentials
@@ -41,6 +41,7 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(write_trials, "_QUIET_SECONDS", 0)
     monkeypatch.setattr(replay, "_QUEUED_SECONDS", 0)
+    monkeypatch.setattr(fitting, "_EFFECT_SECONDS", 0)
     monkeypatch.setattr(learner, "_BURST", 10)
     Path("compose.yaml").write_text("services: {web: {image: x}}\n")
 
@@ -69,7 +70,9 @@ def club_plan(style: str, club: Club, *, logs_in: bool = True, use=use) -> Stack
         one.conclude()
         return one
 
-    shared = concluded(learner.Learner(person.exchanges, sender(club), lambda: frozenset, []))
+    shared = concluded(
+        learner.Learner(person.exchanges, sender(club), lambda: frozenset, [], stores=stores)
+    )
     lessons = [shared.lesson, concluded(shared.with_own_accounts()).lesson]
     return StackPlan(load_stack(".", ["compose.yaml"]), StackFacts(True, lessons))
 
@@ -151,7 +154,11 @@ def script_for(body: object, answer: Answer):
         ('{"ret": "ok"}', '{"ret": "no", "why": "down"}', 'json.ret != "ok"'),
         ('{"data": {"add": {"id": N}}}', '{"data": {"add": null}}', "json.data.add.id == none"),
         ('[{"result": N}]', '[{"error": "down"}]', "json[0].result == none"),
-        ('{"rc": 0, "row": N}', '{"rc": 9, "row": null}', "json.rc != 0 or json.row == none"),
+        (
+            '{"rc": 0, "row": N}',
+            '{"rc": 9, "row": null}',
+            "code >= 300 or json.rc != 0 or json.row == none",
+        ),
         ("{}", '{"fehler": "down"}', 'code != 200 or "{{}}" in text == false'),
     ],
 )

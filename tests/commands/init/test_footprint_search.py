@@ -63,3 +63,24 @@ def test_which_keys_count(
 
     assert [each.description.split()[-1] for each in found.marks] == expected
     assert len(found.left_out) == len(early + late) - len(expected)
+
+
+@pytest.mark.parametrize(
+    ("copies", "expected"), [(["feed", "search"], set()), (["ledger"], {"ledger"})]
+)
+def test_a_text_of_its_own_counts_and_widely_spread_copies_do_not(
+    copies: list[str], expected: set[str]
+) -> None:
+    store = Described("db")
+    texts = {"pages": "tea", **dict.fromkeys(copies, "tea"), "contents": "leaf"}
+    rows = (
+        Row(Table(store.serial, "", name, key=("id",)), {"id": index, "text": f"{text}{number}"})
+        for name, text in texts.items()
+        for index, number in enumerate(NUMBERS)
+    )
+    before, after = (Snapshot(NUMBERS, each, {store.serial: True}) for each in ([], rows))
+
+    search = FootprintSearch({store.serial: store}, before, [after], after, set())
+
+    marks = search.footprint(Replays(NUMBERS)).marks
+    assert {each.description.split()[-1] for each in marks} == {"pages", "contents", *expected}

@@ -48,7 +48,7 @@ def test_the_writes_share_their_records() -> None:
         "let card_id = create_card(board_id, unique_number())",
         "get_card(board_id, card_id)",
         "update_card(board_id, card_id, unique_number())",
-        "delete_card(board_id, card_id, none)",
+        'delete_card(board_id, card_id, "not sent")',
     ]
 
 

@@ -217,6 +217,7 @@ def record(learned: str, broken: str = "\0") -> str:
         record_again(SimpleNamespace(root=root, run=run), project, lambda _: None)
         write(project.replaced)
         reports.append("\n".join(project.report))
+        assert project.has_broken_lines == ("does not work" in reports[-1])
         states.append(saved())
     assert states[0] == states[1]
     return reports[0]

@@ -9,16 +9,18 @@ from tests.commands.init.task_board import Board
 from tests.commands.init.test_complete_learning import OpenDatabase, project
 from tests.commands.init.test_learning import DOOR, Person, sender
 
-from planc.commands.init.learning.acknowledgements import is_accepted
+from planc.commands.init.learning.acknowledgements import acknowledgement_of, is_accepted
 from planc.commands.init.learning.binding import script_of
 from planc.commands.init.learning.credentials import Credentials
 from planc.commands.init.learning.learner import Learner
 from planc.commands.init.learning.offers import Page
 from planc.commands.init.learning.steps import Script, Unique
 from planc.commands.init.learning.stores.system_stores import SystemStores
+from planc.commands.init.printing.request_printer import doubt
 from planc.commands.init.printing.stack_plan import StackPlan
 from planc.commands.init.recording.exchanges import Answer, Exchange, SentRequest
 from planc.commands.init.starting.stack_facts import StackFacts
+from planc.syntax.printer import printed
 from planc_formats.compose.loader import load_stack
 
 __all__ = ["project"]
@@ -32,7 +34,7 @@ def learned(use, kind: type[Board] = Board, *, has_database: bool = True):
     use(person)
     if has_database:
         stores._add("board", OpenDatabase(board.database), None, None)
-    learner = Learner(person.exchanges, sender(board), lambda: frozenset, [])
+    learner = Learner(person.exchanges, sender(board), lambda: frozenset, [], stores=stores)
     learner.prepare(stores, has_worker=False)
     learner.send(is_held=False)
     learner.conclude()
@@ -174,3 +176,29 @@ def test_an_id_of_any_name_from_the_same_route_precedes_that_of_another_record()
     )
 
     assert script.steps[2].needs == {1}
+
+
+def test_the_fields_of_the_second_form_with_one_action_are_read_from_that_form() -> None:
+    form = '<form class="{}" action="/notes/7"><input name="token" value="{}">{}</form>'
+    page = form.format("drop", "a1b2c3d4e5f6", "")
+    page += form.format("edit", "f6e5d4c3b2a1", 'Dig it <input name="was_open" value="1">')
+    script = bound(
+        ("POST /notes", '{"title": "Dig it"}', '{"id": 7}'),
+        ("GET /notes/7", "", page),
+        ("PUT /notes/7", '{"token": "f6e5d4c3b2a1", "was_open": "1"}', "{}"),
+    )
+
+    other = Page(Answer(200, (), page.replace("Dig it", "")))
+    values = [other.read(each.origin.source, {}) for each in script.steps[2].body_slots]
+    assert values == ["f6e5d4c3b2a1", "1"]
+
+
+def test_a_redirect_to_the_login_below_the_records_acknowledges_nothing() -> None:
+    script = bound(("POST /users", '{"name": "Ann"}', ""))
+    pages = [Page(Answer(302, (("location", f"/users/{each}"),))) for each in (1, 2)]
+
+    guard = printed(doubt(script.steps[0], acknowledgement_of(script, script.steps[0], pages)))
+
+    pattern = guard.split('"')[-2]
+    assert re.search(pattern, "http://localhost:8000/users/3")
+    assert not re.search(pattern, "http://localhost:8000/users/sign_in?next=3")

@@ -22,7 +22,7 @@ from planc.commands.init.starting.service.start_options import StartOptions, var
 from planc.commands.init.starting.service.wiring import suggested
 from planc.commands.init.starting.stack_session import NotObserved
 from planc.errors import UsageError
-from planc.exit_status import CANNOT_RUN, CLEAN
+from planc.exit_status import CANNOT_RUN, CLEAN, FINDINGS
 from planc.project.host_capabilities import HostCapabilities
 
 _SANDBOX = "sandbox"
@@ -99,7 +99,7 @@ def init_service(folder: Path, options: StartOptions, given: Namespace) -> int:
         print(f"note: {more}")
     is_default = project.config.backend == BACKEND
     suggest_runs(folder, "" if is_default else f" {shlex.quote(project.plan_path)} --on {BACKEND}")
-    return CLEAN
+    return FINDINGS if project.has_broken_lines else CLEAN
 
 
 def _other_options(root: Path, options: StartOptions) -> str:

@@ -27,7 +27,7 @@ from planc.commands.init.starting.service.proposal import proposal_for
 from planc.commands.init.starting.stack_session import NotObserved, StackSessions, naming_drivers
 from planc.diagnostics.render import render
 from planc.errors import UsageError
-from planc.exit_status import CANNOT_RUN, CLEAN
+from planc.exit_status import CANNOT_RUN, CLEAN, FINDINGS
 from planc.project.host_capabilities import HostCapabilities, missing_on_engine
 
 
@@ -84,7 +84,7 @@ def init_stack(folder: Path, compose_files: Sequence[str], again: str, given: Na
     if offer:
         print(f"\n{offer}; to test your service without containers:")
         print(f"  {command_route.command_line(folder, proposal, given)}")
-    return CLEAN
+    return FINDINGS if project.has_broken_lines else CLEAN
 
 
 def _obstacle(root: Path, project: StackProject, remedies: Sequence[str]) -> str:

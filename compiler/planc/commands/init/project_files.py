@@ -75,6 +75,8 @@ class StackProject:
     """The secrets that this library takes from the environment."""
     replaced: dict[str, str] = field(default_factory=dict)
     """The files that are written even if they exist."""
+    has_broken_lines: bool = False
+    """Whether a line of the updated plan fails without faults."""
     report: list[str] = field(default_factory=list)
     """What a recording has changed in the plan that exists."""
 

@@ -70,6 +70,7 @@ class _Update:
         changed = {path: text for path, text in texts.items() if text != self._existing[path]}
         report = [*_changes(merge)] if changed else [f"{self._files.plan} is unchanged"]
         self._project.report = [*report, *_warnings(plan, trial)]
+        self._project.has_broken_lines = bool(trial.failures)
         self._project.replaced |= {**changed, self._files.sums: str(merge.checksums)}
 
     def _merged(self, failing: Collection[OperationName]) -> tuple[PlanMerge, dict[str, str]]:

@@ -100,7 +100,8 @@ def _redirect(step: Step, pages: Sequence[Page]) -> Acknowledgement:
     count = len(list(itertools.takewhile(bool, is_same)))
     is_whole = all(len(each) == count for each in paths)
     start = "/".join(paths[0][:count]) + "/" * (not is_whole and count > 0)
-    return Acknowledgement(pages[0].status, start, is_whole)
+    has_digit = all(any(re.search(r"^\d+$|\d{7}", e) for e in each[count:]) for each in paths)
+    return Acknowledgement(pages[0].status, start, is_whole, has_digit=has_digit)
 
 
 def _signs(step: Step, bodies: Sequence[Any], place: Place) -> Iterator[State]:
@@ -132,7 +133,8 @@ def _signs(step: Step, bodies: Sequence[Any], place: Place) -> Iterator[State]:
         inner = (*place, results[0])
         yield from list(_signs(step, columns[results[0]], inner)) or [State(inner, None)]
     elif not words:
-        others = [each for each in columns if each not in codes]
+        # An empty message beside a code adds nothing to it.
+        others = [e for e in columns if e not in codes and not (codes and same.get(e) == "")]
         yield from (State((*place, each), None) for each in (varying or others)[:1])
 
 

@@ -20,7 +20,16 @@ from planc.commands.init.learning.bodies import CONTENT_TYPES, decoded
 from planc.commands.init.learning.credentials import LONG, PASSWORD, SECRET, Credentials
 from planc.commands.init.learning.embedded_values import Embedded, split_document
 from planc.commands.init.learning.lessons import Lesson
-from planc.commands.init.learning.nouns import CHOICE, ID, VERBS, field_noun, path_noun, path_words
+from planc.commands.init.learning.nouns import (
+    CHOICE,
+    ID,
+    USER,
+    VERBS,
+    field_noun,
+    path_noun,
+    path_words,
+    short_name,
+)
 from planc.commands.init.learning.offers import Page
 from planc.commands.init.learning.origins import EarlierSteps, Use
 from planc.commands.init.learning.query_routes import routing_fields
@@ -60,7 +69,11 @@ _OWN_HEADERS = re.compile(
     r"|postman-token|purpose"
 )
 """Headers that a browser or the plan's client adds by itself."""
-_USER = re.compile("(?i)user|login|name|mail|ident|^id$")
+_WITH_ID = re.compile(
+    r'(|\S*/|(?:\{"\w+": ?)*\{"\w*[iI]d": ?"?)(\d+|[\w-]{16,})'
+    r'(/?|[.:][a-zA-Z]+|"?(?:, ?"\w+": ?(?:\d{1,3}|null|true|false))*\}+)'
+)
+"""An id in a link, before an extension, or in the JSON of a query."""
 _REPEATED = (307, 308)
 _MAX_STEPS = 2000
 
@@ -132,6 +145,10 @@ class _Binder:
             index, door, request.method, segments, [], {}, body.encoding, None, answer, name
         )
         step.body = self._values(body.values, "body", is_body=True)
+        if step.operation:
+            # Only the body has shown what its ids are about.
+            self._use = replace(self._use, noun=step.noun)
+            step.body = self._values(body.values, "body", is_body=True)
         if isinstance(step.body, dict) and {"jsonrpc", "id"} <= step.body.keys():
             step.body["id"] = 1  # It names the request, and no record.
         if has_query:
@@ -183,7 +200,7 @@ class _Binder:
             if isinstance(slot.options[0], Unique):
                 slot.options = [Fixed(slot.recorded)]
             # A page may have filled in the user, and a route may be called like one.
-            if _USER.search(slot.name) and not CHOICE.fullmatch(slot.name):
+            if USER.search(slot.name) and not CHOICE.fullmatch(slot.name):
                 slot.is_choice = False
 
     def _find_sign_ups(self) -> None:
@@ -202,7 +219,7 @@ class _Binder:
             own = {each.origin for each in step.slots}
             for slot in step.slots:
                 secret = self._credentials.found.get(slot.recorded)
-                is_copy = secret in own and not _USER.search(slot.name)
+                is_copy = secret in own and not USER.search(slot.name)
                 if (
                     secret
                     and (is_copy or len(secret.recorded) >= LONG)
@@ -228,7 +245,7 @@ class _Binder:
             elif value and value not in VERBS and prefix not in self._literal_paths:
                 typed = self._earlier.typed(use)
                 options += [Repeat(typed[1])] if typed else []
-                options += self._earlier.given(use, self._script.sign_ups)
+                options += self._earlier.given(use, self._script.sign_ups) or self._in_path(use)
             if is_key and not options and isinstance(found[-1], str):
                 options += [Unique(self._index, shape_of(value) or INTEGER)]
             if options or self._credentials.is_secret("", value):
@@ -259,7 +276,7 @@ class _Binder:
 
     def _giver_noun(self, options: Sequence[Origin | Repeat]) -> str:
         givers = (self._script.steps[each.step] for each in options if isinstance(each, Given))
-        return next((path_noun(each.path) for each in givers), "")
+        return next((each.noun for each in givers), "")
 
     def _values(self, value: Any, name: str, *, is_body: bool = False) -> Any:
         match value:
@@ -300,7 +317,7 @@ class _Binder:
         return Slot("id", name, [*given, Fixed(name)]) if is_value else name
 
     def _field(self, name: str, value: str | int, *, is_typed: bool) -> Slot:
-        short, is_id = re.sub(r".*\[(\w+)\]", r"\1", name), bool(ID.fullmatch(name))
+        short, is_id = short_name(name), bool(ID.fullmatch(name))
         noun = field_noun(short) or self._use.noun
         if noun == "parent":
             noun, is_id = self._use.noun, True
@@ -311,9 +328,9 @@ class _Binder:
         is_password = use.is_secret and bool(PASSWORD.search(name))
         options: list[Origin | Repeat] = []
         options += [] if is_password else self._earlier.given(use, self._script.sign_ups)
-        options += [] if options else self._in_path(use.value)
+        options += [] if options else self._in_path(use)
         if not use.is_secret and (typed := self._earlier.typed(use)):
-            is_reference = is_id or not is_typed or noun == path_noun(typed[0].path)
+            is_reference = is_id or not is_typed or noun == typed[0].noun
             options.insert(0 if is_reference else len(options), Repeat(typed[1]))
         shape = shape_of(value) if isinstance(value, str) else None
         options.append(self._as_recorded(name, value))
@@ -340,10 +357,12 @@ class _Binder:
             options.insert(0 if is_chosen else len(options), Unique(self._index, INTEGER))
         return Slot(name, value, options, is_choice and is_plain(use.value))
 
-    def _in_path(self, text: str) -> list[Given]:
-        if not (parts := re.fullmatch(r"(\S*/)(\d+)(/?)", text)):
+    def _in_path(self, whole: Use) -> list[Given]:
+        if not (parts := _WITH_ID.fullmatch(whole.value)) or parts[2] == whole.value:
             return []
-        use = Use(parts[2], "id", path_noun(parts[1].split("/")), is_id=True)
+        field = re.search(r'(\w+)": ?"?$', parts[1])
+        noun = field_noun(field[1]) if field else path_noun(parts[1].split("/"))
+        use = Use(parts[2], "id", noun or whole.noun, is_id=True)
         return [
             Given(each.step, InPath(parts[1], each.source, parts[3]))
             for each in self._earlier.given(use, self._script.sign_ups)
@@ -357,7 +376,7 @@ class _Binder:
     def _settle_texts(self, step: Step) -> None:
         """Keep the texts that a change leaves as they were. Without a text, vary a number."""
         needed = (self._script.steps[each] for each in self._script.closure(step.needs))
-        same = [each for each in needed if path_noun(each.path) == path_noun(step.path)]
+        same = [each for each in needed if each.noun == step.noun]
         earlier = {slot for each in same for slot in each.slots}
         for slot in step.body_slots:
             for each in slot.options:
@@ -366,6 +385,11 @@ class _Binder:
         fields = [*step.body_slots, *(each for _, each in step.query)]
         if not any(isinstance(each.options[0], Unique) for each in fields) and not step.is_read:
             numbers = [e for e in step.body_slots if isinstance(e.options[0], Fixed)]
+            if self._script.records(step):
+                # A made-up id would name nothing, and the record's own text identifies the write.
+                numbers = [e for e in numbers if not ID.fullmatch(short_name(e.name))]
+            if any(not each.is_read for each in same):
+                numbers = [e for e in numbers if str(e.recorded) not in ("0", "1")]  # Switches.
             numbers.sort(key=lambda each: (each.name != "id", bool(ID.fullmatch(each.name))))
             varied = ((e, o) for e in numbers for o in e.options if isinstance(o, Unique))
             if first := next(varied, None):

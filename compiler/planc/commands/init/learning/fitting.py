@@ -5,16 +5,18 @@ from __future__ import annotations
 import itertools
 import re
 import time
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import ExitStack
 from dataclasses import replace
 from functools import partial
 
 from planc.commands.init.learning.concealment import Concealment
 from planc.commands.init.learning.credentials import LONG, PASSWORD, SECRET
+from planc.commands.init.learning.effects import Effects
 from planc.commands.init.learning.missing_origins import propose_missing_origins, spare_headers
-from planc.commands.init.learning.nouns import path_noun
-from planc.commands.init.learning.replay import Refusal, Replayer
+from planc.commands.init.learning.nouns import ID, USER, short_name
+from planc.commands.init.learning.offers import Page
+from planc.commands.init.learning.replay import Refusal, Replayer, Visit
 from planc.commands.init.learning.shapes import is_opaque, is_plain
 from planc.commands.init.learning.sign_ups import sign_up
 from planc.commands.init.learning.steps import (
@@ -28,6 +30,7 @@ from planc.commands.init.learning.steps import (
     Slot,
     Step,
     Unique,
+    anchor_of,
     as_constant,
     slots_of,
 )
@@ -35,6 +38,7 @@ from planc.commands.init.recording.survey.request_templates import DISRUPTIVE
 
 MAX_WRITES = 30
 _MAX_ATTEMPTS, _MAX_SECONDS = 35, 300.0
+_MAX_EFFECT_ATTEMPTS, _EFFECT_SECONDS = 10, 1.0
 _WORD = re.compile(r"[A-Za-z_/+-]+")
 _Change = Callable[[ExitStack], object]
 """Changes a script, and registers how to undo that."""
@@ -46,11 +50,14 @@ class Fitter:
     There is no `concealment` for requests that planc has guessed, whose values are its own.
     """
 
-    def __init__(self, replayer: Replayer, concealment: Concealment | None) -> None:
-        self._concealment = concealment
+    def __init__(
+        self, replayer: Replayer, concealment: Concealment | None, effects: Effects | None
+    ) -> None:
+        self._concealment, self._effects = concealment, effects
         self._replayer, self._script = replayer, replayer.script
         self._deadline = time.monotonic() + _MAX_SECONDS
         self._outcomes: dict[int, bool] = {}
+        self._unused: dict[tuple[int, ...], Visit] = {}
         self.writes: list[Step] = []
         """The writes that succeed each time, and that leave a trace which can be sought."""
         self.left_out: list[tuple[Step, str]] = []
@@ -63,6 +70,7 @@ class Fitter:
         for step in (
             each for each in script.steps if not each.is_read or each.index in script.account
         ):
+            self._keep_login_name(step)
             if step.index in script.account:
                 self._open(step, own_passwords=own_passwords)
             elif step.index in script.repeats:
@@ -71,7 +79,7 @@ class Fitter:
                 self.left_out.append((step, "it may end the session or empty the database"))
             elif self._changes_account(step):
                 self.left_out.append((step, "it may change the account"))
-            elif not step.has_number and script.subject(step) is None and not self._is_needed(step):
+            elif not self._may_be_traced(step):
                 self.left_out.append((step, "it sends no text, and names no recorded record"))
             elif len(self.writes) >= MAX_WRITES or time.monotonic() > self._deadline:
                 self.left_out.append((step, "one recording adds only so much; record it by itself"))
@@ -124,8 +132,26 @@ class Fitter:
             return {each for each in others if not self._outcomes.get(each.index)}
         return {each for each in others if _is_disruptive(each) or self._changes_account(each)}
 
-    def _is_needed(self, step: Step) -> bool:
+    def _may_be_traced(self, step: Step) -> bool:
+        if step.has_number or self._script.records(step):
+            return True
+        # A record may be created empty, and get its text from an update.
+        if texts := [each for each in self._earlier_changes(step) if each.has_number]:
+            step.after = {*step.after, texts[0].index}
+            return True
         return any(step.index in each.needs for each in self._script.steps[step.index :])
+
+    def _keep_login_name(self, step: Step) -> None:
+        """The edit of a seeded user's profile must not vary the name with which it logs in."""
+        script = self._script
+        if script.created or step.index in script.account:
+            return
+        logins = (slot for each in script.account for slot in script.steps[each].body_slots)
+        names = {(each.name, each.recorded): each for each in logins if USER.search(each.name)}
+        typed = [each for each in step.body_slots if isinstance(each.options[0], Unique)]
+        same = [each for each in typed if (each.name, each.recorded) in names]
+        for slot in same if same != typed else ():
+            slot.choose(Repeat(names[slot.name, slot.recorded]))
 
     def _changes_account(self, step: Step) -> bool:
         script = self._script
@@ -213,8 +239,8 @@ class Fitter:
             if step.index in script.visits and script.has_own_accounts:
                 script.begin_visit(step)
             for _ in range(2):
-                visit = replayer.session.copy()
-                if refusal := replayer.run(visit, [*script.prerequisites(step), step.index]):
+                visit, refusal = self._replay(step)
+                if refusal:
                     return refusal
                 succeeded.append((visit, {each: each.options for each in step.slots}))
             return None
@@ -226,8 +252,11 @@ class Fitter:
             for slot, option in fixed:
                 is_tried = len(fixed) == 1 and replayer.denials == denials
                 self._vary_again(step, slot, [] if is_tried else [option], attempt)
-            for slot, proposed in ids.items():
+            for slot in ids:
                 self._prefer_new_id(slot, attempt)
+            if self._effects and step.answer.status != 202 and step.index not in script.logins:
+                self._seek_effect(step, self._effects, attempt)
+            for slot, proposed in ids.items():
                 self._share_id(slot, proposed)
             return True
         if succeeded and script.subject(step) is None and not script.has_own_accounts:
@@ -244,12 +273,92 @@ class Fitter:
         self.left_out.append((step, refusal_text))
         return False
 
+    def _replay(self, step: Step) -> tuple[Visit, Refusal | None]:
+        """Send a step with all that it needs. The records of a refused attempt serve the next."""
+        script, flow = self._script, (*self._script.prerequisites(step), step.index)
+        visit = self._unused.pop(flow, None)
+        sent = [
+            e
+            for e in flow
+            if not visit or e == step.index or (e in step.needs and script.steps[e].is_read)
+        ]
+        visit = visit or self._replayer.session.copy()
+        refusal = self._replayer.run(visit, sent)
+        # A denial may have ended the session, and a server error may have changed the records.
+        if (
+            refusal
+            and refusal.step is step
+            and refusal.page
+            and not (refusal.is_denial or step.index in script.visits)
+        ):
+            self._unused |= {flow: visit} if 0 < refusal.page.status < 500 else {}
+        return visit, refusal
+
+    def _seek_effect(
+        self, step: Step, effects: Effects, attempt: Callable[[], Refusal | None]
+    ) -> None:
+        """If an accepted write does nothing to its records, keep the first variant that does."""
+        if step.has_number and not self._is_stored(step, effects, attempt):
+            return
+        variants: list[Sequence[_Change]] = [
+            [partial(slot.try_out, option)]
+            for slot in step.slots
+            for option in slot.options[1:]
+            if self._is_other_record(slot, option)
+        ]
+        if not step.has_number:
+            variants[:0] = ([partial(_precede, step, e.index)] for e in self._earlier_changes(step))
+
+        def changes_record(patience: float = 0.0) -> bool | None:
+            found = effects.changed_records(step, patience)
+            step.record = max(found) if found and not step.has_number else None
+            return None if found is None else bool(found)
+
+        has_choice = variants or (self._script.records(step)[1:] and not step.has_number)
+        if has_choice and changes_record(_EFFECT_SECONDS) is False:
+            _keep_first(variants, lambda: changes_record() and attempt() is None)
+
+    def _is_other_record(self, slot: Slot, option: Origin | Repeat) -> bool:
+        """Return whether a small id may as well be that of the record of another write."""
+        if not (isinstance(option, Given) and isinstance(chosen := slot.origin, Given)):
+            return False
+        if not str(slot.recorded).isdigit() or option.step in self._script.once:
+            return False
+        if anchor_of(chosen) is not None:
+            return anchor_of(option) not in (None, anchor_of(chosen))
+        return not any(self._script.steps[each.step].is_read for each in (option, chosen))
+
+    def _is_stored(
+        self, step: Step, effects: Effects, attempt: Callable[[], Refusal | None]
+    ) -> bool:
+        """Return whether the unique values of a write are stored, after giving up ignored ones."""
+        if (is_stored := effects.is_stored(step)) is not False:
+            return bool(is_stored)
+        time.sleep(_EFFECT_SECONDS)
+        if effects.is_stored(step):
+            return True
+        variants: list[Sequence[_Change]] = []
+        if Page(step.answer).json is None:
+            variants += self._changes(step, Refusal(step, None))
+        typed = [each for each in step.slots if isinstance(each.options[0], Unique)]
+        as_recorded = [partial(_as_recorded, each) for each in typed]
+        return _keep_first(
+            variants, lambda: attempt() is None and effects.is_stored(step)
+        ) or _keep_first([as_recorded], lambda: effects.changed_records(step) and attempt() is None)
+
+    def _earlier_changes(self, step: Step) -> list[Step]:
+        """Return the changes of its record that a step may undo or continue, likeliest first."""
+        script, needed = self._script, self._script.prerequisites(step)
+        earlier = (e for e in reversed(script.steps[: step.index]) if self._outcomes.get(e.index))
+        found = [e for e in earlier if e.index not in needed and script.share_record(step, e)]
+        return sorted(found, key=lambda each: (each.has_number, each.route != step.route))[:4]
+
     def _is_new_id(self, slot: Slot, option: object) -> bool:
         """Return whether a part of a path comes from the write that creates such a record."""
         if not isinstance(option, Given) or option.step in self._script.once:
             return False
         giver = self._script.steps[option.step]
-        return giver.has_number and path_noun(giver.path) == slot.name
+        return giver.has_number and giver.noun == slot.name
 
     def _prefer_new_id(self, slot: Slot, attempt: Callable[[], Refusal | None]) -> None:
         """All ids are 1 in a fresh system. One that never changes may be that of the owner."""
@@ -296,6 +405,8 @@ class Fitter:
         if first is None:
             return None
         propose_missing_origins(self._replayer, step)
+        if (first := self._supply(step, first, attempt)) is None:
+            return None
         refusal: Refusal | None = first
         for changes in itertools.islice(self._changes(step, first), _MAX_ATTEMPTS):
             with ExitStack() as undo:
@@ -318,12 +429,26 @@ class Fitter:
         is_other = first.page is not None and first.page.status != last
         return replace(first, limited=last) if last == 429 or (last >= 500 and is_other) else first
 
+    def _supply(
+        self, step: Step, refusal: Refusal | None, attempt: Callable[[], Refusal | None]
+    ) -> Refusal | None:
+        """Give each field that its page has lacked another origin. A form may have several."""
+        for slot in step.body_slots:
+            is_id = ID.fullmatch(short_name(slot.name))
+            options = [e for e in slot.options[1:] if isinstance(e, Given | Fixed) and not is_id]
+            while options and refusal and refusal.missing is slot:
+                slot.choose(options.pop(0))
+                refusal = attempt()
+        return refusal
+
     def _changes(self, step: Step, refusal: Refusal) -> Iterator[Sequence[_Change]]:
         """Yield the ways to change a refused step, with the likeliest first."""
         script = self._script
         reads = [script.steps[e] for e in script.prerequisites(step) if script.steps[e].is_read]
         slots = [each for one in (step, *reads) for each in one.slots]
         typed = [each for each in step.slots if isinstance(each.options[0], Unique)]
+        if refusal.missing and refusal.missing in step.slots:
+            typed = []  # The step was not sent, so its texts are not the cause.
         complaint = refusal.page.text[:2000] if refusal.page and refusal.page.json else ""
         named = [each for each in typed if each.name in complaint]
         others = [(each, option) for each in slots for option in each.options[1:]]
@@ -355,6 +480,11 @@ class Fitter:
             yield shapes
             if words:
                 yield [*shapes, *(partial(_as_recorded, each) for each in words)]
+        yield from (
+            [partial(_precede, step, each.index)]
+            for each in self._earlier_changes(step)
+            if not (each.has_number or typed)
+        )
         if not (refusal.missing or _is_locked(refusal)):
             yield from (*bindings, *headers[:1])
         yield from ([partial(_precede, step, each)] for each in self._neighbours(step))
@@ -362,7 +492,9 @@ class Fitter:
             yield [partial(_precede, step, each) for each in skipped]
             yield []  # They may have succeeded only the first time.
         for slot, option in others:
-            if isinstance(option, Unique) or (slot not in typed and isinstance(option, Fixed)):
+            if isinstance(option, Unique) or (
+                isinstance(option, Fixed) and not isinstance(slot.options[0], Unique)
+            ):
                 yield [partial(slot.try_out, option)]
         if typed:
             yield [partial(_as_recorded, each) for each in typed]
@@ -412,6 +544,17 @@ class Fitter:
                     is_default = isinstance(given.source, FormField) or len(text) < LONG
                     slot.is_choice |= is_default and is_plain(text)
             step.path = [as_constant(each) for each in step.path]
+
+
+def _keep_first(variants: Iterable[Sequence[_Change]], works: Callable[[], object]) -> bool:
+    for changes in itertools.islice(variants, _MAX_EFFECT_ATTEMPTS):
+        with ExitStack() as undo:
+            for each in changes:
+                each(undo)
+            if works():
+                undo.pop_all()
+                return True
+    return False
 
 
 def _passwords(step: Step) -> list[Credential]:

@@ -9,6 +9,7 @@ from functools import partial
 from planc.commands.init.learning.binding import script_of
 from planc.commands.init.learning.concealment import Concealment
 from planc.commands.init.learning.credentials import Credentials, occurs_in
+from planc.commands.init.learning.effects import Effects
 from planc.commands.init.learning.fitting import Fitter
 from planc.commands.init.learning.lessons import Lesson, ReadBack, Write
 from planc.commands.init.learning.offers import Page
@@ -19,6 +20,7 @@ from planc.commands.init.learning.own_accounts import (
 )
 from planc.commands.init.learning.read_back_lists import (
     find_listing,
+    find_single_record,
     is_creation,
     listing_of_change,
 )
@@ -75,10 +77,13 @@ class Learner:
         *,
         is_guessed: bool = False,
         shared: Learner | None = None,
+        stores: SystemStores | None = None,
     ) -> None:
         variables = {} if variables is None else variables
         self._shared = shared
-        self._again = partial(Learner, exchanges, send, reach, [], variables, shared=self)
+        self._again = partial(
+            Learner, exchanges, send, reach, [], variables, shared=self, stores=stores
+        )
         self._left_out: dict[int, str] = {}
 
         def fitted(
@@ -88,7 +93,8 @@ class Learner:
             script = script_of(exchanges, notes, credentials, shared.lesson if shared else None)
             replayer = Replayer(script, send)
             concealment = None if is_guessed else Concealment(replayer.script, credentials)
-            fitter = Fitter(replayer, concealment)
+            effects = Effects(replayer, stores) if stores and not is_guessed else None
+            fitter = Fitter(replayer, concealment, effects)
             if shared:
                 fitter.fit_with_own_accounts(wanted_writes(shared.lesson))
             else:
@@ -176,7 +182,9 @@ class Learner:
 
     def _find_writing_links(self) -> None:
         self._stores.snapshot(self._replayer.used)  # The first write may have created the database.
-        links = WritingLinks(self._replayer, self._stores, self._fitter.writes)
+        links = WritingLinks(
+            self._replayer, Effects(self._replayer, self._stores), self._fitter.writes
+        )
         for step in links.find():
             self._fitter.fit_link(step)
             self._reaches[step.index] = self._reached_by(step)
@@ -205,6 +213,9 @@ class Learner:
                 later = numbers.get(created.number_of, [])
                 sent = [*visits, visit]
                 write.listing = listing_of_change(self._replayer, created, step, sent, later)
+            if not write.is_checked and lesson.is_recorded and not self._shared:
+                reads = [self._script.steps[each] for each in lesson.reads]
+                write.listing = find_single_record(self._replayer, step, reads)
             write.reaches = self._reaches[step.index] or frozenset()
             # A quota may be used up by now, or a new record no longer on the first page.
             if refusal := refusals.get(step.index) or refusal:
@@ -219,6 +230,7 @@ class Learner:
                 if places := write.footprint.left_out:
                     reason = f"it shows only in {'; '.join(places)}"
                 left_out.append((step, reason))
+        self._forget_searched_lists()
         if lesson.is_recorded:
             lesson.preparations = self._fitter.spare([each.step for each in lesson.writes])
         if self._stores.databases:
@@ -242,6 +254,15 @@ class Learner:
         if self._shared:
             hand_over(self._shared.lesson, lesson)
         (self._shared or self)._explain(reasons, lesson.writes)
+
+    def _forget_searched_lists(self) -> None:
+        """A list that has become the search for one record shows no others."""
+        lesson, script = self.lesson, self._script
+        for index in [each for each in lesson.reads if script.prerequisites(script.steps[each])]:
+            del lesson.reads[index]
+        for write in lesson.writes:
+            if write.listing and write.listing.step.index not in lesson.reads:
+                write.listing = None
 
     def _explain(self, reasons: dict[int, str], writes: Sequence[Write]) -> None:
         """Name each write that neither lesson checks, with the latest reason."""

@@ -64,6 +64,8 @@ class Listing:
     has_room: bool = False
     """Whether it does so at least on a fresh system."""
     pages: Pages | None = None
+    is_single: bool = False
+    """Whether it has one record, which each write overwrites."""
 
     @property
     def is_probed(self) -> bool:
@@ -83,6 +85,8 @@ class Acknowledgement:
     """The fields of the JSON."""
     phrase: str = ""
     """A part of the text."""
+    has_digit: bool = False
+    """Whether the rest of each redirect's path has a digit, which `/users/sign_in` lacks."""
 
 
 @dataclass(eq=False)
@@ -99,7 +103,13 @@ class Write:
 
     @property
     def is_checked(self) -> bool:
-        return bool(self.footprint.marks or self.reads or (self.listing and self.listing.is_whole))
+        is_listed = self.listing and (self.listing.is_whole or self.listing.is_single)
+        return bool(self.footprint.marks or self.reads or is_listed)
+
+    @property
+    def overwrites(self) -> bool:
+        """Whether each replay replaces the previous one, so that no load may send it."""
+        return bool(self.listing and self.listing.is_single)
 
     @property
     def is_late(self) -> bool:

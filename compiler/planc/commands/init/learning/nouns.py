@@ -13,6 +13,7 @@ ID = re.compile(
     r"|(?!([a-z]*(pa|val)|gr|vo|hybr|andro|sol|liqu|b|k)id)[a-z]+ids?)(\[\])?"
 )
 """The names of ids, such as `pageid`, but not words such as `paid`."""
+USER = re.compile("(?i)user|login|name|mail|ident|^id$")
 CHOICE = re.compile(
     r"(?i)([\w-]*(status|state|type|kind|role|mode|action|method|op|operation_?name|phase|stage|format"
     r"|priority|visibility|currency|lang(uage)?|locale|zone|submit|commit|next))\]?"
@@ -30,6 +31,11 @@ _ID_SUFFIX = re.compile(r"_?(id|pk|uuid|key|slug)s?$")
 def snake_case(text: str) -> str:
     words = re.sub(r"([a-z0-9])([A-Z])", r"\1_\2", text).lower()
     return "_".join(re.findall("[a-z][a-z0-9]*", words))
+
+
+def short_name(name: str) -> str:
+    """Return `list_id` for `task[list_id]`."""
+    return re.sub(r".*\[(\w+)\]", r"\1", name)
 
 
 def field_noun(name: str) -> str:

@@ -45,6 +45,7 @@ _NAMED_VALUE = re.compile(r"""name=["']?([\w\[\]-]+)["']? value=["']?$""")
 _ASSIGNMENT = re.compile(r"""([=:(]\s*|[=:(,\[]\s*["'`])$""")
 _TOKEN_GROUP = r"([\w.~+/=:|$!*@-]+)"
 _ACTION = re.compile(r"""(?i)<form\b[^>]*?\s(action=["']?[^\s"'>?]*.)""")
+_FORM_NAME = re.compile(r"""(?i)\s((?:id|name|class)=["'][^"'>]+.)""")
 _SUFFIX = re.compile(r"/[a-z_]+(?![\w-])")
 """An action after an id, such as `/edit`. A slug differs between records."""
 
@@ -195,7 +196,8 @@ class Page:
         if not self._may_have(value):
             return
         if self.json is not None:
-            yield from list(self._json_offers(value, anchors)) or self._token_offers(value)
+            found_in = list(self._json_offers(value, anchors)) or list(self._own_link(value, lead))
+            yield from found_in or self._token_offers(value)
         elif self.text:
             yield from self._field_offers(value, name)
             yield from self._token_offers(value)
@@ -204,11 +206,23 @@ class Page:
             others = () if links else self._text_offers(value, anchors, field=name)
             yield from (replace(each, is_certain=each.is_certain and not lead) for each in others)
 
+    def _own_link(self, value: str, lead: str) -> Iterator[Offer]:
+        """Yield the end of a record's link, as in `{"url": ".../notes/7/"}` or `"notes/7"`."""
+        source = TextPart(_escaped(lead[1:]) + r"([\w-]+)", is_escaped=True)
+        places = (at for text, e in self._places.items() if lead[1:] in text for at, _ in e)
+        is_single = lead.strip("/").isidentifier() and all(int not in map(type, e) for e in places)
+        if is_single and self.read(source, {}) == value:
+            yield Offer(source, "id", frozenset({path_noun(lead.split("/"))}), depth=4)
+
     def _field_offers(self, value: str, name: str) -> Iterator[Offer]:
         text = self.text
         # Each form may have a token of its own. A form with an id is that of a record.
         actions = dict.fromkeys(_ACTION.findall(text)) if len(value) >= _TOKEN else ()
         forms = ["", *(f"(?si){_loose(each)}.*?</form" for each in actions)]
+        # The forms that edit and delete a record may have one action.
+        tags = re.findall(r"(?i)<form\b[^>]*", text) if len(value) >= _TOKEN else ()
+        marks = dict.fromkeys(_loose(each) for tag in tags for each in _FORM_NAME.findall(tag))
+        forms += (f"(?si)<form[^>]* {each}.*?</form" for each in marks)
         for each in dict.fromkeys([name, *_names_near(text, value)]):
             if each not in text or (value.isdigit() and _is_selection(text, each)):
                 continue
@@ -262,6 +276,8 @@ class Page:
             if not nouns and type(found) is int and self._is_envelope:
                 nouns = frozenset({self._noun})
             rows = [at for at, key in enumerate(place) if isinstance(key, int)]
+            if place[:3] == (0, "result", "data"):
+                del rows[0]  # A batch of tRPC is no list of records.
             row = json.dumps(part_at(self.json, place[: rows[0] + 1])) if rows else ""
             # Under load, the position of a new record in a list is not that of the recording.
             if in_row := [each for each in anchors if each.text in row and not each.is_update]:

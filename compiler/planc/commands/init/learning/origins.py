@@ -11,7 +11,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
-from planc.commands.init.learning.nouns import ID, VERBS, field_noun, path_noun, path_words
+from planc.commands.init.learning.nouns import ID, VERBS, field_noun, path_words
 from planc.commands.init.learning.offers import Anchor, Offer, Page
 from planc.commands.init.learning.steps import (
     Fixed,
@@ -65,7 +65,7 @@ class EarlierSteps:
         self._typed: dict[str, list[tuple[Step, Slot]]] = {}
 
     def add(self, step: Step, *, is_account: bool) -> None:
-        noun, words = path_noun(step.path), path_words(step.path)
+        noun, words = step.noun, path_words(step.path)
         is_update = "update" in map(VERBS.get, words[-1:]) or step.method == "PATCH"
         is_update |= isinstance(step.path[-1], Slot) and _is_bound(step.path[-1])
         self._steps.append((step, Page(step.answer, noun)))
@@ -84,7 +84,7 @@ class EarlierSteps:
     def typed(self, use: Use) -> tuple[Step, Slot] | None:
         """Return where the same text was typed last, if possible for the same kind of record."""
         found = self._typed.get(use.value, [])
-        return max(reversed(found), key=lambda e: path_noun(e[0].path) == use.noun, default=None)
+        return max(reversed(found), key=lambda e: e[0].noun == use.noun, default=None)
 
     def was_shown(self, use: Use) -> bool:
         """Return whether a page offered the value as a choice."""
@@ -109,7 +109,7 @@ class EarlierSteps:
     def _unseen(self, use: Use) -> list[Given]:
         """Return the usual places for the id of a record whose creation has no recorded body."""
         for step, _ in reversed(self._steps) if use.is_id else ():
-            is_creation = step.has_number and path_noun(step.path) == use.noun
+            is_creation = step.has_number and step.noun == use.noun
             if is_creation and step.answer.text is None and not isinstance(step.path[-1], Slot):
                 places = [("id",), ("data", "id"), (use.noun, "id")]
                 return [Given(step.index, JsonField(each), is_text=False) for each in places]
@@ -123,7 +123,7 @@ class EarlierSteps:
         sent = [e for e in step.slots if str(e.recorded) == use.value and _is_bound(e)]
         if use.is_id and field_noun(use.name) and any(each.name == use.name for each in sent):
             return
-        nouns = {field_noun(each.name) or path_noun(step.path) for each in sent}
+        nouns = {field_noun(each.name) or step.noun for each in sent}
         is_word = bool(_WORDS.fullmatch(use.value)) and not use.value[0].isdigit()
         # A word in a path belongs to the route, unless it was made from a text or is random.
         is_key = use.is_distinctive or bool(is_word and use.lead and _is_slug(use.value, anchors))
@@ -178,7 +178,10 @@ def _rank(
         return 1, offer.name != use.name, -step.index
     if isinstance(offer.source, JarCookie):
         return 2, False, -step.index
-    if offer.is_certain and not use.lead and use.value.isdigit():
+    # On the page of one record, an input beside its text is a field of its form, and no row's box.
+    is_input = isinstance(offer.source, TextPart) and use.name in offer.source.pattern
+    is_default = is_input and not use.is_id and any(slots_of(step.path))
+    if offer.is_certain and not use.lead and use.value.isdigit() and not is_default:
         return 0, offer.depth > 9, -step.index
     is_other = not (use.is_distinctive or offer.is_certain or use.noun in offer.nouns)
     is_far = offer.depth > 7, offer.depth > 9, step.is_read, offer.depth > 3
@@ -196,7 +199,7 @@ def _rank(
 
 def _foreignness(step: Step, offer: Offer, use: Use) -> int:
     """A field such as `user_id` is not of the written record, least of all in a change."""
-    is_own = path_noun(step.path) in {*offer.nouns, use.noun}
+    is_own = step.noun in {*offer.nouns, use.noun}
     if step.is_read or is_own or not field_noun(offer.name):
         return 0
     return 1 + any(str(each.recorded) == use.value and _is_bound(each) for each in step.slots)

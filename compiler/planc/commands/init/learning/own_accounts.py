@@ -15,7 +15,7 @@ def wanted_writes(lesson: Lesson) -> frozenset[int]:
     script = lesson.script
     sign_ups = {script.steps[each].form: each for each in sorted(script.created, reverse=True)}
     settled = {*script.account, *script.logins, *script.created, *script.repeats}
-    for step in (each.step for each in lesson.writes):
+    for step in (each.step for each in lesson.writes if not each.overwrites):
         # The clients of one session would check out each other's carts.
         has_state = any(not script.steps[each].is_read for each in step.after)
         settled |= set() if has_state or _repeats_set_up(lesson, step) else {step.index}

@@ -12,7 +12,6 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from planc.commands.init.learning.lessons import ReadBack, State
-from planc.commands.init.learning.nouns import path_noun
 from planc.commands.init.learning.offers import Page
 from planc.commands.init.learning.replay import Replayer, Visit
 from planc.commands.init.learning.steps import Given, Script, Step, Unique
@@ -38,10 +37,10 @@ def keyed_reads(script: Script, write: Step) -> list[Step]:
         has_key &= not (script.has_own_accounts and may_be_lost)
         if has_key and needs <= flow and not DISRUPTIVE.search(step.route):
             found.setdefault((step.label, step.graphql, *(e.origin for e in step.slots)), step)
-    own, noun = {write.index, script.subject(write)}, path_noun(write.path)
+    own, noun = {write.index, script.subject(write)}, write.noun
     ranked = sorted(
         found.values(),
-        key=lambda e: (not own & e.needs, path_noun(e.path) != noun, len(e.path), bool(e.query)),
+        key=lambda e: (not own & e.needs, e.noun != noun, len(e.path), bool(e.query)),
     )
     return ranked[:_MAX_READS]
 

@@ -6,6 +6,7 @@ from dataclasses import replace
 
 from planc.commands.init.learning.steps import (
     Document,
+    Fixed,
     Given,
     Origin,
     Repeat,
@@ -45,7 +46,7 @@ def fold_repetitions(script: Script) -> None:
         elif script.has_own_accounts and step.index in script.sign_ups | script.logins:
             continue
         first = (pages if step.is_read else firsts).setdefault(signature, step)
-        if fields := _other_fields(step, first):
+        if fields := _other_fields(step, first, names_record=bool(writes)):
             first = firsts.setdefault((signature, fields), step)
         if first is not step:
             script.repeats.add(step.index)
@@ -60,11 +61,34 @@ def fold_repetitions(script: Script) -> None:
     script.sign_ups -= script.repeats
 
 
-def _other_fields(step: Step, first: Step) -> tuple[str, ...]:
-    """Return the typed fields if all were empty at first, as when one form edits and comments."""
-    typed = tuple(each.name for each in step.body_slots if isinstance(each.options[0], Unique))
-    is_other = {*typed} <= {each.name for each in first.body_slots if each.recorded == ""}
-    return typed if is_other and not step.is_read else ()
+def _other_fields(step: Step, first: Step, *, names_record: bool) -> tuple[object, ...]:
+    """Return the fields for which a form is used again, as to close a task after renaming it."""
+    if step.is_read:
+        return ()
+    pairs = list(zip(leaves(step.body), (each for _, each in leaves(first.body)), strict=True))
+    changed = [(at, new, old) for (at, new), old in pairs if _recorded(new) != _recorded(old)]
+    if typed := [(at, old) for at, new, old in changed if _is_typed(new)]:
+        is_other = all(
+            _recorded(old) == "" or (names_record and not _is_typed(old)) for _, old in typed
+        )
+        return tuple(at for at, _ in typed if is_other)
+    return tuple(at for at, new, _ in changed if names_record and _is_constant(new))
+
+
+def _recorded(value: object) -> object:
+    return (
+        [each.recorded for each in slots_of([value])]
+        if isinstance(value, Document)
+        else getattr(value, "recorded", value)
+    )
+
+
+def _is_typed(value: object) -> bool:
+    return any(isinstance(each.options[0], Unique) for each in slots_of([value]))
+
+
+def _is_constant(value: object) -> bool:
+    return all(isinstance(each.origin, Fixed) for each in slots_of([value]))
 
 
 def type_alike(step: Step, first: Step) -> None:

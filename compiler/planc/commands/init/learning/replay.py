@@ -10,10 +10,12 @@ from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from typing import Any
+from urllib.parse import quote
 
 from planc.commands.init.learning.acknowledgements import is_accepted, new_texts
 from planc.commands.init.learning.bodies import CONTENT_TYPES
 from planc.commands.init.learning.credentials import MADE_UP, pattern_of
+from planc.commands.init.learning.long_lists import list_queries
 from planc.commands.init.learning.offers import Page
 from planc.commands.init.learning.shapes import is_trivial
 from planc.commands.init.learning.steps import (
@@ -29,6 +31,7 @@ from planc.commands.init.learning.steps import (
     Slot,
     Step,
     Unique,
+    anchor_of,
     slots_of,
 )
 from planc.commands.init.recording.exchanges import GRPC, Answer, SentRequest
@@ -55,7 +58,7 @@ _NUMBERS = range(7_000_000, 9_000_000)
 _QUEUED_SECONDS = 0.9
 RATE_WINDOW = 1.2
 """The seconds after which a limit for each second lets requests pass again."""
-_MAX_EXCERPT = 160
+_MAX_EXCERPT, _MAX_SEARCHES = 160, 3
 
 
 class MissingValueError(Exception):
@@ -144,6 +147,7 @@ class Replayer:
         """How often each step has succeeded."""
         self._absent: set[int] = set()
         """The steps for which waiting did not help."""
+        self._searches = Counter[Given]()
         self.used: list[int] = []
         """The numbers of all requests so far."""
         self.sent: dict[int, list[int]] = {}
@@ -163,6 +167,8 @@ class Replayer:
         """Send steps in order, up to the first that does not get its recorded kind of response."""
         for step in (self.script.steps[each] for each in indexes):
             try:
+                for given in (e.origin for e in step.slots if isinstance(e.origin, Given)):
+                    self._find_in_list(visit, given)
                 page = self._awaited(visit, step)
             except MissingValueError as error:
                 return Refusal(step, None, error.slot)
@@ -172,6 +178,28 @@ class Replayer:
                 return refusal
             self.accepted[step.index] += 1
         return None
+
+    def _find_in_list(self, visit: Visit, given: Given) -> None:
+        """If a list has outgrown its first page, change its query so that it has an id again."""
+        read, anchor = self.script.steps[given.step], anchor_of(given)
+        if anchor is None or read.method != "GET" or read.index not in visit.pages:
+            return
+
+        def has_id(page: Page) -> bool:
+            return page.is_ok and page.read(given.source, visit.numbers) is not None
+
+        if has_id(visit.pages[read.index]) or self._searches[given] == _MAX_SEARCHES:
+            return
+        # Another replay may have changed the query since.
+        if has_id(self.send(visit, read)):
+            return
+        self._searches[given] += 1
+        for slot in list_queries(self.script, read, anchor):
+            others = (each for each in read.query if each[1].name != slot.name)
+            query = [*others, (f"{quote(slot.name)}=", slot)]
+            if has_id(page := self.read(visit, replace(read, query=query))):
+                read.query, visit.pages[read.index] = query, page
+                return
 
     def _awaited(self, visit: Visit, step: Step) -> Page:
         """Send a step, and once more if its record may still be in a queue, as a flow waits."""

@@ -63,6 +63,7 @@ class _Learning:
                 facts.notes,
                 order.variables,
                 is_guessed=order.is_guessed,
+                stores=self._stores,
             )
             for each in sessions_of(order.exchanges)
             if each

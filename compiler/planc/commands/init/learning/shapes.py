@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import time
 from datetime import date
+from functools import lru_cache
 
 from planc.commands.init.recording.survey.request_templates import DIGITS, KEY, NUMBER, UUID
 
@@ -36,6 +37,7 @@ def is_trivial(text: str) -> bool:
     return bool(is_today or (len(text) < _MAX_LENGTH and _SWITCH.fullmatch(text)))
 
 
+@lru_cache(4096)
 def is_plain(text: str) -> bool:
     """Return whether a value reads like a name in a program, such as `in_stock`, or is a date."""
     text = _OWN_ORIGIN.sub("", text)

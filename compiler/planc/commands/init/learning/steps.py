@@ -10,6 +10,7 @@ from enum import Enum, auto
 from typing import Any
 from urllib.parse import parse_qsl, quote, urlsplit
 
+from planc.commands.init.learning.nouns import path_noun, snake_case
 from planc.commands.init.recording.exchanges import GRPC, Answer, Door
 from planc.commands.init.recording.survey.request_templates import GRPC_READ, Place, leaves
 
@@ -59,7 +60,7 @@ class JarCookie:
 
 @dataclass(frozen=True)
 class InPath:
-    """An id that a request sends within a path, as in the field `"/users/7/"`."""
+    """An id that a request sends within a longer value, such as `/users/7/` or `7.json`."""
 
     before: str
     source: JsonField | FormField | HeaderPart
@@ -224,6 +225,8 @@ class Step:
     """The fields of a query that belong to the route."""
     is_writing_link: bool = False
     """Whether it is a `GET` that was seen to change data."""
+    record: int | None = None
+    """The write whose record it was seen to change, if it names several."""
 
     @property
     def form(self) -> object:
@@ -276,6 +279,11 @@ class Step:
         return any(isinstance(e.origin, Unique) and e.origin.step == self.index for e in stored)
 
     @property
+    def constants(self) -> frozenset[str]:
+        origins = (each.origin for each in (*self.body_slots, *(e for _, e in self.query)))
+        return frozenset(str(each.value) for each in origins if isinstance(each, Fixed))
+
+    @property
     def needs(self) -> set[int]:
         """The steps whose responses or numbers it uses."""
         found = set(self.after)
@@ -311,11 +319,21 @@ class Step:
 
     @property
     def label(self) -> str:
-        return f"{self.method} {self.route} {self.operation}".rstrip()
+        operation = "" if "trpc" in self.path else self.operation
+        return f"{self.method} {self.route} {operation}".rstrip()
+
+    @property
+    def noun(self) -> str:
+        """What it is about, such as `card` for `POST /cards`, `moveCard` and `card.move`."""
+        return path_noun(snake_case(self.operation.rsplit(".", 1)[0]).split("_")) or path_noun(
+            self.path
+        )
 
     @property
     def operation(self) -> str:
         """The name of what a GraphQL or RPC request selects at its path, such as `addBird`."""
+        if isinstance(last := self.path[-1], str) and "trpc" in self.path:
+            return last.partition(",")[0]
         if isinstance(self.body, Document):
             pieces = (e if isinstance(e, str) else _word_of(e) for e in self.body.pieces)
             found = _XML_METHOD.search("".join(pieces))
@@ -413,8 +431,18 @@ class Script:
 
     def subject(self, step: Step) -> int | None:
         """Return the write that creates the record which a step names."""
+        records = self.records(step)
+        return step.record if step.record in records else max(records, default=None)
+
+    def records(self, step: Step) -> list[int]:
+        """Return the writes with a text of their own that each replay of a step sends before it."""
         earlier = (self.steps[each] for each in self.prerequisites(step))
-        return max((e.index for e in earlier if e.has_number and not e.is_read), default=None)
+        return [each.index for each in earlier if each.has_number and not each.is_read]
+
+    def share_record(self, step: Step, other: Step) -> bool:
+        """Return whether two steps name one record, as a like and its removal do."""
+        named = self.prerequisites(replace(step, after=step.after & {step.session}))
+        return any(e in named and not self.steps[e].is_read for e in self.prerequisites(other))
 
 
 def slots_of(pieces: Iterable[object]) -> Iterator[Slot]:

@@ -56,6 +56,7 @@ class WriteTrials:
         steps = self._script.prerequisites(step)
         # A form's token may last only until the next page, and a cart only until the next order.
         close = step.after - {step.session}
+        close -= {e for e in close if self._script.share_record(step, self._script.steps[e])}
         writes = [e for e in steps if not self._script.steps[e].is_read and e not in close]
         first = steps[: steps.index(writes[-1]) + 1] if writes else []
         return first, [*steps[len(first) :], step.index]
@@ -113,6 +114,7 @@ class WriteTrials:
                 tuple(each.numbers[step.index] for each in trial.done if step.has_number),
                 tuple(each.numbers[subject] for each in trial.done if subject is not None),
                 is_private,
+                step.constants,
             )
             pages = [each.pages[step.index] for each in trial.done]
             write = Write(step, acknowledgement_of(self._script, step, pages))

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from functools import reduce
 
 from planc.commands.init.learning.lessons import Listing, ReadBack, Write
+from planc.commands.init.learning.nouns import snake_case
 from planc.commands.init.learning.read_back_lists import is_creation
 from planc.commands.init.learning.steps import Given
 from planc.commands.init.learning.stores.footprints import Mark, Query, Reader
@@ -49,7 +50,7 @@ class Readers:
         client = self.clients[reader]
         text = f"({'n' if argument else ''}) {query.action}"
         known = next((name for name, each in client.texts.items() if each == text), "")
-        name = known or client.declare(query.name, text, [f"after_{write}"])
+        name = known or client.declare(query.name, text, [*query.qualifiers, f"after_{write}"])
         return client.call(name, argument)
 
 
@@ -138,7 +139,9 @@ class CheckPrinter:
         noun = operation_name(session.script, step).removeprefix("get_")
         name = f"{verb}_{noun}_done" if read.is_late and read.states else f"{verb}_{noun}"
         action, after = session.action(step), [f"after_{self._name}"]
-        name += f"_{after[0]}" if read.states and not read.is_late else ""
+        for each in () if read.is_late else read.states[:1]:
+            state = each.value if isinstance(each.value, str) else each.place[-1]
+            name = snake_case(f"{name} {'not ' * (each.value == 0)}{state}")
         return self._client.request(name, [*names, "n"], action, after, returns=result)
 
     def _read(self, read: ReadBack) -> tuple[str, str]:

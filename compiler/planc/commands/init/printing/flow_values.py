@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from functools import partial
 
 from planc.commands.init.learning.lessons import Lesson, Write
 from planc.commands.init.learning.steps import (
@@ -16,7 +15,7 @@ from planc.commands.init.learning.steps import (
     anchor_of,
     slots_of,
 )
-from planc.commands.init.printing.draft import Client, Draft, free_name
+from planc.commands.init.printing.draft import Client, Draft
 from planc.commands.init.printing.operation_names import (
     differences,
     noun_of,
@@ -65,19 +64,19 @@ class FlowValues:
                 self._proposals[given] = name
                 related = set(self.script.once).union(*(e for e in flows if given.step in e))
                 taken = {text for each, text in self._names.items() if each.step in related}
-                qualifiers = [f"of_{noun_of(giver)}"] * (noun_of(giver) not in name)
-                qualifiers.append(f"for_{operation_name(self.script, step)}")
-                self._names[given] = free_name(name, qualifiers, partial(_is_outside, taken))
+                owned = [f"{noun_of(giver)}_{name}"] * (noun_of(giver) not in name)
+                counted = (_ordinal(each + 1) + name for each in range(len(taken)))
+                self._names[given] = next(e for e in (name, *owned, *counted) if e not in taken)
 
     def name(self, step: Step, value: Value) -> str:
         """Return the name of a value within the operation for a step."""
         if isinstance(value, Given):
-            # The requests of two users are one operation if its parameters have the same names.
-            is_copy = step.index in self.script.sign_ups | self.script.logins | self.script.repeats
-            is_sole = is_copy and _givens_of(step) == [value]
-            return self._proposals[value] if is_sole else self._names[value]
+            return self._field(value, [e for e in self.parameters(step) if isinstance(e, Given)])
         main = step.index if step.has_number else self.script.subject(step)
         return "n" if value == main and not step.is_read else self._number_name(value)
+
+    def name_in_flow(self, step: Step, value: Value) -> str:
+        return self._names[value] if isinstance(value, Given) else self.name(step, value)
 
     def _number_name(self, index: int) -> str:
         noun = noun_of(self.script.steps[index])
@@ -144,12 +143,17 @@ class FlowValues:
             )
         return found
 
+    def _field(self, given: Given, among: Sequence[Given]) -> str:
+        """Equal requests are one operation if their parameters and results have the same names."""
+        is_clear = given in among and len({self._proposals[each] for each in among}) == len(among)
+        return self._proposals[given] if is_clear else self._names[given]
+
     def _part(self, result: str, given: Given, returned: Sequence[Given]) -> n.Expr:
-        return member(name_node(result), [self._names[given]] if returned[1:] else [])
+        return member(name_node(result), [self._field(given, returned)] if returned[1:] else [])
 
     def returned(self, values: Mapping[Given, n.Expr]) -> n.Expr | None:
         """Return an operation's only value, or a record such as `{ note_id: json.id, ... }`."""
-        fields = {self._names[given]: each for given, each in values.items()}
+        fields = {self._field(given, [*values]): each for given, each in values.items()}
         return value_node(fields) if len(fields) > 1 else next(iter(fields.values()), None)
 
     def in_flow(self, value: Value, last: Step) -> str:
@@ -184,7 +188,7 @@ class FlowValues:
             e for e in self.repeated if e is not step and operation_name(self.script, e) == name
         ]
         qualifiers = differences(step, [e for e in rivals if e.index < step.index] or rivals)
-        qualifiers += (f"for_{self._names[each]}" for each in values)
+        qualifiers += (f"for_{self._proposals[each]}" for each in values)
         returns = self.returned(values)
         return client.request(name, parameters, action, qualifiers, returns=returns, **clauses)
 
@@ -207,12 +211,8 @@ class FlowValues:
 
 
 def _ordinal(earlier: int) -> str:
-    words = ("", "second_", "third_", "fourth_")
+    words = ("", "second_", "third_", "fourth_", "fifth_", "sixth_", "seventh_", "eighth_")
     return words[earlier] if earlier < len(words) else f"no{earlier + 1}_"
-
-
-def _is_outside(taken: set[str], name: str) -> bool:
-    return name not in taken
 
 
 def _givens_of(step: Step) -> list[Given]:

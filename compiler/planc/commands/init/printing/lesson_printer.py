@@ -44,6 +44,9 @@ def add_lesson(
         step, checks = write.step, CheckPrinter(session, write, readers, has_worker=has_worker)
         draft.checks += checks.checks()
         probes = ProbePrinter(session, write, checks)
+        if write.listing and write.overwrites:
+            draft.checks.append(probes.overwriting(write.listing))
+            continue
         name, _ = probes.load_flow()
         is_slow = lesson.job_seconds > _SLOW_JOB and bool(late & {*script.closure([step.index])})
         share = _Share(name, 3 if script.subject(step) is None else 1, _clients(script, step))
@@ -89,7 +92,7 @@ def _reads(lesson: Lesson) -> Iterator[Step]:
     """Yield the plain reads that test more of the system than the writes do."""
     steps = lesson.script.steps
     reached = {name for each in lesson.writes for name in each.reaches}
-    doors = {each.step.door for each in lesson.writes}
+    doors = {each.step.door for each in lesson.writes if not each.overwrites}
     ranked = sorted(
         lesson.reads, key=lambda e: (-len(lesson.reads[e]), bool(HEALTH.search(steps[e].route)))
     )

@@ -2,10 +2,18 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 
-from planc.commands.init.learning.nouns import ID, VERBS, path_noun, path_words, snake_case
-from planc.commands.init.learning.steps import Script, Slot, Step, slots_of
+from planc.commands.init.learning.nouns import (
+    ID,
+    VERBS,
+    path_noun,
+    path_words,
+    short_name,
+    snake_case,
+)
+from planc.commands.init.learning.steps import Fixed, Script, Slot, Step, Unique, slots_of
 from planc.commands.init.learning.stores.tables import singular
 from planc.commands.init.recording.exchanges import GRPC
 from planc.commands.init.recording.survey.request_templates import LOGIN, leaves
@@ -15,6 +23,8 @@ _MAX_LENGTH = 32
 
 
 def noun_of(step: Step) -> str:
+    if step.operation and step.noun:
+        return step.noun
     if own := _own_name(step):
         return singular(own.rpartition("_")[2])
     if selected := path_words(step.selectors)[:-1]:
@@ -38,6 +48,9 @@ def operation_name(script: Script, step: Step) -> str:
         return f"{'get' if step.is_read else 'send'}_{own}"
     words, noun = path_words([*step.path, *step.selectors]), noun_of(step)
     last = words[-1] if words else ""
+    # A form cannot send another method.
+    overrides = (e.recorded.upper() for e in step.body_slots if e.name == "_method" and e.is_choice)
+    method = next(overrides, step.method)
     if step.selectors and not step.is_read:
         return f"{last}_{noun}"
     if step.is_read:
@@ -51,12 +64,12 @@ def operation_name(script: Script, step: Step) -> str:
     if verb := VERBS.get(last):
         return f"{verb}_{noun}"
     has_subject, is_singular = script.subject(step) is not None, singular(last) == last
-    if step.method == "POST" and has_subject and _ends_with_id(step):
+    if method == "POST" and has_subject and _ends_with_id(step):
         return f"update_{noun}"
-    if step.method in ("POST", "GET") and is_singular and any(slots_of(step.path)) and words[1:]:
+    if method in ("POST", "GET") and is_singular and any(slots_of(step.path)) and words[1:]:
         return f"{last}_{singular(words[-2])}"
-    is_new_key = step.method == "PUT" and (not has_subject or not _ends_with_id(step))
-    return f"{'set' if is_new_key else _METHODS.get(step.method, 'send')}_{noun}"
+    is_new_key = method == "PUT" and (not has_subject or not _ends_with_id(step))
+    return f"{'set' if is_new_key else _METHODS.get(method, 'send')}_{noun}"
 
 
 def differences(step: Step, others: Sequence[Step]) -> list[str]:
@@ -69,8 +82,15 @@ def _words(step: Step) -> list[str]:
     slots = [*(each for _, each in step.query), *step.body_slots]
     choices = (str(each.recorded) for each in slots if each.is_choice)
     fields = (key for place, _ in leaves(step.body) for key in place if isinstance(key, str))
-    others = (*choices, *fields, *(each.name for each in slots), step.method)
-    return [*path_words(step.path), *map(snake_case, others)]
+    flags = (f"not_{at[-1]}" for at, value in leaves(step.body) if at and value is False)
+    typed = (f"with_{short_name(e.name)}" for e in slots if isinstance(e.options[0], Unique))
+    numbers = (
+        f"{short_name(e.name)}_{e.recorded}"
+        for e in slots
+        if re.fullmatch(r"\d\d?", str(e.recorded)) and isinstance(e.origin, Fixed)
+    )
+    others = (*choices, *fields, *(each.name for each in slots), step.method, *flags, *typed)
+    return [*path_words(step.path), *map(snake_case, others), *filter(str.isidentifier, numbers)]
 
 
 def value_name(slot: Slot, giver: Step, *, is_in_path: bool) -> str:

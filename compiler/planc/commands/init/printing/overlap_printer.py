@@ -13,6 +13,8 @@ from planc.commands.init.printing.stack_names import StackNames
 from planc.syntax.printer import printed
 
 TITLE = "requests that overlap or stop half-way do no harm"
+_UNUSED = '"not sent"'
+"""The argument for a parameter that only the final checks read."""
 
 
 def overlap_scenario(set_up: Sequence[Line], calls: Sequence[Line], limit: str = "") -> list[Line]:
@@ -20,12 +22,14 @@ def overlap_scenario(set_up: Sequence[Line], calls: Sequence[Line], limit: str =
         f'scenario "{TITLE}" {{',
         'allow idle-faults "a service with one worker cannot overlap requests"',
         *set_up,
-        f"explore together {limit} {{",
-        *calls,
-        "}",
+        *overlap_block(calls, limit),
         "}",
         "",
     ]
+
+
+def overlap_block(calls: Sequence[Line], limit: str) -> list[Line]:
+    return [f"explore together {limit} {{", *calls, "}"]
 
 
 class OverlapPrinter:
@@ -36,10 +40,14 @@ class OverlapPrinter:
 
     def lines(self) -> Iterator[Line]:
         session, calls = self._session, self._session.lesson.session.calls
-        reads = set()
+        reads: set[object] = set()
         for at, call in enumerate(calls):
             step, index = call.step, call.step.index
             later = {value for each in calls[at + 1 :] for value in self._sent(each)}
+            request = (step.door, step.label, *(each.origin for each in step.slots))
+            if step.is_read and request in reads and not later.intersection(session.gives(step)):
+                continue
+            reads.add(request)
             if index in later:
                 self._numbers[index] = self._variable(f"{noun_of(step)}_n", call)
                 yield f"let {self._numbers[index]} = unique_number()"
@@ -49,9 +57,6 @@ class OverlapPrinter:
             if later.intersection(session.gives(step)):
                 self._results[index] = self._variable(session.result_name(step), call)
                 text = f"let {self._results[index]} = {text}"
-            elif step.is_read and (operation, *arguments) in reads:
-                continue
-            reads.add((operation, *arguments))
             yield ExploredCall(text, session.lesson, step)
 
     def _variable(self, name: str, call: SessionCall) -> str:
@@ -66,7 +71,7 @@ class OverlapPrinter:
 
     def _argument(self, call: SessionCall, value: Value) -> str:
         if value not in self._sent(call):
-            return "none"  # Only the final checks read this parameter.
+            return _UNUSED
         if isinstance(value, int):
             return self._numbers.get(value, "unique_number()")
         return printed(self._session.in_result(value, self._results[value.step]))
@@ -76,10 +81,10 @@ class OverlapPrinter:
         session, last = self._session, call.step
         if not call.pages:
             return session.operation(last), session.parameters(last)
-        names = {each: session.name(last, each) for each in self._sent(call)}
+        names = {each: session.name_in_flow(last, each) for each in self._sent(call)}
         known, lines = dict(names), []
         for step in (*(session.script.steps[each] for each in call.pages), last):
-            arguments = ", ".join(known.get(each, "none") for each in session.parameters(step))
+            arguments = ", ".join(known.get(each, _UNUSED) for each in session.parameters(step))
             is_used = step is not last or session.gives(last)
             let = f"let {session.result_name(step)} = " if is_used else ""
             lines.append(f"{let}call {session.operation(step)}({arguments})")

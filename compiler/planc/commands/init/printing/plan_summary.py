@@ -97,7 +97,9 @@ def _unchecked(plan: StackPlan) -> Iterator[str]:
             if lesson.has_cookies:
                 reason += " and works for any client"
             yield f"whether the API shows {label} as stored: {reason}"
-        if (
+        if write.overwrites:
+            yield f"whether {label} outlasts an incident: each one overwrites the previous one"
+        elif (
             not marks
             and write.step.method == "POST"
             and not (listing and listing.column is not None)

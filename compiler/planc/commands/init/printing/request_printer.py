@@ -181,6 +181,7 @@ def doubt(step: Step, acknowledgement: Acknowledgement) -> n.Expr | None:
     """Return when a response with a successful status reports no success, as in `code != 303`."""
     if acknowledgement.redirect:
         end = r"(\?|#|$)" if acknowledgement.is_whole_location else ""
+        end += "(?!/)[^?#]*[0-9]" * acknowledgement.has_digit
         pattern = re.sub(r"[][.+*?()^$|\\]", r"\\\g<0>", acknowledgement.location) + end
         # Otherwise `/` would also be found in `/login/`, and `/notes` in `/login?next=/notes`.
         pattern = f"^(?:[^/]*//[^/]*)?{pattern}"
@@ -192,7 +193,11 @@ def doubt(step: Step, acknowledgement: Acknowledgement) -> n.Expr | None:
     doubts = [binary(CODE, "!=", acknowledgement.status)] if acknowledgement.status else []
     for sign in acknowledgement.signs:
         op = "==" if sign.value is None else "!="
-        doubts.append(binary(optional_field(step, sign.place), op, sign.value))
+        field = optional_field(step, sign.place)
+        # `(json.code or none) != 0` would read as always true. A missing field is unknown too.
+        if sign.value == 0:
+            field, doubts = _json_field(step, sign.place), doubts or [binary(CODE, ">=", 300)]
+        doubts.append(binary(field, op, sign.value))
     if acknowledgement.phrase:
         doubts.append(binary(binary(acknowledgement.phrase, "in", name("text")), "==", False))
     return reduce(lambda left, right: binary(left, "or", right), doubts) if doubts else None

@@ -31,6 +31,7 @@ class SessionPrinter(FlowValues):
         super().__init__(lesson, reads, draft)
         self._stack_names = names
         self._clients: dict[Door, Client] = {}
+        self._operations: dict[Step, str] = {}
         self._login = add_account(self, names)
 
     def client(self, door: Door) -> Client:
@@ -68,9 +69,12 @@ class SessionPrinter(FlowValues):
 
     def operation(self, step: Step) -> str:
         """Declare the operation for a step, and return its name."""
-        write, action = self._checked_like(step) or self.writes.get(step.index), self.action(step)
-        unknown = doubt(step, write.acknowledgement) if write else None
-        return self.declare(self.client(step.door), step, action, unknown_when=unknown)
+        if step not in self._operations:
+            write = self._checked_like(step) or self.writes.get(step.index)
+            unknown = doubt(step, write.acknowledgement) if write else None
+            client, action = self.client(step.door), self.action(step)
+            self._operations[step] = self.declare(client, step, action, unknown_when=unknown)
+        return self._operations[step]
 
     def _checked_like(self, step: Step) -> Write | None:
         """A second user's sign-up is another step, but the same operation."""

@@ -11,7 +11,7 @@ from planc.commands.init.printing.check_printer import Readers
 from planc.commands.init.printing.draft import Check, Draft, Line, Moment
 from planc.commands.init.printing.incident_scenarios import Exercise, IncidentScenarios
 from planc.commands.init.printing.lesson_printer import add_lesson
-from planc.commands.init.printing.overlap_printer import overlap_scenario
+from planc.commands.init.printing.overlap_printer import overlap_block, overlap_scenario
 from planc.commands.init.printing.stack_names import StackNames
 from planc.commands.init.starting.stack_facts import StackFacts, long_running
 from planc.commands.init.trying.verdict_gaps import verdict_gaps
@@ -75,6 +75,13 @@ class StackPlan:
     def trial_lines(self, use: str) -> list[Line]:
         """Return the plan without its faults."""
         return list(self._lines(use, self.scenarios.trial_lines()))
+
+    def whole_trial_lines(self, use: str) -> list[Line]:
+        """Return that plan with the calls of `explore together` after its set-up."""
+        lines = list(self.scenarios.trial_lines())
+        at = 1 + max(map(lines.index, ["stress off", *self.scenarios.set_up_lines()]))
+        lines[at:at] = overlap_block(self.draft.explored, "for 0s")
+        return list(self._lines(use, lines))
 
     def session_lines(self, use: str) -> list[Line]:
         """Return a plan that only sends the calls of `explore together` in order."""

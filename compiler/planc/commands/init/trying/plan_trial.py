@@ -25,6 +25,11 @@ def try_plan(sessions: StackSessions, use: str, plan: StackPlan, plan_of: _PlanO
 
     Raises NotObserved.
     """
+    lines = plan.whole_trial_lines(use) if plan.draft.explored else []
+    if lines and run_lines(sessions, lines, plan.draft.variables).has_passed:
+        sessions.forget()
+        return
+    # Either part may have disturbed the other, so a failure counts only on a stack of its own.
     _try_checks(sessions, use, _try_session(sessions, use, plan, plan_of), plan_of)
 
 

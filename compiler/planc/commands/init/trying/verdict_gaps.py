@@ -15,7 +15,7 @@ _ADVICE = "(not seen by planc init: fix that and generate the plan again)"
 def verdict_gaps(facts: StackFacts, draft: Draft) -> list[str]:
     """Return what a run would have to reach in order to pass, each as a phrase with its remedy."""
     gaps = [f"{each} {_ADVICE}" for each in dict.fromkeys(_gaps(facts, draft))]
-    return gaps if draft.checks else [NO_WRITE, *gaps]
+    return gaps if any(not each.write.overwrites for each in draft.checks) else [NO_WRITE, *gaps]
 
 
 def _gaps(facts: StackFacts, draft: Draft) -> Iterator[str]:

@@ -50,10 +50,10 @@ class FootprintSearch:
         self._checked: set[Table] = set()
         self._is_only_effect = False
         """Whether the write has left nothing but rows that are linked to the record it names."""
-        self._is_private = Replays().is_private
+        self._replays = Replays()
 
     def footprint(self, replays: Replays) -> Footprint:
-        self._is_private = replays.is_private
+        self._replays = replays
         for serial in self._settled.unread | self._before.unread:
             self._left_out[f"{self._stores[serial].service} (it did not answer)"] = None
         own = list(self._of_own(replays.own)) if replays.own else []
@@ -82,6 +82,9 @@ class FootprintSearch:
         for selection in self._reached(anchors, self._settled, numbers):
             rows = self._rows(selection, self._settled, numbers)
             is_new = all(any(row not in self._before for row in each) for each in rows)
+            if is_new and self._is_beside(selection, numbers):
+                self._leave_out(selection.table, "it belongs to an older record, as statistics do")
+                continue
             if is_new or not selection.links:
                 yield _Finding(replace(selection, times=len(rows[0])))
             if len(rows[0]) == 1 and not _is_shared(rows):
@@ -89,6 +92,17 @@ class FootprintSearch:
         for row in anchors[0].rows(self._settled, numbers[0]) if anchors else ():
             for table in set(self._settled.tables_elsewhere(row)) - kept:
                 self._leave_out(table, table.passing or "it has only the id from another database")
+
+    def _is_beside(self, selection: Selection, numbers: Sequence[int]) -> bool:
+        """Return whether only an older parent links some prompt rows to the written record."""
+        links = selection.links
+        ways = (
+            replace(selection, links=links[: at + 1])
+            for at, e in enumerate(links[:-1])
+            if e.is_to_parent
+        )
+        parents = (row for each in ways for row in each.rows(self._settled, numbers[0]))
+        return any(e in self._before for e in parents) and not self._is_late(selection, numbers)
 
     def _job_result(
         self, selection: Selection, numbers: Sequence[int], *, is_new: bool
@@ -121,6 +135,7 @@ class FootprintSearch:
         reached = (
             e for at in (self._before, self._settled) for e in self._reached(anchors, at, numbers)
         )
+        changed: set[Table] = set()
         for selection in dict.fromkeys(reached):
             before = self._rows(selection, self._before, numbers)
             settled = self._rows(selection, self._settled, numbers)
@@ -129,6 +144,11 @@ class FootprintSearch:
                 self._leave_out(selection.table, _UNSTABLE)
                 continue
             had, has = counts.pop()
+            # A new link to an old row says nothing more about that row.
+            is_kept = all(e in self._before and e in self._settled for e in before[0] + settled[0])
+            if is_kept and changed.intersection(selection.tables[1:-1]):
+                continue
+            changed |= {selection.table} if had != has else set()
             if had and not has:
                 # Without its anchor a join returns nothing, whatever became of the linked rows.
                 if not selection.links or selection.anchor.rows(self._settled, numbers[0]):
@@ -141,7 +161,7 @@ class FootprintSearch:
     def _change(
         self, selection: Selection, before: list[Row], settled: list[Row]
     ) -> Iterator[_Finding]:
-        states = self._public(row_states.changes(before, settled), before)
+        states = self._public(row_states.changes(before, settled, self._replays.constants), before)
         for state in [e for e in states if (selection.table, e) not in self._job_states][:1]:
             if row_states.is_unfinished(state):
                 self._leave_out(selection.table, "its job had not ended", "the status of ")
@@ -155,7 +175,7 @@ class FootprintSearch:
         found = []
         for state in states:
             is_set = Condition(state.place, None, is_negated=True)
-            if not self._is_private(str(state.value)):
+            if not self._replays.is_private(str(state.value)):
                 found.append(state)
             elif not all(map(is_set.holds, before)):
                 found.append(is_set)
@@ -164,7 +184,7 @@ class FootprintSearch:
     def _anchors(self, snapshot: Snapshot, numbers: Sequence[int]) -> list[Anchor]:
         """Return the lasting places with the numbers, beginning with the record itself."""
         found = []
-        for table, anchor in anchors_of(snapshot, numbers, self._is_private).items():
+        for table, anchor in anchors_of(snapshot, numbers, self._replays.is_private).items():
             if anchor is None:
                 self._leave_out(table, table.passing or _UNSTABLE)
             elif table.store not in self._settled.unread | self._before.unread:
@@ -183,6 +203,9 @@ class FootprintSearch:
             record = None
         for anchor in (each for each in found if each != record):
             reasons[anchor.table] = self._doubt(anchor, record, snapshot, numbers)
+        prompt = [each for each in found if not self._is_always_late(each, snapshot, numbers)]
+        if record and not self._stores[record.table.store].is_secondary:
+            reasons |= passing_rows.loose_copies(record, prompt, snapshot, numbers[0])
         for table, reason in reasons.items():
             if reason:
                 self._leave_out(table, reason)
@@ -236,7 +259,9 @@ class FootprintSearch:
             if len(start.links) == MAX_HOPS or (start.anchor.is_part and len(rows[0]) > 1):
                 continue
             origins = [] if _is_shared(rows) else [row for each in rows for row in each]
-            for link in dict.fromkeys(e for row in origins for e in snapshot.links_of(row)):
+            # Feeds and notifications have tagged links too.
+            links = (snapshot.links_of(row, with_tags=self._is_only_effect) for row in origins)
+            for link in dict.fromkeys(each for some in links for each in some):
                 selection = replace(start, links=(*start.links, link))
                 ends = self._rows(selection, snapshot, numbers)
                 if link.target in seen or _is_shared(ends):
@@ -284,6 +309,10 @@ class FootprintSearch:
             for number in numbers
             for snapshot in self._asked(selection, number)
         )
+
+    def _is_always_late(self, anchor: Anchor, snapshot: Snapshot, numbers: Sequence[int]) -> bool:
+        is_late = (self._is_late(Selection(anchor), [each]) for each in numbers)
+        return snapshot is self._settled and all(is_late)
 
     def _asked(self, selection: Selection, number: int) -> list[Snapshot]:
         store = selection.table.store

@@ -16,6 +16,8 @@ class Replays:
     """The number with which the record that each replay names was created, if it names one."""
     is_private: Callable[[str], bool] = field(default=lambda _: False)
     """Returns whether a text has a recorded value that no query may spell out."""
+    constants: frozenset[str] = frozenset()
+    """The values that all of them sent."""
 
 
 @dataclass(frozen=True)
@@ -44,6 +46,8 @@ class Query:
     """What follows `NAME(...)` in the client. It is empty for a library's operation."""
     arguments: str = ""
     """The arguments of a library's operation."""
+    qualifiers: tuple[str, ...] = ()
+    """What tells it from another query with its name, such as `by_title`."""
 
 
 @dataclass(frozen=True)

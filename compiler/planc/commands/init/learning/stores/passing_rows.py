@@ -73,6 +73,28 @@ def reasons_against(
     return {each.table: reason for each, reason in found.items()}
 
 
+def loose_copies(
+    record: Anchor, anchors: Sequence[Anchor], snapshot: Snapshot, number: int
+) -> dict[Table, str]:
+    """Return the tables to which a record's text is spread without a link, if there are several.
+
+    Feeds and indexes are often filled after the commit. A single copy may be a second record.
+    """
+    rows = {each.table: each.rows(snapshot, number)[0] for each in (record, *anchors)}
+    texts = {k: set(re.findall(rf"[a-z]{{0,4}}{number}", v.text.lower())) for k, v in rows.items()}
+    copies = [
+        table
+        for table, row in rows.items()
+        if table != record.table
+        and table.store == record.table.store
+        and texts[table] & texts[record.table]
+        and texts[table] <= {text for each in texts if each != table for text in texts[each]}
+        and not any(each.target in rows for each in snapshot.links_of(row))
+    ]
+    reason = f"it repeats a text of {record.table.name} without a link, as a feed or an index does"
+    return dict.fromkeys(copies if copies[1:] else (), reason)
+
+
 def _side_word(table: Table) -> re.Match[str] | None:
     return _SIDE_NAME.search(" ".join(words_of(f"{table.schema} {table.name}")))
 

@@ -8,7 +8,7 @@ default such as `pending`, or is a word such as `done`. Counts of attempts and c
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 
 from planc.commands.init.learning.stores.selections import Condition
 from planc.commands.init.learning.stores.tables import Place, Row, name_of, words_of
@@ -53,10 +53,26 @@ def presumed_results(settled: Sequence[Row]) -> list[Condition]:
     return found
 
 
-def changes(before: Sequence[Row], settled: Sequence[Row]) -> list[Condition]:
+def changes(
+    before: Sequence[Row], settled: Sequence[Row], sent: Collection[str] = ()
+) -> list[Condition]:
     """Return the states that all rows have now, and that none had before."""
-    states = _shared_states(settled, with_counters=True, cleared=before[0].cells)
-    return sorted((each for each in states if not any(map(each.holds, before))), key=_rank)
+    states = sorted(_shared_states(settled, with_counters=True, cleared=before[0].cells), key=_rank)
+    states += _chosen_values(settled, sent)
+    return [each for each in states if not any(map(each.holds, before))]
+
+
+def _chosen_values(rows: Sequence[Row], sent: Collection[str]) -> Iterator[Condition]:
+    """Yield the values that a request has sent, such as a date, and ids such as `status_id`."""
+    for place, value in rows[0].cells.items():
+        words, column = words_of(name_of(place)), rows[0].table.columns.get(str(place[0]))
+        # A query cannot compare a float exactly, or a date of MongoDB with a text.
+        is_text = type(value) is str and column and not column.type.lower().startswith("float")
+        is_sent = any(re.fullmatch(re.escape(e) + "[0 :.+TZ]*", str(value)) for e in sent)
+        is_chosen = is_sent or (type(value) is int and words[-1:] == ["id"])
+        if is_chosen and (is_text or type(value) is int) and _BOOKKEEPING.isdisjoint(words):
+            state = Condition(place, value)
+            yield from [state] if all(map(state.holds, rows)) else ()
 
 
 def is_unfinished(state: Condition) -> bool:

@@ -66,7 +66,7 @@ class Condition:
     @property
     def adjective(self) -> str:
         """A word such as `shipped`, for the name of a query."""
-        if isinstance(self.value, str):
+        if isinstance(self.value, str) and self.value[:1].isalpha():
             return "not_" * self.is_negated + self.value
         name = re.sub(r"^is_|^is(?=[A-Z])|_at$|_on$|(?<=[a-z])At$", "", name_of(self.place))
         return "not_" * (bool(self.value) == self.is_negated) + name

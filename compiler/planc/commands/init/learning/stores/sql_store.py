@@ -25,6 +25,7 @@ from planc.commands.init.learning.stores.tables import (
     Place,
     Row,
     Table,
+    name_of,
     words_of,
 )
 from planc.commands.init.printing.template_nodes import numbered_text
@@ -210,9 +211,10 @@ class SqlStore(Store):
         where = _where([*conditions, f"{cell} {'like' if anchor.is_part else '='} "])
         select = text_node(f"select 1 from {source}{where}", numbered_text(pattern), group)
         lookup = f"query {printed(select)} returns count(rows) > 0"
+        by = ("_".join(["by", *words_of(anchor.table.name if links else name_of(anchor.place))]),)
         return (
-            Query(self._reader, selection.name, rows),
-            Query(self._reader, selection.lookup_name, lookup),
+            Query(self._reader, selection.name, rows, qualifiers=by),
+            Query(self._reader, selection.lookup_name, lookup, qualifiers=by),
         )
 
     def _source(self, selection: Selection) -> str:
@@ -224,6 +226,13 @@ class SqlStore(Store):
                 is_alike = len(first) == len(second) == 1 and _is_comparable(sides)
                 text = self._cell if is_alike else self._as_text
                 equalities.append(" = ".join(text(*each, is_joined=True) for each in sides))
+            if link.tag:
+                table, column, kind = link.tag
+                # The databases differ in how they spell the backslashes of `App\Models\Post`.
+                pattern = _constant(kind.replace("\\", "_"))
+                equalities.append(
+                    f"{self._as_text(table, (column,), is_joined=True)} like {pattern}"
+                )
             found += f" join {self._table_name(link.source)} on {' and '.join(equalities)}"
         return found
 
