@@ -1,5 +1,7 @@
 """An evicted run whose repetition lacks the write passes only if another run has made it."""
 
+from dataclasses import replace
+
 import pytest
 
 from planc_host.shared_folder import SharedFolder, new_shared_folder
@@ -40,3 +42,12 @@ def test_only_the_same_file_explains_it(file, verdict, tmp_path):
         assert Seat.take(path, "neighbour")
         summary = WritesOnce("n2", file, tmp_path, shared).execute(tmp_path, exclusive=False)
     assert (summary.verdict, len(summary.discarded_runs)) == (verdict, 1)
+
+
+@pytest.mark.parametrize("workers", [1, 2])
+def test_an_ejected_module_says_that_it_ran_beside_others_without_the_guard(workers, tmp_path):
+    with new_shared_folder(workers) as path:
+        run = WritesOnce("n1", "", tmp_path, SharedFolder(path))
+        run.files, run._declaration = [], replace(run._declaration, stated_facts=None)
+        summary = run.execute(tmp_path, exclusive=False)
+    assert any("ejected" in each for each in summary.remarks) == (workers > 1)

@@ -160,3 +160,18 @@ def test_a_repetition_by_a_plug_in_is_a_new_run(project, planc, monkeypatch):
     assert "1 failed, 1 passed" in planc("run", "--on", "local", "--", "--reruns", "1").out
     assert runs(project)[2:] == [("a", False)]
     assert len(summary(project, "test_a").earlier_attempts) == 1
+
+
+@pytest.mark.process
+def test_a_failure_is_printed_while_its_verdict_waits_for_an_earlier_scenario(project: Path):
+    write(project, 'name == "a" and await_mark("read")', a=PASSES, b="wait until 1 == 2 within 1s")
+    command = [sys.executable, "-m", "planc", "run", "--on", "local"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as run:
+        try:
+            line = next(each for each in run.stdout if "fail" in each)
+        finally:
+            (project / "marks/read").touch()
+        rest = run.stdout.read()
+
+    assert line.startswith("failing small.plan:5  b")
+    assert (rest.count("replay:"), "withdrawn" in rest) == (1, False)

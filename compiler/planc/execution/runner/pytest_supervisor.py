@@ -203,9 +203,12 @@ def _read_progress(
             data = os.read(read_end, 65536)
             *lines, partial_line = (partial_line + data).split(b"\n")
             for line in lines:
+                expected = progress.expected
                 outcome = progress.apply(line.decode("utf-8", "replace"), time.monotonic())
                 if outcome is not None:
                     observer.ended(outcome)
+                elif progress.expected != expected:
+                    observer.tick(progress)  # The first verdict may be in the same batch.
             if not data:
                 process.wait()
                 return

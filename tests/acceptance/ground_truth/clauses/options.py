@@ -113,6 +113,7 @@ ELSEWHERE = {
     "--shard": "commands/cli/test_shards.py",
     "--shrink": "commands/hunt/test_shrink_run.py",
     "--watch": "commands/cli/test_watch.py",
+    "-v": "commands/cli/output/test_transcripts.py",
     "-n": "runtime/pytest_plugin/test_exclusive_lock.py",
     "--context": "runtime/kubernetes_api/test_command_line.py",
     "--namespace": "runtime/kubernetes_api/test_command_line.py",

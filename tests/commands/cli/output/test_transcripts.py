@@ -53,7 +53,13 @@ def assert_golden(name, text):
 
 
 @pytest.mark.process
-@pytest.mark.parametrize("name", RUNS)
+@pytest.mark.parametrize(
+    "name",
+    [
+        each if each in ("passes", "mixed") else pytest.param(each, marks=pytest.mark.nightly)
+        for each in RUNS
+    ],
+)
 def test_whole_outputs(name, tmp_path, planc, monkeypatch):
     # These lines depend on the speed of the host.
     monkeypatch.setattr(transcript, "_VERDICT_WAIT", float("inf"))
@@ -112,10 +118,9 @@ scenario "second" {
 
 
 @pytest.mark.system
-@pytest.mark.parametrize("jobs", [["-n", "2"], pytest.param([], marks=pytest.mark.nightly)])
-def test_a_log_has_the_failure_while_its_scenario_runs(project, jobs):
+def test_a_worker_reports_a_failure_while_its_scenario_runs(project):
     (project / "plans/small.plan").write_text(ENDLESS)
-    command = [sys.executable, "-m", "planc", "run", "--on", "local", *jobs]
+    command = [sys.executable, "-m", "planc", "run", "--on", "local", "-n", "2"]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as run:
         try:
             line = next(each for each in run.stdout if "fail" in each)
