@@ -82,6 +82,7 @@ from planc_runtime.plan.builtin_functions import upper as upper
 from planc_runtime.plan.builtin_functions import url as url
 from planc_runtime.plan.builtin_functions import without as without
 from planc_runtime.plan.builtin_functions import write_acknowledged as write_acknowledged
+from planc_runtime.plan.builtin_functions import write_held as write_held
 from planc_runtime.plan.builtin_functions import writes_answered as writes_answered
 from planc_runtime.plan.builtin_functions import writes_held as writes_held
 from planc_runtime.plan.builtin_functions import writes_sent as writes_sent

@@ -39,21 +39,36 @@ def _block(head: str, *steps: str) -> tuple[str, ...]:
     return f"{head} {{", *steps, "}"
 
 
-def _after_each_write(*steps: str) -> tuple[str, ...]:
-    acknowledged = _block("when write_acknowledged(one_write)", *steps)
-    each = _block("for one_write in aimed_writes()", *acknowledged)
+def _for_each_write(function: str, *steps: str) -> tuple[str, ...]:
+    each = _block("for one_write in aimed_writes()", *_block(f"when {function}(one_write)", *steps))
     return _block("when count(aimed_writes()) > 0", *each)
 
 
+_START_IN_TURN = _block(
+    "for service in services", "start service", "eventually within patience  ready(service)"
+)
 CRASH_AFTER_EACH = AimedIncident(
     "crash_after_each_write",
     "services, patience",
     "a write that is saved only after its answer",
-    _after_each_write(
-        "crash services",
+    _for_each_write("write_acknowledged", "crash services", *_START_IN_TURN),
+)
+# A reset blocks for some milliseconds, so the signal must go first.
+_CUT_SECOND = _block("when count(dependencies) > 0", "wait 1ms", "cut connections of dependencies")
+VANISH_AFTER_EACH = AimedIncident(
+    "vanish_after_each_write",
+    "services, dependencies, patience",
+    "the same, however soon the save follows. The delay keeps it on its way until the reset",
+    _for_each_write(
+        "write_held",
+        "slow links services -> dependencies by 25ms",
         *_block(
-            "for service in services", "start service", "eventually within patience  ready(service)"
+            "when write_acknowledged(one_write)",
+            *_block("together", "crash services", *_CUT_SECOND),
+            "heal dependencies",
+            *_START_IN_TURN,
         ),
+        "heal dependencies",
     ),
 )
 CRASH_AFTER_COMMIT = AimedIncident(
@@ -165,7 +180,7 @@ RESET_AFTER_EACH = AimedIncident(
     "an answer just before the commit. The delay keeps the commit on its way",
     (
         "slow links callers -> service by 25ms",
-        *_after_each_write("cut connections of service"),
+        *_for_each_write("write_acknowledged", "cut connections of service"),
         "heal service",
     ),
 )
@@ -203,6 +218,7 @@ DROP_REQUESTS = AimedIncident(
 )
 ALL = (
     CRASH_AFTER_EACH,
+    VANISH_AFTER_EACH,
     CRASH_AFTER_COMMIT,
     CRASH_MID_WRITE,
     CRASH_MID_JOB,

@@ -51,6 +51,7 @@ _AIMING = (
     _function("writes_held", "", "bool", needs="world", fetches=True),
     _function("writes_sent", "", "bool", needs="world", fetches=True),
     _function("writes_answered", "", "bool", needs="world", fetches=True),
+    _function("write_held", "text", "bool", needs="world", fetches=True),
     _function("write_acknowledged", "text", "bool", needs="world", fetches=True),
 )
 AIMING = frozenset(each.name for each in _AIMING)

@@ -466,6 +466,11 @@ def writes_answered() -> Expr:
     return Probe("writes_answered")
 
 
+def write_held(name: Any) -> Expr:
+    """Run one operation of the aimed loads up to its write. Return whether it got that far."""
+    return Probe("write_held", (name,))
+
+
 def write_acknowledged(name: Any) -> Expr:
     """Send one write alone, and return true at the moment of its acknowledgement."""
     return Probe("write_acknowledged", (name,))

@@ -356,7 +356,8 @@ def _is_excluded(item: pytest.Item) -> bool:
 def _activity(item: pytest.Function, phase: str = "", seconds: float = 0.0) -> Activity:
     declaration = imported_declaration(item)
     facts = declaration.facts
-    reads_every_key = Feature.AGREES in facts.features
+    # An aimed load leaves so few keys that its checks may coincide with those of another.
+    reads_every_key = Feature.AGREES in facts.features and Feature.AIMED_LOAD not in facts.features
     return Activity(declaration.plan.key, phase, bool(facts.workloads), reads_every_key, seconds)
 
 

@@ -92,7 +92,8 @@ class AimedOperation:
         deadline = self._run.clock() + (0.0 if self._has_given_up else _PATIENCE)
         pause = _RETRY_PAUSE
         while True:
-            await self.finish()
+            if not self.is_held:
+                await self.finish()
             self._has_given_up = not await attempt()
             if not self._has_given_up or self._run.clock() >= deadline:
                 return not self._has_given_up

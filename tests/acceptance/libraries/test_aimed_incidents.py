@@ -28,6 +28,7 @@ def run_edited(root: Path, scenario: str, old: str, new: str, bug: str = "") -> 
         (", ".join(["crash_with_blocked_job", *OF_DB]), "db, [api]"),
         ("crash_mid_write, crash_mid_job, crash_after_commit, restart_mid_write", "api"),
         ("crash_after_each_write", "[api], 5s"),
+        ("vanish_after_each_write", "[api], [db], 5s"),
         ("crash_in_outage", "db, [api], 2s"),
     ],
 )
@@ -42,6 +43,8 @@ def test_a_healthy_system_passes(tmp_path: Path, incidents: str, arguments: str)
     [
         ("saves_updates_late", "crash_after_each_write", "[api], 5s"),
         ("skips_confirmation", "reset_after_each_write", "db, [api]"),
+        ("saves_updates_late", "vanish_after_each_write", "[api], [db], 5s"),
+        ("skips_confirmation", "vanish_after_each_write", "[api], [db], 5s"),
         ("answers_early", "crash_in_outage", "db, [api], 2s"),
         ("drops_updates", "brief_outage", "db, [api]"),
     ],
@@ -63,17 +66,30 @@ def test_the_first_incident_meets_the_writes_of_all_loads(tmp_path: Path) -> Non
     assert [each.kind for each in summary.faults].count("crash") == len(names)
 
 
+def test_only_the_write_of_a_flow_has_slow_links_and_is_sent_once(tmp_path: Path) -> None:
+    summary = run(tmp_path, "", SCENARIO.format("vanish_after_each_write", "[api], [db], 5s"))
+    lengths = [e.end - e.start for e in summary.faults if e.kind == "slow" and e.end]
+    assert len(lengths) == 2
+    assert max(lengths) < 1, "the flow waits for a simulated second before its write"
+
+
 def test_a_brief_incident_ends_with_its_answers(tmp_path: Path) -> None:
     [pause] = run(tmp_path, "", SCENARIO.format("brief_stall", "db, [api]")).faults
     assert pause.end == pytest.approx(pause.start + 1, abs=0.2), "the service's own timeout"
 
 
-def test_a_write_that_misses_an_incident_is_named(tmp_path: Path) -> None:
-    scenario = SCENARIO.format("brief_stall", "db, [api]")
+@pytest.mark.parametrize(
+    ("incident", "arguments"),
+    [("brief_stall", "db, [api]"), ("vanish_after_each_write", "[api], [db], 5s")],
+)
+def test_a_write_that_misses_an_incident_is_named(
+    tmp_path: Path, incident: str, arguments: str
+) -> None:
+    scenario = SCENARIO.format(incident, arguments)
     summary = run_edited(
         tmp_path, scenario, "wait 1s", "let t = call texts() until t == 1 within 1s"
     )
-    assert "`changes.change_note` did not meet `brief_stall`" in " ".join(summary.remarks)
+    assert f"`changes.change_note` did not meet `{incident}`" in " ".join(summary.remarks)
 
 
 def test_a_load_that_cannot_be_steered_is_named(tmp_path: Path) -> None:

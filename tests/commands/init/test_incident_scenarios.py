@@ -142,7 +142,7 @@ def test_stores_do_not_crash_and_callers_start_after_their_dependencies(tmp_path
     text, summary = write(tmp_path, links=[("web", "api"), ("api", "db"), ("worker", "db")])
     assert "restart_if_failed([api, web, worker], patience)" in text
     assert summary[:4] == [
-        "incidents of web: crash_after_each_write",
+        "incidents of web: vanish_after_each_write",
         "incidents of api, web: crash_mid_write",
         "incidents of worker: crash_mid_job",
         "incidents of db, web, worker: replace_mid_write",
@@ -153,6 +153,7 @@ def test_stores_do_not_crash_and_callers_start_after_their_dependencies(tmp_path
 def test_a_fault_that_the_engine_lacks_is_left_out_with_the_reason(tmp_path: Path) -> None:
     text, summary = write(tmp_path, missing={FAULTS["slow"].capability: "no netem"})
     assert "drop_later_replies" not in text
+    assert "crash_after_each_write([web], patience)" in text
     assert "no drop_later_replies, which this engine cannot inject: no netem" in summary
 
 
@@ -168,7 +169,25 @@ def test_only_what_the_overlaps_cover_is_dropped(tmp_path: Path) -> None:
     assert any(each.startswith("no drop_replies of db, because") for each in summary)
 
     text, _ = write(tmp_path, exercise, links=[("web", "db"), ("web", "redis")])
-    assert re.search(r"(?s)when redis fails.*drop_replies.*crash_mid_write\(web\)", text)
+    assert re.search(r"(?s)steps redis_fails.*drop_replies.*crash_mid_write\(web\)", text)
+
+
+def test_sqlite_crashes_mid_write_unless_the_overlaps_cover_it(tmp_path: Path) -> None:
+    explored = replace(EXERCISE, explored_files=frozenset({"web"}))
+    assert "crash_mid_write" in write(tmp_path, links=[])[0]
+    assert "crash_mid_write" not in write(tmp_path, explored, links=[])[0]
+
+
+def test_each_dependency_is_reset_after_each_write_by_one_incident(tmp_path: Path) -> None:
+    text, _ = write(tmp_path, links=[("web", "db"), ("worker", "redis")])
+    assert "vanish_after_each_write([web], [db], patience)" in text
+    assert re.findall(r"steps (\w+) {[^}]*reset_after_each_write", text) == ["redis_fails"]
+
+
+def test_the_scenarios_for_two_dependencies_take_thirty_lines(tmp_path: Path) -> None:
+    scenarios = re.findall(r"(?ms)^scenario .*?^}", write(tmp_path)[0])
+    assert len(scenarios) == 3
+    assert len("\n".join(scenarios).splitlines()) <= 30
 
 
 def test_a_worker_crashes_while_each_of_its_dependencies_blocks_a_job(tmp_path: Path) -> None:

@@ -106,10 +106,16 @@ class ContainerNetnsServer(NetnsServer):
         process = procfs.read(pid)
         if process is None or process.state in procfs.GONE:
             return False, []
+        below = procfs.children(pid)
         try:
             os.kill(pid, signal.SIGKILL)
         except OSError:
             return False, []
+        # The kernel ends the others only once the init process has had a CPU on which to exit.
+        while below:
+            child = below.pop()
+            below += procfs.children(child)
+            process_tree_signals.send(child, signal.SIGKILL)
         return True, []
 
     def _do_crash_child(self, pid: int) -> Reply:

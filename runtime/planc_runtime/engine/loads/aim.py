@@ -42,6 +42,7 @@ class Aim:
             "writes_held": self._hold,
             "writes_sent": self._send,
             "writes_answered": self._are_answered,
+            "write_held": self._hold_one,
             "write_acknowledged": self._acknowledge,
         }
         return {name: partial(self._after_starts, each) for name, each in steps.items()}
@@ -78,19 +79,31 @@ class Aim:
     async def _are_answered(self) -> bool:
         return not any(each.is_awaited for each in self._operations)
 
+    async def _hold_one(self, name: Any) -> bool:
+        write = await self._single_out(name)
+        if await write.hold():
+            return True
+        self._reserve(False)
+        self._note_miss(write)
+        return False
+
     async def _acknowledge(self, name: Any) -> bool:
-        if (write := self._writes.get(str(name))) is None:
-            raise StepFailed(f"no running load has the write {name!r}; use one of `aimed_writes()`")
-        # The save of another write could also save this one.
-        self._reserve(True)
         try:
-            await asyncio.gather(*(each.finish() for each in self._operations))
+            write = await self._single_out(name)
             if await write.acknowledge():
                 return True
         finally:
             self._reserve(False)
         self._note_miss(write)
         return False
+
+    async def _single_out(self, name: Any) -> AimedOperation:
+        """Return a write once the others have ended, because their saves could also save it."""
+        if (write := self._writes.get(str(name))) is None:
+            raise StepFailed(f"no running load has the write {name!r}; use one of `aimed_writes()`")
+        self._reserve(True)
+        await asyncio.gather(*(each.finish() for each in self._operations if each is not write))
+        return write
 
     def _reserve(self, is_reserved: bool) -> None:
         for each in self._operations:

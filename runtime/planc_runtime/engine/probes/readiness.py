@@ -157,6 +157,10 @@ class Readiness:
         """Return whether a node is running and passes its probe now, or is a completed job."""
         if node.service.job is not None:
             return node.completed
+        if self.config.is_aimed and node.running and _has_stopped_listening(node):
+            # Aimed incidents await many restarts, which commands without pauses would slow down.
+            assert isinstance(node.node, HasImageReadiness)
+            await node.node.wait_until_listening(_MAX_EXEC_PAUSE)
         if node.running and (problem := await self._probe_problem(node)):
             node.failed_probe = problem
             return False

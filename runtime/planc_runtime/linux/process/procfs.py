@@ -46,6 +46,15 @@ def descendants(root: int) -> list[Process]:
     return found
 
 
+def children(pid: int) -> list[int]:
+    """List the children of a process's main thread, without the slow search of `descendants`."""
+    try:
+        with open(f"/proc/{pid}/task/{pid}/children") as file:
+            return [int(each) for each in file.read().split()]
+    except OSError:
+        return []
+
+
 def is_gone(pid: int, started: int) -> bool:
     """Return whether a process has exited, even if its pid has been reused."""
     process = read(pid)

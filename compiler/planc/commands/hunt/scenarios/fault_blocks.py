@@ -7,7 +7,7 @@ An `eventually` in such a block that comes before the load is awaited, and not c
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 from planc.analysis.symbol_tables import FileSymbols
 from planc.commands.hunt.plans.syntax_node_helpers import CHECKS, is_fault
@@ -39,6 +39,17 @@ def steps_of(call: n.FaultCall, file: FileSymbols, *, is_set_up: bool) -> Sequen
         return None
     values = dict(zip((each.id for each in block.parameters), call.arguments, strict=True))
     return substitute(block, lambda e: values.get(e.id) if isinstance(e, n.Name) else None).body
+
+
+def calls_in(statements: Sequence[n.Node], file: FileSymbols) -> Iterator[n.FaultCall]:
+    """Yield the calls of blocks in order, with those inside the faults that the plan declares."""
+    calls = (each for each in walk(statements) if isinstance(each, n.FaultCall))
+    for call in sorted(calls, key=lambda each: each.span.start):
+        yield call
+        symbol = file.find(_written(call.name))
+        block = symbol.node if symbol and symbol.file.path == file.path else None
+        if isinstance(block, n.FaultDeclaration) and steps_of(call, file, is_set_up=False) is None:
+            yield from calls_in(block.body, file)
 
 
 def _written(name: n.Node) -> str:

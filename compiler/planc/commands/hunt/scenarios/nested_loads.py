@@ -23,7 +23,7 @@ from planc.commands.hunt.plans.syntax_node_helpers import (
     unused_name,
 )
 from planc.commands.hunt.scenarios.base_scenario import DEFAULT_LOAD_SECONDS
-from planc.commands.hunt.scenarios.fault_blocks import steps_of
+from planc.commands.hunt.scenarios.fault_blocks import calls_in, steps_of
 from planc.commands.hunt.scenarios.fault_model import MIN_RECOVERY_SECONDS
 from planc.commands.hunt.scenarios.statement_filter import is_cross_service_check
 from planc.syntax import nodes as n
@@ -99,8 +99,7 @@ class _Unwrapper:
             self._open_loads.add(run.workloads)
             self._repeated.clear()
             yield with_fields(run, duration=quantity(DEFAULT_LOAD_SECONDS, "s"))
-        calls = (each for each in walk(run.body) if isinstance(each, n.FaultCall))
-        for call in sorted(calls, key=lambda each: each.span.start):
+        for call in calls_in(run.body, self._file):
             if not call.arguments and steps_of(call, self._file, is_set_up=False):
                 yield from self._fault_block(call)
 

@@ -27,6 +27,7 @@ _RECONNECT = "3s"
 """Until a caller has reconnected, it reads past its cache."""
 _READY_PER_LINE, _MAX_LISTED = 8, 2
 _DEFAULT_TIMEOUT, _SECONDS_PER_INCIDENT, _FINAL_SECONDS = 600, 10, 120
+_AFTER_EACH_WRITE = (aimed.CRASH_AFTER_EACH, aimed.VANISH_AFTER_EACH)
 
 
 @dataclass(frozen=True)
@@ -57,6 +58,8 @@ class Exercise:
     """The SQL databases with a footprint. Other stores may lose a write in a crash by default."""
     explored: frozenset[str] = frozenset()
     """The databases whose answers `explore together` loses, at each statement that changes data."""
+    explored_files: frozenset[str] = frozenset()
+    """The services with SQLite, which `explore together` crashes between their commits."""
 
 
 class _Injection(NamedTuple):
@@ -93,6 +96,12 @@ class IncidentScenarios:
         )
         self._callers = {each: callers[each] for each in self._dependencies[:MAX_DEPENDENCIES]}
         self._crashed = [e for e in self._targets if e in self._own or e in exercise.transactional]
+        writing = (exercise.writers | self._doors) - self._workers
+        self._writers = [e for e in self._targets if e in self._own and e in writing]
+        used = {server for each in self._writers for server in self._used_by(each)}
+        self._reset_in_crash = [e for e in self._callers if e in used and e not in self._writers]
+        if self._lacks(aimed.VANISH_AFTER_EACH):
+            self._reset_in_crash = []
         # An outage and a new container both include a graceful restart.
         others = [each for each in self._targets if each not in self._callers]
         replaced = [e for e in self._targets if e in others or self._may_hold_data(e)]
@@ -112,11 +121,13 @@ class IncidentScenarios:
         for each in self._callers:
             possible = tuple(e for e in self._of_dependency(each) if not self._lacks(e))
             self._alike.setdefault(possible, []).append(each)
-        self._shared = {
+        self._blocks = {
             some: names.unique("database_fails" if aimed.OUTAGE in some else "dependency_fails")
-            for some, services in self._alike.items()
             if services[1:]
+            else names.unique(f"{plan_name(services[0])}_fails")
+            for some, services in self._alike.items()
         }
+        self._restarts = names.unique("services_restart")
 
     # --- what happens to which service ------------------------------------------------------------
 
@@ -149,7 +160,9 @@ class IncidentScenarios:
             yield from (aimed.OUTAGE, aimed.STALL)
         else:
             yield from (aimed.LASTING_OUTAGE, aimed.LASTING_STALL)
-        yield aimed.RESET_AFTER_EACH
+        # The crash after each write also resets these connections.
+        if service not in (*self._reset_in_crash, *self._writers):
+            yield aimed.RESET_AFTER_EACH
         if has_jobs or service not in exercise.explored:
             yield from (aimed.DROP_REPLIES, aimed.DROP_LATER_REPLIES)
         yield aimed.DROP_REQUESTS
@@ -162,12 +175,14 @@ class IncidentScenarios:
 
     def _of_services(self) -> Iterator[_Injection]:
         """A new container can lose everything, so it comes last."""
-        exercise, groups = self._exercise, self._names.groups
+        writers, groups = self._writers, self._names.groups
         own = [each for each in self._crashed if each in self._own]
         workers = [e for e in own if e in self._workers]
         servers = [each for each in own if each not in workers]
-        writers = [each for each in servers if each in exercise.writers | self._doors]
-        if writers:
+        if self._reset_in_crash:
+            arguments = f"[{groups(writers)}], [{groups(self._reset_in_crash)}], {self._patience}"
+            yield _Injection(aimed.VANISH_AFTER_EACH, writers, arguments)
+        elif writers:
             arguments = f"[{groups(writers)}], {self._patience}"
             yield _Injection(aimed.CRASH_AFTER_EACH, writers, arguments)
         # A worker with a single dependency takes no job without it.
@@ -188,7 +203,9 @@ class IncidentScenarios:
     def _is_explored(self, service: str) -> bool:
         """Return whether the crashes between commits cover all that a service's writes do."""
         used, exercise = self._used_by(service), self._exercise
-        return service in exercise.writers and bool(used) and used <= exercise.explored
+        if not used:
+            return service in exercise.explored_files
+        return service in exercise.writers and used <= exercise.explored
 
     def _used_by(self, service: str) -> set[str]:
         return {server for client, server in self._facts.links if client == service}
@@ -274,22 +291,28 @@ class IncidentScenarios:
         return [*together, *map(self._eventually, alone)]
 
     def _scenarios(self) -> Iterator[Line]:
-        """Dependencies with the same incidents share a block, which follows the scenarios."""
+        """The incidents follow the scenarios, in blocks that similar dependencies share."""
         groups, blocks = self._names.groups, list[str]()
         for incidents, services in self._alike.items():
-            if name := self._shared.get(incidents):
-                parameters = f"{self._service}, {self._callers_name}"
-                steps = self._steps(self._with_arguments(incidents, services, parameters))
-                blocks += (f"steps {name}({parameters}) {{", *steps, "}", "")
+            name, is_shared = self._blocks[incidents], bool(services[1:])
             for each in services:
                 arguments = f"{groups([each])}, [{groups(self._callers[each])}]"
                 injections = self._with_arguments(incidents, [each], arguments)
                 title = f"no write is lost when {plan_name(each)} fails"
-                yield from self._scenario(title, injections, f"{name}({arguments})" if name else "")
+                call = f"{name}({arguments if is_shared else ''})"
+                yield from self._scenario(title, injections, call)
+            if is_shared:
+                parameters = f"{self._service}, {self._callers_name}"
+                injections = self._with_arguments(incidents, services, parameters)
+                name += f"({parameters})"
+            blocks += self._block(name, injections)
         injections = [each for each in self._of_services() if not self._lacks(each.incident)]
-        title = "no write is lost when services restart"
-        yield from self._scenario(title, injections, "", [*self._missed_writes()])
-        yield from blocks
+        title, call = "no write is lost when services restart", f"{self._restarts}()"
+        yield from self._scenario(title, injections, call, [*self._missed_writes()])
+        yield from (*blocks, *self._block(self._restarts, injections))
+
+    def _block(self, head: str, injections: Sequence[_Injection]) -> list[str]:
+        return [f"steps {head} {{", *self._steps(injections), "}", ""] if injections else []
 
     def _with_arguments(
         self, incidents: Sequence[AimedIncident], services: Sequence[str], arguments: str
@@ -328,13 +351,13 @@ class IncidentScenarios:
                 yield from (f"{self._incident}({arguments[0]})", recovery, "}")
 
     def _scenario(
-        self, title: str, injections: Sequence[_Injection], shared: str, idle: Sequence[str] = ()
+        self, title: str, injections: Sequence[_Injection], call: str, idle: Sequence[str] = ()
     ) -> Iterator[Line]:
-        """`shared` is the call of a block that has the injections, if there is one."""
+        """`call` is that of the block with the injections."""
         # The incidents aim the load, so a stress run would only repeat the scenario.
         yield from (f'scenario "{title}" {{', "stress off")
         patience, count = self._patience_seconds(), len(injections)
-        if any(each.incident is aimed.CRASH_AFTER_EACH for each in injections):
+        if any(each.incident in _AFTER_EACH_WRITE for each in injections):
             count += len(self._facts.writes)
         timeout = _FINAL_SECONDS + 2 * patience + (_SECONDS_PER_INCIDENT + patience) * count
         if timeout > _DEFAULT_TIMEOUT:
@@ -343,13 +366,11 @@ class IncidentScenarios:
             yield 'allow idle-faults "a service may get no request during a fault"'
         yield from [f"{self._set_up}()"] if self._set_up_steps()[1:] else self._set_up_steps()
         yield from (f"{self._recovery}()", *idle)
-        steps = [shared] if shared else list(self._steps(injections))
-        if self._load and steps:
-            # Without `at`, the steps would start together.
-            steps = [f"run {self._load} {{", *(steps if shared else ["at 0s {", *steps, "}"]), "}"]
-        yield from steps
-        # A hunt drops the block with its faults, and must still check the recovery.
-        yield from [f"{self._recovery}()"] if shared else ()
+        if injections and self._load:
+            yield f"run {self._load} {{ {call} }}"
+        elif injections:
+            # A hunt drops the block with its faults, and must still check the recovery.
+            yield from (call, f"{self._recovery}()")
         yield from [f"{self._checks}()"] if self._has_checks else ()
         yield from ("}", "")
 

@@ -51,6 +51,7 @@ class StackPlan:
             listed=draft.listed,
             transactional=transactional,
             explored=servers if is_explored else frozenset(),
+            explored_files=transactional - servers if is_explored else frozenset(),
         )
         self.scenarios = IncidentScenarios(stack, facts, names, exercise)
 
