@@ -269,7 +269,8 @@ def _without_unused(items: Sequence[Step], referrers: Sequence[Step]) -> list[St
                 names[index] = _names([item.value])
             else:
                 del remaining[index], names[index]
-    return remaining
+    # A dropped block may have been the only user of a later declaration.
+    return remaining if len(remaining) == len(items) else _without_unused(remaining, referrers)
 
 
 def _names(steps: Sequence[Step]) -> set[str]:
