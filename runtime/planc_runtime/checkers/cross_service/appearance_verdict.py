@@ -279,11 +279,13 @@ def _doubt(
             "`by` if operations with one id must produce one row",
         ]
     if findings.late and not rule.is_queued:
-        late = plural(len(findings.late), "operation")
+        # Each final snapshot reports them again.
+        distinct = list({id(each): each for each in findings.late}.values())
+        late = plural(len(distinct), "operation")
         verb = "had gone" if rule.never else "appeared"
         return [
             f"the query was too slow to show whether {late} {verb} before the deadline",
-            *lines(findings.late),
+            *lines(distinct),
         ]
     if rule.never:
         return []
