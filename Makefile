@@ -1,5 +1,5 @@
 # These two commands do all set-up on a host that has only Python 3.11 or later:
-#   make run    runs example plans on the simulator, on a real three-node etcd and, with Go, on a Go server
+#   make run    tests a simulated Raft store with coverage and a real etcd, and then catches a planted bug
 #   make test   runs the fast unit tests and one scenario on a real server
 PYTHON ?= python3
 VENV   ?= .venv
@@ -18,14 +18,24 @@ SUITE_EXTRAS := inputs,quickstart,sql,systems,tls
 .PHONY: run run-go suite test test-slow test-all bytecode interpreters coverage check types lint docs renew pictures clean
 
 # Each run has its own report directory, because a run replaces the merged coverage of the last.
+REPORTS := reports
+TOUR    := plans/quickstart/tour.plan
 # Statuses 3 (inconclusive) and 4 (all skipped) mean that nothing failed. The output gives the reason.
+UNDECIDED := case $$? in 3 | 4) ;; *) false ;; esac
+
 run: $(VENV)/.for-run
-	$(BIN)/planc run plans/quickstart --on sim --coverage
-	$(BIN)/planc run plans/etcd/etcd.plan --on local --reports reports/etcd-run || [ $$? -ge 3 ]
-	@if command -v go >/dev/null; then $(MAKE) --no-print-directory run-go; fi
+	@printf '\n== 1 of 3: a Raft store in the simulator, with code coverage\n'
+	@$(BIN)/planc run $(TOUR) --on sim --coverage --reports $(REPORTS)
+	@printf '\n== 2 of 3: a real etcd with three members\n'
+	@$(BIN)/planc run plans/etcd/etcd.plan -k paused --on local --reports $(REPORTS)/etcd-run || $(UNDECIDED)
+	@printf '\n== 3 of 3: the Raft store with a planted bug: it answers before it replicates\n'
+	@rm -rf $(REPORTS)/bug-run
+	@$(BIN)/planc run $(TOUR)::test_a_partition_loses_no_write --on sim --plant ack_before_quorum \
+	    --reports $(REPORTS)/bug-run || [ $$? = 1 ]
+	@$(BIN)/python plans/quickstart/require_caught.py $(REPORTS)/bug-run
 
 run-go: $(VENV)/.for-run
-	$(BIN)/planc run plans/counter --on local --coverage --reports reports/go-run || [ $$? -ge 3 ]
+	$(BIN)/planc run plans/counter --on local --coverage --reports $(REPORTS)/go-run || $(UNDECIDED)
 
 # Runs one folder of plans/, and installs its Python dependencies: make suite NAME=mesh [ON=sim]
 NAME := quickstart
@@ -98,10 +108,11 @@ docs: $(VENV)/.for-test
 	$(BIN)/sphinx-build -q -E -W --keep-going -d build/doctrees docs build/docs
 	@echo build/docs/index.html
 
+# An editable installation has no bytecode, so another CPU compiles it meanwhile.
 $(VENV)/.for-run: pyproject.toml
 	@echo 'Installing planc into $(VENV)'
-	@test -x $(BIN)/python || $(PYTHON) -m venv $(VENV)
-	@$(call install,quickstart)
+	@$(PYTHON) -m compileall -qq compiler grammar runtime & \
+	    { test -x $(BIN)/python || $(PYTHON) -m venv $(VENV); } && { $(call install,quickstart); } && wait
 	@touch $@
 
 $(VENV)/.for-suite: pyproject.toml

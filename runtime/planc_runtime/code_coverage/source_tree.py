@@ -28,8 +28,7 @@ _BUILD_FILES = frozenset(
     {"package.json", "pyproject.toml", "setup.py", "Cargo.toml", "pom.xml", "build.gradle"}
     | {"build.gradle.kts", "CMakeLists.txt", "Makefile", "tsconfig.json"}
 )
-_OUTPUT_MARKERS = ("pyvenv.cfg", "conda-meta", "scenarios/*/summary.json")
-"""The files that mark a Python environment, or the results of a plan."""
+_ENVIRONMENT_MARKERS = ("pyvenv.cfg", "conda-meta")
 
 
 def own_folders() -> list[Path]:
@@ -56,11 +55,13 @@ class SourceTree:
     @cached_property
     def paths(self) -> list[str]:
         """The files that git does not ignore, without third-party code and planc's outputs."""
-        listed = self._listed_by_git() or self._walk()
+        listed = set(self._listed_by_git() or self._walk())
+        folders = set(map(posixpath.dirname, listed))
+        folders = {each for each in folders if self._is_project_path(posixpath.join(each, "_"))}
         found = sorted(
             path
-            for path in set(listed)
-            if self._is_project_path(path) and os.path.isfile(self.root / path)
+            for path in listed
+            if posixpath.dirname(path) in folders and os.path.isfile(f"{self.root}/{path}")
         )
         # The folder of a plan that has not run yet will hold results later.
         self._output_folders.clear()
@@ -152,9 +153,7 @@ class SourceTree:
         if self.root.is_relative_to(folder):
             return False
         if folder not in self._output_folders:
-            self._output_folders[folder] = self._is_output(folder.parent) or any(
-                next(folder.glob(pattern), None) for pattern in _OUTPUT_MARKERS
-            )
+            self._output_folders[folder] = self._is_output(folder.parent) or _has_marker(folder)
         return self._output_folders[folder]
 
     def _listed_by_git(self) -> list[str]:
@@ -179,6 +178,13 @@ class SourceTree:
                 if each not in outputs and self.may_contain_source(Path(parent, each))
             ]
             yield from ((here / each).as_posix() for each in files)
+
+
+def _has_marker(folder: Path) -> bool:
+    """Return whether a folder is a Python environment, or has the results of a plan."""
+    if any(os.path.exists(f"{folder}/{each}") for each in _ENVIRONMENT_MARKERS):
+        return True
+    return os.path.isdir(f"{folder}/scenarios") and any(folder.glob("scenarios/*/summary.json"))
 
 
 def _common_end(a: str, b: str) -> int:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import os
 import posixpath
+import stat
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
@@ -95,11 +96,11 @@ class WorkTree:
         listed = {self._from_top(path) for path in self.git.listed()} if self.git else set()
         if all(path.startswith("../") for path in listed):  # No git, or the project is ignored.
             listed |= set(self._walk())
-        existing = (path for path in listed if os.path.lexists(self.root / path))
+        existing = (path for path in listed if os.path.lexists(f"{self.root}/{path}"))
         return sorted(path for path in existing if not self._is_generated(posixpath.dirname(path)))
 
     def now(self) -> dict[str, str]:
-        return {path: _object_id(self.root / path) for path in self.paths}
+        return {path: _object_id(f"{self.root}/{path}") for path in self.paths}
 
     def at(self, commit: str) -> dict[str, str]:
         """Return the files of a commit. Raise GitError if it cannot be read."""
@@ -172,7 +173,7 @@ class WorkTree:
                 name in _GENERATED
                 or name.endswith(".egg-info")
                 or self._is_generated(parent)
-                or any(all((self.root / folder / each).exists() for each in markers)
+                or any(all(os.path.exists(f"{self.root}/{folder}/{each}") for each in markers)
                        for markers in _GENERATED_MARKERS)
             )  # fmt: skip
         return self._generated[folder]
@@ -184,17 +185,20 @@ class WorkTree:
             yield from (inside + file for file in files)
 
 
-def _object_id(path: Path) -> str:
+def _object_id(path: str) -> str:
     """Return the git object ID of a file, link or submodule, or "" if it has none."""
     try:
-        if path.is_symlink():
+        # For a small file, a `Path` would cost more than the hash.
+        mode = os.lstat(path).st_mode
+        if stat.S_ISLNK(mode):
             return blob_hash(os.fsencode(os.readlink(path)))
-        if path.is_file():
-            return blob_hash(path.read_bytes())
-        if not (path / ".git").exists():
+        if stat.S_ISREG(mode):
+            with open(path, "rb", buffering=0) as file:
+                return blob_hash(file.readall())
+        if not Path(path, ".git").exists():
             return ""
-        inner = Git(path)
-        object_ids = {each: _object_id(path / each) for each in inner.listed()}
+        inner = Git(Path(path))
+        object_ids = {each: _object_id(f"{path}/{each}") for each in inner.listed()}
         if object_ids == inner.entries("HEAD"):
             return inner.head()
         return blob_hash(ascii(sorted(object_ids.items())).encode())
