@@ -24,6 +24,8 @@ _LOADING = (200_000, 10, 100)
 _RUNNING = (700, 10, 100)
 """Short pauses as by default, but rarer full collections, which scan all imported modules."""
 _OWN_PACKAGES = tuple(f"{each}." for each in OWN_PACKAGES)
+_DEFERRED = frozenset({*OWN_PACKAGES, "_pytest", "annotated_types", "h11", "pydantic", "rich"})
+"""The packages with dataclasses that every run imports."""
 
 
 def session_variables(hash_seed: int = 0) -> dict[str, str]:
@@ -60,7 +62,7 @@ class CollectionsPaused:
 
 
 def defer_dataclass_methods() -> None:
-    """Compile each generated method of planc's dataclasses when it is first used.
+    """Compile each generated method of the dataclasses in `_DEFERRED` when it is first used.
 
     Before Python 3.13, `dataclass` compiles up to six methods per class one by one, which is a
     fifth of planc's start-up, and a process calls few of them. Other classes are not affected.
@@ -78,7 +80,8 @@ def defer_dataclass_methods() -> None:
         return process(kind, *arguments)
 
     def create_later(name: str, *arguments: Any, **options: Any) -> Any:
-        if not (options.get("globals") or {}).get("__name__", "").startswith(_OWN_PACKAGES):
+        module = (options.get("globals") or {}).get("__name__", "")
+        if module.partition(".")[0] not in _DEFERRED:
             return create(name, *arguments, **options)
         return _DeferredMethod(name, lambda: create(name, *arguments, **options))
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from planc import model as m
 from planc.model.scenario_facts import workloads_of
 
@@ -14,9 +16,36 @@ def pod_fault_targets(plan: m.Plan, scenario: m.Scenario) -> dict[str, tuple[str
 
 
 def user_code(plan: m.Plan, scenario: m.Scenario) -> tuple[str | m.Client, ...]:
-    """Return the Python functions and clients that a scenario may run, sorted by name."""
+    """Return the Python functions and clients that a scenario may run, sorted by name.
+
+    There are none if the worker process of the probes can do all of it, which saves a second one.
+    """
+    own, implied = tuple(m.walk_scenario(plan, scenario)), _implied_steps(plan, scenario)
+    services = (each for each in plan.declarations if isinstance(each, m.Service))
+    beside_probes = {id(e.after_ready) for e in services if _probe_has_drivers(plan, e)}
+    others = tuple(each for each in implied if id(each) not in beside_probes)
+    if not _code_in(plan, (*own, *m.walk(others))):
+        return ()
+    return _code_in(plan, (*own, *m.walk(implied)))
+
+
+def _probe_has_drivers(plan: m.Plan, service: m.Service) -> bool:
+    """Return whether `after ready` needs only SQL drivers that a bundled probe has imported."""
+    probe = service.ready.probe if service.ready else None
+    if not (isinstance(probe, m.PythonCall) and probe.reference.startswith("planc_libraries.")):
+        return False
+    drivers = {each.name for each in service.needs if each.form == "module"}
+    return all(
+        isinstance(each, m.Client)
+        and each.over == "sql"
+        and (each.python or "").partition(":")[0] in drivers
+        for each in _code_in(plan, m.walk(service.after_ready))
+    )
+
+
+def _code_in(plan: m.Plan, parts: Iterable[m.Part]) -> tuple[str | m.Client, ...]:
     found: dict[str, str | m.Client] = {}
-    for part in (*m.walk_scenario(plan, scenario), *m.walk(_implied_steps(plan, scenario))):
+    for part in parts:
         match part:
             case m.PythonCall(reference=reference):
                 found[reference] = reference

@@ -17,9 +17,9 @@ import select
 import time
 from collections import deque
 from collections.abc import Iterator, Sequence
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, field, replace
-from functools import cached_property
+from functools import cache, cached_property
 from pathlib import Path
 
 import pytest
@@ -41,6 +41,8 @@ from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.options import Options
 from planc_runtime.engine.overload.cpu_waits import SLOWED_SHARE
 from planc_runtime.engine.scenario_folder import alias_of
+from planc_runtime.engine.startup.backend_registry import find_backend
+from planc_runtime.errors import CannotRun
 from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE
 from planc_runtime.pytest_plugin.execution import (
     RESULT_AHEAD,
@@ -57,6 +59,7 @@ from planc_runtime.pytest_plugin.scenario_items import declaration_of, may_be_sk
 from planc_runtime.pytest_plugin.session import Session
 from planc_runtime.pytest_plugin.starved_runs import have_competed, lack_of_cpu
 from planc_runtime.results.progress_messages import Phase, ScenarioAdvanced, decode
+from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.session_request import TMPDIR_VARIABLE
 from planc_vocabulary.scenario_facts import Feature
 
@@ -196,6 +199,7 @@ class Scheduler:
         tmpdir = resources.enter_context(
             run_tmpdir(self._tmpdirs if options.backend == "local" else None)
         )
+        _prepare_once(options.backend)
         resume_collections()
         self._session.pytest_runtest_logstart(item.nodeid)
         variables = {TMPDIR_VARIABLE: str(tmpdir)} if tmpdir else {}
@@ -326,6 +330,19 @@ class Scheduler:
                 continue
         while self._running:
             self._conclude(self._running[0])
+
+
+@cache
+def _prepare_once(backend: str) -> None:
+    """Do what each fork would otherwise repeat."""
+    ScenarioSummary.model_rebuild()
+    if backend == "local":
+        from planc_runtime.linux.detection import network_mode
+
+        # The same error recurs in the run, where it is reported.
+        with suppress(CannotRun):
+            find_backend(backend)
+            network_mode.select()
 
 
 def starts_cluster(item: pytest.Item) -> bool:

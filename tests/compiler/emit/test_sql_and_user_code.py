@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
 from planc.emit.module_renderer import emit
 from planc.pipeline import models
 
@@ -19,8 +21,8 @@ scenario "a" {
 """
 
 
-def generate(folder: Path) -> str:
-    (folder / "x.plan").write_text(PLAN)
+def generate(folder: Path, plan: str = PLAN) -> str:
+    (folder / "x.plan").write_text(plan)
     resolved, _ = models([folder / "x.plan"], root=folder)
     return " ".join(emit(resolved["x.plan"]).text.split())
 
@@ -34,3 +36,14 @@ def test_every_bound_value_of_a_query_is_a_parameter(tmp_path: Path) -> None:
 
 def test_user_code_is_sorted(tmp_path: Path) -> None:
     assert 'user_code=["steps:first", "steps:second"]' in generate(tmp_path)
+
+
+@pytest.mark.parametrize(
+    ("step", "is_listed"),
+    [("crash n1", False), ('call registers.read("k")', True), ('python "steps:first"()', True)],
+)
+def test_the_set_up_of_postgres_alone_needs_no_worker(
+    tmp_path: Path, step: str, is_listed: bool
+) -> None:
+    plan = f'plan "x"\nuse "planc/postgres"\nscenario "a" {{\n{step}\nexpect n1.running\n}}\n'
+    assert ("postgres.counters" in generate(tmp_path, plan)) == is_listed

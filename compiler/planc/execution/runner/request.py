@@ -71,6 +71,9 @@ class RunRequest(SessionRequest):
             options += ["-p", "planc_runtime.pytest_plugin.exact_trial"]
         if settings is Settings.NONE or load_config(self.root).pytest == "isolated":
             options += WITHOUT_PROJECT_SETTINGS
+            if not self.pytest_args and "anyio" not in os.environ.get("PYTEST_ADDOPTS", ""):
+                # httpx installs this plug-in, which is slow to load and serves only other tests.
+                options.append("-pno:anyio")
         if self.purpose.known_bugs is KnownBugs.JUDGED:
             options.append("--runxfail")
         # The paths are relative, because pytest may read a part of the root's path as a test name.

@@ -40,7 +40,7 @@ from planc_runtime.engine.nodes.certificates import Certificates
 from planc_runtime.engine.nodes.http_request_builder import build_request
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.template_rendering import number, render_argv
-from planc_runtime.engine.nodes.topology import TESTER, Topology
+from planc_runtime.engine.nodes.topology import OBSERVER, TESTER, Topology
 from planc_runtime.engine.probes.node_commands import NodeCommands, run_locally
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
@@ -274,6 +274,10 @@ class CallExecutor:
         self, client: Client, nodes: Sequence[ClusterNode], host: str
     ) -> AsyncIterator[Connection]:
         """Borrow an idle connection, or open a new one."""
+        is_setup = bool(DEFAULT_NODES.get()) and host == TESTER
+        if is_setup and client.over == "sql" and self._user_code.runs_only_probes:
+            # `after ready` borrows the worker of the probes, which has loaded the driver.
+            host = OBSERVER
         # The key includes the incarnation, because a connection does not survive a restart.
         idle = self._idle.setdefault(
             (client, host, tuple((node.machine, node.starts) for node in nodes)), []

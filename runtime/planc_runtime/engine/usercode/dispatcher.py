@@ -90,6 +90,11 @@ class UserCode:
         self._folders: dict[tuple[str | Sequence[str], ...], list[Path]] = {}
         """Cache of search paths, because a status function needs one at every poll."""
 
+    @property
+    def runs_only_probes(self) -> bool:
+        """Whether the worker of the probes is the only one so far."""
+        return self._workers.keys() == {(OBSERVER, 0)}
+
     def _prepare_in_process(self) -> None:
         """Prepare the world for user code that runs in this process."""
         if not self._prepared and isinstance(self._topology.world, RunsUserCodeInProcess):

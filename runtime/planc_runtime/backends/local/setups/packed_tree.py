@@ -137,28 +137,29 @@ class _Reader:
 
 def unpack(entries: Sequence[Entry], pack: int, root: Path) -> None:
     """Create a tree at `root`. Raises OSError."""
-    for entry in entries:
-        file = root / entry.path
+    # For the small files of a database, a `Path` would cost as much as the copy.
+    base = os.path.realpath(root)
+    files = [(os.path.normpath(f"{base}/{entry.path}"), entry) for entry in entries]
+    for file, entry in files:
         if stat.S_ISDIR(entry.mode):
-            file.mkdir(0o700)
+            os.mkdir(file, 0o700)
         elif stat.S_ISLNK(entry.mode):
-            file.symlink_to(entry.link)
+            os.symlink(entry.link, file)
         elif entry.link:
             os.link(root / entry.link, file)
         else:
             _fill(file, entry, pack)
-    for entry in reversed(entries):
-        file = root / entry.path
+    for file, entry in reversed(files):
         os.utime(file, ns=(entry.modified, entry.modified), follow_symlinks=False)
         os.chown(file, entry.owner, entry.group, follow_symlinks=False)
         for name, value in entry.attributes.items():
             os.setxattr(file, name, bytes.fromhex(value), follow_symlinks=False)
         if not stat.S_ISLNK(entry.mode):
-            file.chmod(stat.S_IMODE(entry.mode))
+            os.chmod(file, stat.S_IMODE(entry.mode))
 
 
-def _fill(file: Path, entry: Entry, pack: int) -> None:
-    with file.open("xb", buffering=0) as opened:
+def _fill(file: str, entry: Entry, pack: int) -> None:
+    with open(file, "xb", buffering=0) as opened:
         target = opened.fileno()
         if sum(length for _, _, length in entry.ranges) < entry.size:
             os.ftruncate(target, entry.size)
