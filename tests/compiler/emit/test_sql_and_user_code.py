@@ -46,4 +46,4 @@ def test_the_set_up_of_postgres_alone_needs_no_worker(
     tmp_path: Path, step: str, is_listed: bool
 ) -> None:
     plan = f'plan "x"\nuse "planc/postgres"\nscenario "a" {{\n{step}\nexpect n1.running\n}}\n'
-    assert ("postgres.counters" in generate(tmp_path, plan)) == is_listed
+    assert ("user_code=" in generate(tmp_path, plan)) == is_listed

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import json
 import os
 import shutil
 import subprocess
@@ -87,7 +88,8 @@ def test_only_a_result_that_repeats_is_reused_unasked(project):
         assert "`setup once`" in third[name][0]
         assert len({each[name][1] for each in (first, second, third)}) == 3
     [summary] = project.root.glob("reports/**/summary.json")
-    assert summary.read_text().count("write `setup once`") == 2
+    remarks = json.loads(summary.read_text())["remarks"]
+    assert sum("write `setup once`" in each for each in remarks) == 2
 
 
 @on_local
