@@ -171,6 +171,25 @@ def test_a_failure_is_saved_as_it_ran_and_shown_before_any_other_run() -> None:
     assert statements(path.read_text()) == statements(print_plan(trial))
 
 
+def test_a_finding_leads_with_its_simplest_scenario_and_says_nothing_twice() -> None:
+    hunt = Hunt()
+    hunt.submit(hunt.episode("crashes", "restarts"), hunt.lost)
+    hunt.submit(hunt.schedule("pause", "isolate"), hunt.lost)
+    hunt.submit(hunt.episode("restarts"), hunt.lost)
+
+    [path] = files()
+    text = path.read_text()
+    comments = re.findall(r"(?m)^# .+", text)
+    assert [each.removeprefix("no write is lost ") for each in titles(path)] == [
+        "when store restarts",
+        "despite a stall and a partition",
+        "when store crashes after other incidents",
+    ]
+    assert len(set(comments)) == len(comments)
+    assert "# Cause: store restarts; faults: restart" in comments
+    assert (text.count("allow fixed-seed"), text.count("repeat 1 times")) == (1, 0)
+
+
 def test_an_outage_is_one_symptom_and_absorbs_no_lost_data() -> None:
     hunt = Hunt()
     hunt.submit(hunt.episode("restarts"), hunt.unready, hunt.lost, NOT_SERVING)
@@ -326,7 +345,7 @@ def test_a_regression_test_that_passes_explains_no_failure() -> None:
     assert len(files()) == 2
 
 
-@pytest.mark.parametrize("release", ["second", "third", "fourth", "fifth", "sixth"])
+@pytest.mark.parametrize("release", ["second", "third", "fourth", "fifth", "sixth", "seventh"])
 def test_the_findings_of_earlier_releases_are_recognized(release: str, monkeypatch) -> None:
     source = Path(__file__).parents[2] / "compatibility" / f"{release}_release"
     shutil.copytree(source / "plans", "old/plans")
@@ -336,9 +355,10 @@ def test_the_findings_of_earlier_releases_are_recognized(release: str, monkeypat
     mark(path)
     base = load_base_scenarios(Project.find(), ["plans/starter/first.plan"])[0]
     result, stats = failing(TrialViolation("expect history is linearizable", "stale")), HuntStats()
-    confirmer = Confirmer(lambda *_: result, FindingStore(Project.find(), None, ""), True)
+    store = FindingStore(Project.find(), None, "")
+    confirmer = Confirmer(lambda e, _: result if kind in kinds_of(e) else PASSED, store, True)
     triage = Triage(confirmer, stats, UnresolvedSchedules())
-    kind = "restart" if "restart" in path.name else "crash"
+    kind = "restart" if "restart n" in path.read_text() or "restart" in path.name else "crash"
 
     trials = episodes(base, (), "sim")
     trial = next(e for e in trials if [f.statements[0].kind for f in e.schedule] == [kind])

@@ -10,8 +10,6 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import NamedTuple
 
-from pydantic import TypeAdapter, ValidationError
-
 from planc.commands.hunt.scenarios.base_scenario import BaseScenario
 from planc.commands.hunt.scenarios.statement_filter import is_recovery_check
 from planc.commands.hunt.schedules.fault_schedule import Schedule
@@ -65,20 +63,6 @@ class Signature:
         """Return whether a scenario with this signature makes one with the other unnecessary."""
         has_symptoms = set(other.symptoms) <= set(self.symptoms)
         return self.services == other.services and has_symptoms and self.cause.explains(other.cause)
-
-    def to_json(self) -> str:
-        return _JSON.dump_json(self, exclude_defaults=True).decode()
-
-    @staticmethod
-    def from_json(text: str) -> Signature | None:
-        try:
-            signature = _JSON.validate_json(text)
-        except ValidationError:
-            return None
-        return signature if signature.symptoms else None
-
-
-_JSON = TypeAdapter(Signature)
 
 
 def symptom_of(violation: TrialViolation, base: BaseScenario) -> Symptom:

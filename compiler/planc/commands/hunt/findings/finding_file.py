@@ -12,6 +12,7 @@ from dataclasses import dataclass, field, replace
 from enum import Enum, auto
 from pathlib import PurePosixPath
 
+from planc.commands.hunt.findings import signature_comments
 from planc.commands.hunt.findings.advisories import Advisory
 from planc.commands.hunt.findings.failure_grouping import Failure
 from planc.commands.hunt.findings.failure_signature import Signature
@@ -25,20 +26,16 @@ from planc_host.text_sanitizer import strip_escapes
 from planc_vocabulary.hunt_faults import HUNT_ADVISORY
 from planc_vocabulary.result_kinds import ResultKind
 
-SIGNATURE_PREFIX = "For later hunts: "
-"""Starts the comment above a scenario that holds its signature as JSON."""
 _COMMENT_WIDTH = 96
 _TIMELINE_HEADING = (
     "Times since the scenario began (the plan's `at` counts from the start of the load):"
 )
-_UNRELIABLE = (
-    "It does not fail every time, so a pass proves no fix. Do not mark it with `xfail`, which "
-    "fails a run that passes: mark a scenario that always fails, and delete this one."
-)
+_UNRELIABLE = "It does not fail every time."
 _TIMED = (
-    "Timing varies on real servers, so it may pass without a fix. Mark it with `xfail` only if it "
-    "fails in each of several runs."
+    "Timing varies, so one pass proves no fix. Mark a scenario with `xfail` only if it fails in "
+    "each of several runs, and delete the others."
 )
+_OTHER_CAUSES = "The scenarios below have shown the same failure with other causes."
 
 
 class State(Enum):
@@ -73,6 +70,14 @@ class Scenario:
     @property
     def occasion(self) -> str:
         return occasion_of(self.failure.trial, self.failure.culprit)
+
+    @property
+    def complexity(self) -> tuple[int, ...]:
+        """A file leads with the scenario that fails reliably after the fewest steps."""
+        trial = self.failure.trial
+        repeats = trial.episode.repeats if trial.episode else 1
+        preparations = len(trial.script.before_load) if trial.script else 0
+        return self.has_passed, len(trial.earlier), repeats * len(trial.schedule) + preparations
 
     @property
     def details(self) -> tuple[str, ...]:
@@ -180,7 +185,7 @@ class FindingFile:
 
     def _divide(self) -> list[list[Scenario]]:
         parts: list[list[Scenario]] = []
-        for scenario in self.scenarios:
+        for scenario in sorted(self.scenarios, key=lambda each: each.complexity):
             part = next((each for each in parts if self._can_share([*each, scenario])), None)
             if part is None:
                 parts.append(part := [])
@@ -197,9 +202,7 @@ class FindingFile:
             trial, violation = scenario.failure.trial, scenario.failure.violation
             if violation.kind is ResultKind.NOT_SERVING:
                 trial = replace(trial, must_serve=True)
-            is_exact = self._store.is_deterministic
-            reason = "this seed reproduces the failure" if is_exact else "it failed with this seed"
-            allowed = [("fixed-seed", reason)]
+            allowed = []
             if trial.earlier and trial.base.has_checks:
                 allowed.append(("idle-faults", "a hunt does not require each fault to hit"))
             text = print_plan(
@@ -225,29 +228,40 @@ class FindingFile:
             remarks += [f"This is an advisory: {self.advisory.description}."]
             remarks += self.advisory.advice()
         remarks += (f"More scenarios, with other declarations, are in {e}." for e in further)
+        if any(map(self._depends_on_timing, part)):
+            remarks.append(_TIMED)
+        lead, violation = part[0], part[0].failure.violation
         heading = [
-            *self._account(part[0]),
-            *(line for each in remarks for line in _wrap(each)),
+            *_wrap(f"{headline(violation)} {violation.measured}", *lead.details, *remarks),
+            "",
             f"Found by: {self._store.command}",
-            f"Replay with: {self.replay_command(part[0])}",
+            f"Replay with: {self.replay_command(lead)}",
+            "",
+            *signature_comments.heading_lines(lead.signature),
         ]
-        comments = [
-            [*(self._account(each) if at else ()), SIGNATURE_PREFIX + each.signature.to_json()]
-            for at, each in enumerate(part)
+        comments = [list(_comments_on(each, part)) for each in part]
+        allowed = [
+            ("fixed-seed", "the hunt found it with this seed"),
+            *((rule, "as it was found") for rule in rules),
         ]
-        allowed = [(rule, "as it was found") for rule in rules]
         plans = [*map(self._plan_of, part)]
         return join(plans, comments, self._store.library, self._title, heading, allowed)
 
-    def _account(self, scenario: Scenario) -> Iterator[str]:
-        trial, violation = scenario.failure.trial, scenario.failure.violation
-        yield from textwrap.wrap(f"{headline(violation)} {violation.measured}", _COMMENT_WIDTH)
-        for each in scenario.details:
-            yield from _wrap(each)
-        if scenario.has_passed:
-            yield from _wrap(_UNRELIABLE)
-        elif trial.script is None and not self._store.is_deterministic:
-            yield from _wrap(_TIMED)
+    def _depends_on_timing(self, scenario: Scenario) -> bool:
+        is_exact = self._store.is_deterministic or scenario.failure.trial.script is not None
+        return scenario.has_passed or not is_exact
+
+
+def _comments_on(scenario: Scenario, part: Sequence[Scenario]) -> Iterator[str]:
+    """The heading tells the first failure. Each other scenario has only what sets it apart."""
+    if scenario in part[1:2]:
+        yield from (_OTHER_CAUSES, "")
+    if scenario is not part[0]:
+        common = {note for each in part if each is not scenario for note in each.notes}
+        yield from _wrap(*(each for each in scenario.notes if each not in common))
+    if scenario.has_passed:
+        yield _UNRELIABLE
+    yield from signature_comments.scenario_lines(scenario.signature, part[0].signature)
 
 
 def headline(violation: TrialViolation) -> str:
@@ -255,7 +269,8 @@ def headline(violation: TrialViolation) -> str:
     return f"`{violation.text}` did not hold:"
 
 
-def _wrap(line: str) -> list[str]:
-    return textwrap.wrap(
-        strip_escapes(line), _COMMENT_WIDTH, subsequent_indent=" " * 10, break_on_hyphens=False
-    )
+def _wrap(*lines: str) -> Iterator[str]:
+    for line in lines:
+        yield from textwrap.wrap(
+            strip_escapes(line), _COMMENT_WIDTH, subsequent_indent="  ", break_on_hyphens=False
+        )

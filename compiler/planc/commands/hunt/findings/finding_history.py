@@ -14,9 +14,10 @@ from planc.commands.hunt.findings.failure_signature import (
     kinds_in,
     steps_in,
 )
-from planc.commands.hunt.findings.finding_file import SIGNATURE_PREFIX, headline
+from planc.commands.hunt.findings.finding_file import headline
 from planc.commands.hunt.findings.finding_store import FindingStore
 from planc.commands.hunt.findings.finding_text import literal, with_one_scenario
+from planc.commands.hunt.findings.signature_comments import read_signature
 from planc.commands.hunt.plans.syntax_node_helpers import words_in
 from planc.commands.hunt.scenarios.base_scenario import BaseScenario
 from planc.commands.hunt.trials.trial import PlanFile
@@ -177,26 +178,24 @@ class History:
         if (folder := self._store.folder_of(failure.trial)) not in self._folders:
             self._folders.add(folder)
             for plan, tree in self._store.earlier_files(failure.trial):
-                self._scenarios.setdefault(plan.path, [*_scenarios_in(plan, tree)])
+                self._scenarios.setdefault(plan.path, _scenarios_in(plan, tree))
         scenarios = (each for some in self._scenarios.values() for each in some)
         return [each for each in scenarios if each.has_symptom_of(failure)]
 
 
-def _scenarios_in(file: PlanFile, tree: n.File) -> Iterator[EarlierScenario]:
-    signatures = {
-        comment.span.start: signature
-        for comment in tree.comments
-        if (text := comment.text.removeprefix("#").strip()).startswith(SIGNATURE_PREFIX)
-        if (signature := Signature.from_json(text.removeprefix(SIGNATURE_PREFIX)))
-    }
-    start = 0
+def _scenarios_in(file: PlanFile, tree: n.File) -> list[EarlierScenario]:
+    def comments(start: int, end: int) -> list[str]:
+        return [each.text for each in tree.comments if start <= each.span.start < end]
+
+    start = tree.header.span.start if tree.header else 0
+    heading, scenarios = comments(0, start), []
     for node in tree.declarations:
         if isinstance(node, n.Scenario):
-            own = [each for at, each in signatures.items() if start <= at < node.span.end]
-            # A scenario that the user has added has no signature, and explains nothing.
-            if own or not signatures:
-                yield EarlierScenario(file, tree, node, own[-1] if own else None)
+            signature = read_signature(comments(start, node.span.end), heading)
+            scenarios.append(EarlierScenario(file, tree, node, signature))
         start = node.span.end
+    # A scenario that the user has added has no signature, and explains nothing.
+    return [each for each in scenarios if each.signature] or scenarios
 
 
 def _is_about(marked: n.Node, violation: TrialViolation, failure: Failure) -> bool:

@@ -134,12 +134,12 @@ class _PlanPrinter:
             yield from [n.Together(GENERATED, checks)] if is_concurrent and some[1:] else some
 
     def _earlier_rounds(self, checks: Sequence[Step]) -> Iterator[str]:
+        has_variable = any(isinstance(each, n.Let) for each in checks)
         for each in self._trial.earlier:
-            # The block keeps the variables of each round apart.
-            yield "repeat 1 times {"
-            yield from self._round(each)
-            yield from (*(line for step in checks for line in self._step(step)), "}")
-            yield "heal"
+            lines = [*self._round(each), *(line for step in checks for line in self._step(step))]
+            # Only a block lets the next round define the same variables again.
+            yield from ("repeat 1 times {", *lines, "}") if has_variable else lines
+            yield from ("heal", "")
 
     def _round(self, trial: Trial) -> Iterator[str]:
         load, episode = trial.base.target_load, trial.episode
