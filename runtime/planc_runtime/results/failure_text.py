@@ -110,8 +110,12 @@ def stories_of(summary: ScenarioSummary) -> list[Told]:
 
 
 def story_rows(story: Story) -> list[Row]:
-    witness = story.witness
     rows = [Row("measured", story.measured), Row("wanted", story.wanted)]
+    return [*_readable(rows), *evidence_rows(story)]
+
+
+def evidence_rows(story: Story) -> list[Row]:
+    witness, rows = story.witness, list[Row]()
     if witness:
         rows += _witness_rows(witness, story.exchanges)
     elif story.replay:
@@ -128,6 +132,10 @@ def story_rows(story: Story) -> list[Row]:
         first, last = witness.span
         rows.append(Row("found", f"likewise for the others sent from {first:.3f} to {last:.3f} s"))
     rows += (Row("log", each) for each in story.logs)
+    return _readable(rows)
+
+
+def _readable(rows: Iterable[Row]) -> list[Row]:
     return [Row(label, in_plain_words(text)) for label, text in rows if text]
 
 
@@ -231,6 +239,12 @@ def failure_text(summary: ScenarioSummary, separator: str = "  ") -> str:
     page = _Page(separator=separator)
     page.scenario(summary, verbose=False)
     return "\n".join(each.text for each in page.lines)
+
+
+def row_lines(rows: Iterable[Row], width: int | None = None) -> list[str]:
+    page = _Page(width)
+    page.rows(rows)
+    return [each.text for each in page.lines]
 
 
 @dataclass(slots=True)

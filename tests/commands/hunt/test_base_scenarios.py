@@ -156,9 +156,9 @@ def test_a_fault_waits_for_the_changed_node_and_the_failover_is_measured(read):
         result = executor.run(Trial(base, pauses, 3000, 1, base.invariants))
         excessive = executor.run(Trial(base, crashes, 2000, 1, base.invariants))
 
-    _, _, elected, paused = (each.split() for each in result.timeline[:4])
-    assert paused[:3] == [elected[0], "s", "pause"]
-    assert paused[-4:] == ["for", "100ms:", elected[2], "(leader)"]
+    former, paused = sorted(result.faults, key=lambda each: each.start)
+    assert paused.targets != former.targets
+    assert 0.3 <= paused.start - former.start <= 0.7
     assert result.violations[0].check == base.invariants[0]
     assert result.failover.epoch_fields == ("term",)
     assert 300 <= result.failover.duration <= 700

@@ -157,7 +157,7 @@ def test_a_failure_in_hand_survives_interrupts(stops: int) -> None:
     assert exit_status(hunt(executor, 9)) == 1
     [text] = saved()
     assert "It is not shrunk" in text
-    assert ("without faults, it passes" in text) == (stops == 1)
+    assert ("Without faults, it passes" in text) == (stops == 1)
 
 
 def test_the_time_limit_ends_runs_and_shrinking() -> None:
@@ -199,8 +199,8 @@ def test_another_violation_during_shrinking_is_a_finding_too() -> None:
 @pytest.mark.parametrize(
     ("without_bug", "note"),
     [
-        (PASSED, "it passes without the planted bug"),
-        (failed(), "it also fails without the planted bug"),
+        (PASSED, "It passes without the planted bug"),
+        (failed(), "It also fails without the planted bug"),
         (TrialResult("error"), "the run is inconclusive"),
     ],
 )
@@ -209,7 +209,7 @@ def test_catches_needs_a_control_that_passes(without_bug: TrialResult, note: str
     [text] = saved()
     assert note in text
     assert ("catches bug" in text) == (without_bug is PASSED)
-    assert "it also fails without any fault" in text
+    assert "It also fails without any fault" in text
 
 
 def test_a_finding_does_not_mask_a_bug_that_needs_other_faults() -> None:

@@ -114,8 +114,8 @@ def test_each_way_to_fail_is_a_violation_and_nothing_else_passes(write) -> None:
             assert result.verdict == verdict, (check, result.reason)
             assert next((each.symptom for each in result.violations), None) == symptom, check
             if result.violations:
-                assert "by 30ms for 200ms: db->" in result.timeline[0]
-                assert result.timeline[1].endswith("restart db for 100ms: back.db")
+                assert "db->" in result.faults[0].proof
+                assert result.faults[1].targets == ["back.db"]
 
 
 def test_a_finding_shows_the_log_lines_near_its_violation(write, planc: Planc) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import shutil
 import sys
 import time
 from collections.abc import Iterator
@@ -14,6 +15,7 @@ from planc.commands.hunt.plurals import plural
 from planc.commands.hunt.stats import HuntStats
 from planc.commands.hunt.summary import progress_line
 from planc_host.text_sanitizer import sanitize
+from planc_runtime.results.failure_text import Row, row_lines
 
 _LOG_INTERVAL = 60.0
 _TERMINAL_INTERVAL = 0.5
@@ -32,7 +34,7 @@ class HuntProgress:
             # The opening reports only when its first cluster ends.
             incidents = 0 if stats.runs else len(stats.opening.missing())
             line = (
-                f"the opening runs {plural(incidents, 'incident')}"
+                f"trying {plural(incidents, 'usual incident')}, such as a restart or a stall"
                 if incidents
                 else progress_line(stats)
             )
@@ -71,9 +73,14 @@ def _lines_of(finding: Finding, report: Path | None) -> Iterator[str]:
         yield f"{'advisory ' if advisory else ''}found before: {path}: {failure} {occasion}"
     else:
         yield f"{'advisory' if advisory else 'found'} {path}: {failure}"
-        lines = [f"{occasion}: {finding.violation.measured}", *finding.details]
+        notes = [*finding.details]
         if advisory is not None:
-            lines += [f"This is an advisory: {advisory.description}.", *advisory.advice()]
+            notes += [f"This is an advisory: {advisory.description}."]
+        rows = [Row("occurs", occasion), Row("measured", finding.violation.measured)]
+        rows += (*finding.violation.evidence, *(Row("note", each) for each in notes))
+        yield from row_lines(rows, shutil.get_terminal_size().columns)
+        # These lines are not wrapped, because users copy from them.
+        yield from (f"  {each}" for each in (advisory.advice() if advisory else ()))
+        yield f"  replay: {finding.replay}"
         if report is not None:
-            lines.append(f"report: {os.path.relpath(report)}")
-        yield from (f"  {' '.join(line.splitlines())}" for line in lines)
+            yield f"  report: {os.path.relpath(report)}"

@@ -72,7 +72,7 @@ def main(arguments: Sequence[str]) -> int:
         started=started,
     )
     hunt = Hunt(project, request, corpus)
-    bases = plural(len(hunt.bases), "base scenario")
+    bases = plural(len(hunt.bases), "scenario")
     print(f"hunting with {bases} on {options.on}, seed {seed}; press Ctrl-C to stop", flush=True)
     print(*hunt.overview, sep="\n", flush=True)
     progress = HuntProgress()

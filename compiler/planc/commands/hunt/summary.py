@@ -42,6 +42,7 @@ _HEADINGS = {
     Standing.KNOWN_BUG: "Known bugs",
     Standing.ACCEPTED: "Accepted advisories",
 }
+_INCOMPLETE = "the opening (the table above) is incomplete"
 _GAPS = {
     Gap.STOPPED: "it was stopped",
     Gap.INCOMPLETE_POINTS: "not every point was tried with every check",
@@ -276,9 +277,9 @@ def _conclusion(stats: HuntStats) -> str:
         count = len(stats.opening.missing())
         if status == FINDINGS:
             # `--first` may have ended the hunt, and then more time would not help.
-            return f"the opening is incomplete: it has not judged {plural(count, 'incident')}"
+            return f"{_INCOMPLETE}: it has not judged {plural(count, 'incident')}"
         return (
-            f"the opening is incomplete: it needs about {seconds} s for "
+            f"{_INCOMPLETE}: it needs about {seconds} s for "
             f"{plural(count, 'more incident')}; "
             "raise `--for` or `--runs`"
         )

@@ -186,15 +186,15 @@ class Confirmation(ABC):
             control = replace(trial, planted_bug=None, seed=trial.seed + offset)
             result = self._run_as_finding(control, reserve=2 if offset else 0)
             if self._adopt(control, result):
-                yield f"Control: it also fails without the planted bug `{bug}`."
+                yield f"It also fails without the planted bug `{bug}`."
                 return
             verdicts.append(result.verdict)
         self.catches = "passed" in verdicts and "failed" not in verdicts
         if self.catches:
-            yield f"Control: it passes without the planted bug `{bug}`."
+            yield f"It passes without the planted bug `{bug}`."
         else:
             verdict = "failed" if "failed" in verdicts else verdicts[0]
-            yield f"Control: without the planted bug `{bug}`, {_describe_verdict(verdict)}."
+            yield f"Without the planted bug `{bug}`, {_describe_verdict(verdict)}."
 
     def _control_without_faults(self) -> Iterator[str]:
         trial = self.failure.trial
@@ -210,10 +210,10 @@ class Confirmation(ABC):
             result = self._run_as_finding(control)
             self.doubt = result.reason if result.has_unusable_suite else self.doubt
             if not self._adopt(control, result):
-                yield f"Control: without faults, {_describe_verdict(result.verdict)}."
+                yield f"Without faults, {_describe_verdict(result.verdict)}."
                 return
             self._on_repeated(self.failure)
-        yield "Control: it also fails without any fault."
+        yield "It also fails without any fault."
 
     def _describe_lost_files(self) -> Iterator[str]:
         limit = _NARROWING_RUNS if self._confirmer.deterministic else _REAL_NARROWING_RUNS

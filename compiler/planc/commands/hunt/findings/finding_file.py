@@ -23,13 +23,11 @@ from planc.commands.hunt.plans.plan_printer import FINDING_TITLE_PREFIX, print_p
 from planc.commands.hunt.trials.trial import Episode, PlanFile
 from planc.commands.hunt.trials.trial_result import TrialViolation
 from planc_host.text_sanitizer import strip_escapes
+from planc_runtime.results.failure_text import row_lines
 from planc_vocabulary.hunt_faults import HUNT_ADVISORY
 from planc_vocabulary.result_kinds import ResultKind
 
 _COMMENT_WIDTH = 96
-_TIMELINE_HEADING = (
-    "Times since the scenario began (the plan's `at` counts from the start of the load):"
-)
 _UNRELIABLE = "It does not fail every time."
 _TIMED = (
     "Timing varies, so one pass proves no fix. Mark a scenario with `xfail` only if it fails in "
@@ -50,8 +48,6 @@ class Scenario:
     failure: Failure
     signature: Signature
     state: State
-    logged: Sequence[str] = ()
-    """The decisive log lines of the run that failed."""
     notes: Sequence[str] = ("It failed once, and has not been repeated.",)
     catches: bool = False
     has_passed: bool = False
@@ -81,17 +77,8 @@ class Scenario:
 
     @property
     def details(self) -> tuple[str, ...]:
-        trial, violation = self.failure.trial, self.failure.violation
-        timeline = self.failure.result.timeline
-        # The plan of an episode reads as its own timeline, except beside the times of a log.
-        has_timeline = timeline and (trial.episode is None or violation.evidence)
-        return (
-            *self.logged,
-            *(f"`{e.text}` did not hold either: {e.measured}" for e in self.failure.others),
-            *((_TIMELINE_HEADING, *timeline) if has_timeline else ()),
-            *violation.evidence,
-            *self.notes,
-        )
+        others = (f"`{e.text}` did not hold either: {e.measured}" for e in self.failure.others)
+        return *others, *self.notes
 
 
 class FindingFile:
@@ -144,6 +131,7 @@ class FindingFile:
             self.advisory,
             episodes=tuple(e for each in self.scenarios for e in each.episodes),
             occasions=tuple(each.occasion for each in self.scenarios),
+            replay=self.replay_command(first),
         )
 
     def fitted(self, scenario: Scenario) -> ScenarioPlan | None:
@@ -232,7 +220,9 @@ class FindingFile:
             remarks.append(_TIMED)
         lead, violation = part[0], part[0].failure.violation
         heading = [
-            *_wrap(f"{headline(violation)} {violation.measured}", *lead.details, *remarks),
+            *_wrap(f"{headline(violation)} {violation.measured}"),
+            *row_lines(violation.evidence, _COMMENT_WIDTH),
+            *_wrap(*lead.details, *remarks),
             "",
             f"Found by: {self._store.command}",
             f"Replay with: {self.replay_command(lead)}",

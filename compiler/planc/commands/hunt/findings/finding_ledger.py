@@ -14,7 +14,7 @@ from planc.commands.hunt.findings.failure_grouping import Failure
 from planc.commands.hunt.findings.failure_signature import Symptom
 from planc.commands.hunt.findings.finding_file import FindingFile, Scenario
 from planc.commands.hunt.findings.finding_history import EarlierScenario
-from planc.commands.hunt.findings.finding_report import decisive_lines, render_report, stored_run
+from planc.commands.hunt.findings.finding_report import render_report, stored_run
 from planc.commands.hunt.findings.finding_store import Finding, FindingStore
 from planc.commands.hunt.findings.finding_titles import occasion_of, promise_of
 from planc.commands.hunt.trials.trial import Episode, PlanFile
@@ -54,7 +54,6 @@ class Ledger:
     def add(self, scenario: Scenario, remark: str = "") -> FindingFile:
         """Save a scenario in the file of its symptom, render its report, and announce it."""
         failure = scenario.failure
-        scenario.logged = decisive_lines(failure.result.folder) or scenario.logged
         file = self.file_for(failure)
         if is_new := file is None:
             self._files.append(file := FindingFile(self._store, failure, remark))
@@ -65,7 +64,7 @@ class Ledger:
         if is_new:
             self._show(self._published[file], report)
         else:
-            line = f"{file.path} also fails {scenario.occasion}: {failure.violation.measured}"
+            line = f"{file.path} also fails {scenario.occasion}"
             self.notice(line + (f" (report: {os.path.relpath(report)})" if report else ""))
         return file
 

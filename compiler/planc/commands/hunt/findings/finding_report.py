@@ -1,4 +1,4 @@
-"""What the folder of a failed run tells about it: its decisive log lines, and its HTML report."""
+"""The HTML report of a failed run."""
 
 from __future__ import annotations
 
@@ -6,18 +6,9 @@ import shutil
 from pathlib import Path
 
 from planc_runtime.errors import PlancError
-from planc_runtime.results.failure_text import reason_rows, stories_of
 from planc_runtime.results.summary import ScenarioSummary
 
 _NODE_DATA = "data"
-
-
-def decisive_lines(run: Path | None) -> list[str]:
-    """Return the logged errors and the failed request with which `planc run` explains a failure."""
-    if run is None or (summary := ScenarioSummary.find(run)) is None:
-        return []
-    rows = next((each.rows for each in stories_of(summary)), reason_rows(summary))
-    return [f"{label}: {text}" for label, text in rows if label in ("log", "request", "response")]
 
 
 def render_report(run: Path | None, reports: Path, title: str, replay: str) -> Path | None:

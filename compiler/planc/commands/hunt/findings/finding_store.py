@@ -42,7 +42,7 @@ class Finding:
     violation: TrialViolation
     trial: Trial
     details: tuple[str, ...] = ()
-    """The evidence, the timeline, and the results of the controls and replays."""
+    """The other checks that failed with it, and the results of the controls and replays."""
     result: TrialResult = field(default_factory=lambda: TrialResult("failed"))
     advisory: Advisory | None = None
     known_bug: str = ""
@@ -53,6 +53,7 @@ class Finding:
     """The episodes of this hunt that it explains."""
     occasions: tuple[str, ...] = ()
     """One phrase for each of its causes, such as "when db stalls"."""
+    replay: str = ""
 
 
 class FindingStore:

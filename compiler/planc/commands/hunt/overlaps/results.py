@@ -8,6 +8,7 @@ from typing import NamedTuple
 from planc.commands.hunt.findings.standing import Standing
 from planc.commands.hunt.plurals import plural
 from planc.execution.runner.violation_classification import SAFETY
+from planc_runtime.results.failure_text import evidence_rows, row_lines
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 
 NO_TIME = "the scenario did not fit into the hunt; allow more time with `--for`"
@@ -65,5 +66,7 @@ def _finding(result: ExpectationSummary, summary: ScenarioSummary, report: str) 
     if result.result == "xfailed" or summary.verdict is ScenarioVerdict.XFAILED:
         reason = result.known_bug or summary.known_bug
         return OverlapFinding(Standing.KNOWN_BUG, [*lines, f"its reason: {reason}"])
+    if result.story is not None:
+        lines += row_lines(evidence_rows(result.story))
     lines.append(f"replay: {result.data.get('replay', summary.replay)}")
     return OverlapFinding(Standing.FINDING, [*lines, f"report: {report}"] if report else lines)

@@ -14,6 +14,7 @@ from planc_runtime.results.failure_points import (
     Undecided,
     doubt_about,
 )
+from planc_runtime.results.failure_text import row_lines
 from planc_vocabulary.faults import POWER_CUTS
 
 _FAILURES_TO_POSTPONE = 3
@@ -80,7 +81,9 @@ def withdraw_passes(job: Job, batch: Sequence[int], result: TrialResult) -> None
 def record_failure(failed: PointTrial, known: Exploration, result: TrialResult) -> None:
     """Record a failure, and change the order of the trials that it says something about."""
     failed.outcome, failed.reason, failed.undecided = TrialOutcome.FAILED, describe(result), None
-    failed.evidence = [line for e in result.violations for line in (e.measured, *e.evidence)]
+    failed.evidence = [
+        line for e in result.violations for line in (e.measured, *row_lines(e.evidence))
+    ]
     fault = failed.kind, failed.partial, failed.target
     alike = [each for each in known.trials if (each.kind, each.partial, each.target) == fault]
     if sum(each.outcome is TrialOutcome.FAILED for each in alike) >= _FAILURES_TO_POSTPONE:

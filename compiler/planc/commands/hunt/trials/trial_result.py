@@ -4,8 +4,7 @@ its summary and event log.
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path, PurePosixPath
 
@@ -25,10 +24,12 @@ from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc.syntax.traversal import walk, with_fields
-from planc_runtime.results.events import Event, StatusEvent, read_events
+from planc_runtime.results.events import Event, read_events
 from planc_runtime.results.failed_starts import failed_to_start
 from planc_runtime.results.failure_points import Exploration
+from planc_runtime.results.failure_text import Row, evidence_rows
 from planc_runtime.results.progress_messages import ScenarioResult
+from planc_runtime.results.story_builder import story_of
 from planc_runtime.results.summary import (
     WITHIN_BUDGET,
     ExitSummary,
@@ -48,7 +49,6 @@ NOT_STARTED = "not started"
 UNFINISHED = ("interrupted", NOT_STARTED)
 RUN_ENDS = "the run ends"
 """The implicit check that a run violates if its process stops responding."""
-_TIME_RESOLUTION = 1e-4
 _IDLE_FAULTS = frozenset(
     {ResultKind.FAULT_NOT_APPLIED, ResultKind.FAULT_WITHOUT_EFFECT, ResultKind.FAULT_WITHOUT_LOAD}
 )
@@ -71,8 +71,8 @@ class TrialViolation:
     concern: str = SAFETY
     symptom: str = ""
     """How the check failed, such as the type of an exception. Different bugs often differ in it."""
-    evidence: tuple[str, ...] = ()
-    """The log lines near the violation, or the busiest lines and messages of a runaway run."""
+    evidence: tuple[Row, ...] = ()
+    """The rest of its story, as `planc run` tells it."""
     kind: ResultKind = ResultKind.CHECK
     node: str = ""
     """The node that has exited, or that does not answer, if the violation is of that kind."""
@@ -112,8 +112,6 @@ class TrialResult:
     simulated_seconds: float = 0.0
     coverage: StateCoverage = field(default_factory=StateCoverage)
     failover: Failover | None = None
-    timeline: tuple[str, ...] = ()
-    """For a failed trial, one line for each injected fault and each new leader."""
     excess_down: int = 0
     """The number of nodes that were down at once, if the clusters need not tolerate so many."""
     seconds: float = 0.0
@@ -223,7 +221,6 @@ def read_trial_result(
         summary.duration,
         measure_coverage(events),
         measure_failover(events),
-        _timeline(summary, events) if violations else (),
         _excess_down(trial, summary.faults),
         build_failed=summary.build_failed,
         failed_to_start=verdict == "error" and failed_to_start(summary, events),
@@ -272,7 +269,6 @@ def read_interrupted_run(trial: Trial, plan: PlanFile, reports: Path) -> TrialRe
             return TrialResult(
                 "failed" if violations else "interrupted",
                 violations,
-                timeline=_timeline(summary, events),
                 excess_down=_excess_down(trial, summary.faults),
                 faults=tuple(summary.faults) if violations else (),
                 exits=tuple(summary.exits) if violations else (),
@@ -335,7 +331,8 @@ def _violations(
         if check is not None and not isinstance(check, n.Expect) and each.evidence:
             # For a condition over time, `measured` only states when it failed.
             measured = f"{'; '.join(each.evidence[:2])} ({measured})"
-        evidence = tuple(map(_printable, _quoted_lines(each)))
+        story = each.story or story_of(each, summary.faults, summary.errors)
+        evidence = (*evidence_rows(story), *(Row("note", note) for note in story.notes))
         text = " ".join((text or _subject(each)).split())
         violations.append(
             TrialViolation(
@@ -357,18 +354,6 @@ def _violations(
 def _has_only_missing_items(failed: ExpectationSummary) -> bool:
     counts = failed.data.get("violations")
     return isinstance(counts, dict) and {kind for kind in counts if counts[kind]} == {"missing"}
-
-
-def _quoted_lines(failed: ExpectationSummary) -> Sequence[str]:
-    if failed.kind is ResultKind.UNEXPECTED_EXIT and failed.evidence[1:]:
-        # The first line names a log that the hunt does not keep.
-        return ["the node's log ends with:", *failed.evidence[1:]]
-    is_implicit = failed.kind in (
-        ResultKind.RUNAWAY,
-        ResultKind.NOT_SERVING,
-        ResultKind.SUITE_FAILED,
-    )
-    return failed.evidence if is_implicit else failed.log_lines
 
 
 def _printable(text: str) -> str:
@@ -425,34 +410,3 @@ def _excess_down(trial: Trial, faults: Sequence[FaultSummary]) -> int:
             count = sum(model.spelling_of(node) is not None for node in down)
             excess = max(excess, count if count > model.max_down else 0)
     return excess
-
-
-def _timeline(summary: ScenarioSummary, events: Sequence[Event]) -> tuple[str, ...]:
-    statuses = [each for each in events if isinstance(each, StatusEvent) and each.role]
-    entries = [*_elections(statuses)]
-    for fault in (each for each in summary.faults if each.hold == "installed"):
-        # Events have rounded times, and a fault may start at the very status that selects it.
-        start = fault.start + _TIME_RESOLUTION
-        roles = {each.node: str(each.role) for each in statuses if each.t <= start}
-        entries.append((start, _describe_fault(fault, roles, summary.duration)))
-    return tuple(f"{time:6.2f} s  {text}" for time, text in sorted(entries, key=lambda e: e[0]))
-
-
-def _elections(statuses: Sequence[StatusEvent]) -> Iterator[tuple[float, str]]:
-    roles: dict[str, object] = {}
-    for each in statuses:
-        if each.role == "leader" and roles.get(each.node) != each.role:
-            yield each.t, f"{each.node} leads"
-        roles[each.node] = each.role
-
-
-def _describe_fault(fault: FaultSummary, roles: dict[str, str], end_of_run: float) -> str:
-    """Return a fault with its amount, its duration, and the nodes or links that it hit."""
-    text = " ".join(fault.name.split())
-    if " for " not in text and fault.kind != "cut":
-        text += f" for {(end_of_run if fault.end is None else fault.end) - fault.start:.2f}s"
-    if links := re.findall(r"[\w.]+ ?<?-> ?[\w.]+", fault.proof):
-        hit = ", ".join(dict.fromkeys(links))
-    else:
-        hit = ", ".join(f"{e} ({roles[e]})" if e in roles else e for e in fault.targets)
-    return text if hit in text else f"{text}: {hit}"
