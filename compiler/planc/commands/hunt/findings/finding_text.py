@@ -67,13 +67,8 @@ def join(
 ) -> str:
     """Return one formatted plan. `heading` precedes the file, and `comments` each scenario."""
     uses = {node: plan.source_of(node) for plan in plans for node in plan.uses}
-    imported = [node for use in uses for node in library(literal(use.path))]
-    declarations = {
-        node: plan.source_of(node)
-        for plan in plans
-        for node in plan.declarations
-        if node not in imported or not plans[1:]
-    }
+    imported = (node for use in uses for node in library(literal(use.path)))
+    declared = set(imported if plans[1:] else ())
     header = plans[0].tree.header
     assert header is not None
     settings = plans[0].text[header.title.span.end : header.span.end]
@@ -81,9 +76,11 @@ def join(
         "\n".join((*map(printer.comment, heading), f"plan {printer.literal(title)}{settings}")),
         "\n".join(uses.values()),
         "\n".join(f"allow {rule} {printer.literal(reason)}" for rule, reason in allowed_rules),
-        *declarations.values(),
     ]
     for plan, lines in zip(plans, comments, strict=True):
+        # What only a later scenario needs does not stand before the first one.
+        blocks += (plan.source_of(each) for each in plan.declarations if each not in declared)
+        declared.update(plan.declarations)
         blocks.append(
             "\n".join((*map(printer.comment, lines), plan.source_of(plan.tree.declarations[-1])))
         )
