@@ -1,4 +1,4 @@
-"""Kinds of the results in a scenario's summary: of its expectations, and of its reasons.
+"""Kinds of the results in a scenario's summary: of its expectations, reasons and remarks.
 
 Messages are for people and may be reworded. A component that reacts to a result reads its kind.
 """
@@ -91,6 +91,16 @@ class ResultKind(StrEnum):
     @classmethod
     def _missing_(cls, value: object) -> ResultKind:
         return cls.UNKNOWN
+
+
+class Routine(str):
+    """A remark that only counts, or says how planc did what the plan asks for.
+
+    `planc run -v` and the reports show it. A plain string is always printed, so a remark on a
+    skipped or weakened check cannot be hidden by an oversight.
+    """
+
+    __slots__ = ()
 
 
 LOST, DUPLICATED, LATE = "lost", "duplicated", "late"

@@ -22,7 +22,7 @@ from planc_runtime.history.verdict import Result
 from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.additions import Added
-from planc_vocabulary.remarks import Routine
+from planc_vocabulary.result_kinds import Routine
 from planc_vocabulary.scenario_runs import Run
 
 _DISCARDED, _EARLIER = "discarded", "earlier"

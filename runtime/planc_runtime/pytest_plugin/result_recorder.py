@@ -18,7 +18,6 @@ import pytest
 from planc_runtime.pytest_plugin.scenario_items import WHOLE_SCENARIO, CollectedTest, note_of
 from planc_runtime.results.file_names import make_portable
 from planc_runtime.results.progress_messages import ScenarioResult
-from planc_runtime.results.run_remarks import notable_remarks, once_each
 from planc_runtime.results.summary import Reason, ScenarioSummary, ScenarioVerdict, known_bugs_of
 from planc_runtime.results.verdict_rule import Ending, set_verdict
 from planc_vocabulary.result_kinds import ResultKind
@@ -62,6 +61,10 @@ class ResultRecorder:
     def notices(self) -> list[str]:
         """The remarks that pytest shows even if all pass."""
         results = [each.result for each in self._entries.values() if each.result]
+        if not any(each.remarks for each in results):
+            return []
+        from planc_runtime.results.run_remarks import notable_remarks, once_each
+
         return once_each(results, notable_remarks)
 
     @property

@@ -13,8 +13,7 @@ from planc_runtime.backend_support.seat import Cause, Seat
 from planc_runtime.history.verdict import Result
 from planc_runtime.results.summary import DiscardedRun, Reason, ScenarioSummary, ScenarioVerdict
 from planc_runtime.results.verdict_rule import Ending, set_verdict
-from planc_vocabulary.remarks import Routine
-from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.result_kinds import ResultKind, Routine
 
 
 class Departure(NamedTuple):

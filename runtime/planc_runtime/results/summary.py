@@ -24,8 +24,7 @@ from planc_runtime.results.json_record import Record, find_record, read_record, 
 from planc_runtime.results.story import Story
 from planc_vocabulary.additions import Added, describe_added
 from planc_vocabulary.format_versions import SUMMARY
-from planc_vocabulary.remarks import Routine
-from planc_vocabulary.result_kinds import LATE, ResultKind
+from planc_vocabulary.result_kinds import LATE, ResultKind, Routine
 from planc_vocabulary.rolled_back import RolledBack, describe_changes
 from planc_vocabulary.scenario_runs import Run
 

@@ -34,7 +34,7 @@ class Transcript:
         self._announced: dict[str, dict[tuple[str, str], CheckFailed]] = defaultdict(dict)
         self._listed: set[tuple[str, str]] = set()
         """The folder and the verdict of each run that has got its line."""
-        self._told: dict[tuple[str, str], ScenarioResult] = {}
+        self._reported: dict[tuple[str, str], ScenarioResult] = {}
         """The run of each scenario whose failure has been printed."""
         self._has_gap = False
 
@@ -71,17 +71,19 @@ class Transcript:
             details = [f"{name}: {text}" for name, text in counts.items() if text]
             for line in (*details, *outcome.routine_remarks):
                 self._print(f"  {line}", 4, "bright_black")
-        if not (outcome.ok or self._is_told(outcome)):
+        if not (outcome.ok or self._is_reported(outcome)):
             summary = ScenarioSummary.find(self._reports / outcome.folder)
             # The files of a run on another host may arrive later, and replace older ones.
             if summary is not None and summary.wall == outcome.wall:
-                self._tell(outcome, summary)
+                self._report(outcome, summary)
 
     def finish(self, outcomes: Sequence[ScenarioResult]) -> None:
         """Print what the progress has not shown, as after a merge, and then the remarks."""
         # Stored results have shorter ids than those that the session has sent.
-        told = {each.folder: each for each in self._told.values()}
-        self._told = {(e.plan, e.case): told[e.folder] for e in outcomes if e.folder in told}
+        reported = {each.folder: each for each in self._reported.values()}
+        self._reported = {
+            (e.plan, e.case): reported[e.folder] for e in outcomes if e.folder in reported
+        }
         for outcome in outcomes:
             if (outcome.folder, outcome.verdict) not in self._listed:
                 self.add(outcome)
@@ -101,15 +103,15 @@ class Transcript:
         failed = sorted(
             (e for e in runs if not e.ok), key=lambda e: (e.verdict != "failed", e.seed)
         )
-        if not failed or (len(runs) == 1 and self._is_told(failed[0])):
+        if not failed or (len(runs) == 1 and self._is_reported(failed[0])):
             return
         first = failed[0]
         self._leave_gap()
         self._print(f"{first.line}  {first.title}", 2, "bold")
         for line in seeds_by_cause(failed, self._reports) if len(runs) > 1 else ():
             self._print(f"  {line}", 4)
-        if not self._is_told(first):
-            self._tell(first, ScenarioSummary.find(self._reports / first.folder))
+        if not self._is_reported(first):
+            self._report(first, ScenarioSummary.find(self._reports / first.folder))
 
     def _notes_of(self, outcome: ScenarioResult) -> list[str]:
         remarks = notable_remarks(outcome)
@@ -119,12 +121,12 @@ class Transcript:
         is_skipped = outcome.verdict == "skipped" and not outcome.unavailable
         return [f"skipped: {outcome.because}"] * is_skipped + [f"note: {e}" for e in remarks]
 
-    def _is_told(self, outcome: ScenarioResult) -> bool:
-        told = self._told.get((outcome.plan, outcome.case))
-        return told is not None and told.verdict in (outcome.verdict, "failed")
+    def _is_reported(self, outcome: ScenarioResult) -> bool:
+        reported = self._reported.get((outcome.plan, outcome.case))
+        return reported is not None and reported.verdict in (outcome.verdict, "failed")
 
-    def _tell(self, outcome: ScenarioResult, summary: ScenarioSummary | None) -> None:
-        self._told[outcome.plan, outcome.case] = outcome
+    def _report(self, outcome: ScenarioResult, summary: ScenarioSummary | None) -> None:
+        self._reported[outcome.plan, outcome.case] = outcome
         show_failure(self.console, outcome, summary, verbose=self.verbose)
         self._leave_gap()
 

@@ -8,8 +8,6 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from planc.cli.output.wrapping import print_wrapped
-from planc.commands.init.init_command import LEARNED_TITLE, init_command
-from planc.execution.runner.determinism_check import Difference
 from planc.execution.runner.flake_rates import by_scenario, flake_rates
 from planc_host.system_calls.paths import relative_path
 from planc_host.text_sanitizer import sanitize
@@ -22,6 +20,8 @@ from planc_vocabulary.result_kinds import UNREADABLE, ResultKind
 
 if TYPE_CHECKING:
     from rich.console import Console
+
+    from planc.execution.runner.determinism_check import Difference
 
 SEEDS = 20
 STYLE = {
@@ -123,6 +123,8 @@ def suggest_recording(
     """Name the command that updates a learned plan, if that may no longer fit its application."""
     summaries = (ScenarioSummary.find(reports / each.folder) for each in outcomes if not each.ok)
     if any(each and _may_be_outdated(each, root) for each in summaries):
+        from planc.commands.init.init_command import init_command
+
         advice = (
             "if the application's requests or tables have changed, record again to update the plan:"
         )
@@ -133,6 +135,8 @@ def suggest_recording(
 
 def _may_be_outdated(summary: ScenarioSummary, root: Path) -> bool:
     """Such a plan cannot read a query, or fails before its first fault."""
+    from planc.commands.init.init_command import LEARNED_TITLE
+
     has_checksums = (root / f"{summary.source}.sum").exists()
     if summary.exits or not (has_checksums or summary.plan_title == LEARNED_TITLE):
         return False

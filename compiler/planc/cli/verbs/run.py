@@ -37,7 +37,6 @@ from planc.cli.run_profiles import choose, complete, gates_of
 from planc.errors import UsageError
 from planc.execution.gates.evaluation import evaluate, exit_status
 from planc.execution.gates.input_collection import GateInputs, collect_inputs
-from planc.execution.runner import determinism_check
 from planc.execution.runner.debugger_job_control import Terminal
 from planc.execution.runner.executor import Executor, RunsJobs
 from planc.execution.runner.filter_expressions import matches_any
@@ -337,6 +336,8 @@ class _Run:
 
     def check_determinism(self, config: Gates) -> int:
         """Run everything twice with different hash seeds, and report the first differences."""
+        from planc.execution.runner import determinism_check
+
         # Only one gate applies: a scenario that was skipped twice was never compared.
         config = type(config)().model_copy(update={"unavailable_rate": config.unavailable_rate})
         request = replace(self.request(), trace=True)

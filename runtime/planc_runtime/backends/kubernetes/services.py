@@ -16,7 +16,7 @@ from planc_runtime.backends.kubernetes.workloads import workload_of
 from planc_runtime.interfaces.node import Balancer
 from planc_runtime.kubernetes.memory_headroom import lasting_containers
 from planc_runtime.kubernetes.resources import Object
-from planc_vocabulary.remarks import Routine
+from planc_vocabulary.result_kinds import Routine
 
 PUBLISH_TIMEOUT = 40.0
 """Seconds for a ready pod to appear in a Service. DNS may cache an empty headless one for 30 s."""

@@ -25,8 +25,7 @@ from planc_runtime.plan.entities import Client
 from planc_runtime.results.summary import FaultSummary, Reason
 from planc_vocabulary.faults import CLOCK_SHIFTS, HEALED_BY_START
 from planc_vocabulary.operation_verbs import VERBS
-from planc_vocabulary.remarks import Routine
-from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.result_kinds import ResultKind, Routine
 
 _ADVICE = "to test that a session survives, `call` the login in a client without `auth call`"
 _EXPIRY_TOLERANCE = 0.8

@@ -16,8 +16,7 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.plan.overlaps import ExploreTogether, KnownHarm
 from planc_vocabulary.overlaps import Harm
-from planc_vocabulary.remarks import Routine
-from planc_vocabulary.result_kinds import ResultKind
+from planc_vocabulary.result_kinds import ResultKind, Routine
 
 TEXT = "explore together"
 _METHODS = {

@@ -25,7 +25,7 @@ from planc_runtime.engine.startup.stale_programs.files import closure, name_in
 from planc_runtime.engine.startup.start_advice import start_advice
 from planc_runtime.interfaces.setups import Reuse
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
-from planc_vocabulary.remarks import Routine
+from planc_vocabulary.result_kinds import Routine
 from planc_vocabulary.source_languages import language_of
 
 _MAX_FILES = 5000

@@ -18,7 +18,7 @@ from planc_runtime.plan.expectations import LevelsOff
 from planc_runtime.plan.expr import Probe
 from planc_runtime.plan.location import SourceLocation
 from planc_vocabulary.limits import LEVEL_SAMPLES, LOOP_EXTENSION
-from planc_vocabulary.remarks import Routine
+from planc_vocabulary.result_kinds import Routine
 
 _WANTED = "it stops growing with the repetitions"
 _SHOWN = 40

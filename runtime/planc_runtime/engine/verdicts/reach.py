@@ -20,7 +20,7 @@ from planc_runtime.plan.entities import Workload
 from planc_runtime.results.detection_power import KEY
 from planc_runtime.results.summary import Reached, ScenarioSummary
 from planc_vocabulary.measures import ERROR_MEASURES
-from planc_vocabulary.remarks import Routine
+from planc_vocabulary.result_kinds import Routine
 from planc_vocabulary.scenario_facts import Feature
 
 if TYPE_CHECKING:

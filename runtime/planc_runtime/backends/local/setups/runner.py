@@ -21,7 +21,7 @@ from planc_runtime.backends.local.setups.store import Record, Store
 from planc_runtime.backends.local.setups.write_back import write_back
 from planc_runtime.interfaces.backend import RunningCommand
 from planc_runtime.linux.syscalls.access_observer import Report
-from planc_vocabulary.remarks import Routine
+from planc_vocabulary.result_kinds import Routine
 
 T = TypeVar("T")
 
