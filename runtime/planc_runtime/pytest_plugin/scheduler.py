@@ -21,6 +21,7 @@ from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, field, replace
 from functools import cache, cached_property
 from pathlib import Path
+from typing import Protocol, runtime_checkable
 
 import pytest
 
@@ -37,7 +38,7 @@ from planc_host.startup_tuning import resume_collections
 from planc_host.system_calls.resources import usable_cpus
 from planc_host.temporary_folders import parent_of_tmpdirs, run_tmpdir
 from planc_runtime.backend_support.seat import Cause
-from planc_runtime.backends.catalog import traits_of
+from planc_runtime.backends.catalog import BUILT_IN, traits_of
 from planc_runtime.engine.options import Options
 from planc_runtime.engine.overload.cpu_waits import SLOWED_SHARE
 from planc_runtime.engine.scenario_folder import alias_of
@@ -332,17 +333,19 @@ class Scheduler:
             self._conclude(self._running[0])
 
 
+@runtime_checkable
+class _ProbesHost(Protocol):
+    def probe_host(self) -> None: ...
+
+
 @cache
 def _prepare_once(backend: str) -> None:
     """Do what each fork would otherwise repeat."""
     ScenarioSummary.model_rebuild()
-    if backend == "local":
-        from planc_runtime.linux.detection import network_mode
-
-        # The same error recurs in the run, where it is reported.
-        with suppress(CannotRun):
-            find_backend(backend)
-            network_mode.select()
+    # The same error recurs in the run, where it is reported.
+    with suppress(CannotRun):
+        if backend in BUILT_IN and isinstance(found := find_backend(backend), _ProbesHost):
+            found.probe_host()
 
 
 def starts_cluster(item: pytest.Item) -> bool:

@@ -10,6 +10,7 @@ from typing import TypeVar
 from planc_runtime.backend_support import interruptible_loop
 from planc_runtime.backends.local.cluster_environment import LocalWorld
 from planc_runtime.interfaces.backend import Settings, Traits, World
+from planc_runtime.linux.detection import network_mode
 
 T = TypeVar("T")
 
@@ -19,6 +20,10 @@ class LocalBackend:
     traits = Traits(
         local_programs=True, compose=False, side_by_side=True, guards_workers=True, sandboxes=True
     )
+
+    def probe_host(self) -> None:
+        """Find the network mode, which later forks then know. Raises CannotRun."""
+        network_mode.select()
 
     def execute(self, settings: Settings, main: Callable[[World], Awaitable[T]]) -> T:
         """Run `main(world)` and close the world on every exit path, including Ctrl-C."""
