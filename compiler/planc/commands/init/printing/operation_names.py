@@ -54,6 +54,8 @@ def operation_name(script: Script, step: Step) -> str:
     if step.selectors and not step.is_read:
         return f"{last}_{noun}"
     if step.is_read:
+        if any(isinstance(each.options[0], Unique) for _, each in step.query):
+            return f"search_{last or noun}"
         if VERBS.get(last, "open" if step.selectors[1:] else "get") != "get":
             return f"{last}_{noun}_page"
         return (
