@@ -153,13 +153,15 @@ def _witness_in(failure: ExpectationSummary) -> Witness | None:
         return None  # A delivery is no request.
     is_lost = proof.get("mark") in (LOST, "missing")
     until = inf if is_lost and against is None else _end(last)
+    # The evidence of an impossible result is only that operation again.
+    evidence = _evidence(failure) if others or is_lost or failure.evidence[1:] else []
     return Witness(
         call=_call(first),
         node=first.get("node") or "",
         sent=first["start"],
         answered=first.get("end"),
         outcome=_OUTCOMES.get(first.get("outcome"), "answered"),
-        found=_found(last) if against else _evidence(failure),
+        found=_found(last) if against else evidence,
         until=until,
         read_at=last["start"] if against else None,
         is_loss=is_lost or (against is first and not proof.get("omitted") and len(others) == 1),

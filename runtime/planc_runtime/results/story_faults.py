@@ -46,6 +46,7 @@ def touching(witness: Witness, faults: Faults) -> list[FaultSummary]:
     later = [each for each in faults if end < each.start <= (witness.until or end)]
     chosen = overlapping(faults, start, end)[-_SHOWN:]
     if witness.read_at is not None:
+        chosen += later if len(later) <= _SHOWN else []
         chosen += overlapping(faults, witness.read_at, witness.until or witness.read_at)[-_SHOWN:]
     chosen += [each for each in later[:1] if each.start <= end + _NEAR]
     if not chosen:

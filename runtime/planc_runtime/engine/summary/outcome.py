@@ -180,7 +180,8 @@ class ScenarioOutcome:
         # Beside a failure, an undecided check needs no logs.
         for first, *_ in by_statement(failed or failures_of(summary))[:LISTED]:
             first.story = details.story(first)
-            periods.append(details.period(first, first.story))
+            has_operation = first.story.witness or first.story.exchanges
+            periods.append(details.period(first, first.story) if has_operation else (0.0, inf))
         self._mention_expected_exits(periods or [(0.0, inf)])
         if failed and all(each.kind is ResultKind.RACE for each in failed):
             return  # The errors in the logs are those of all the other trials.
@@ -224,9 +225,11 @@ class ScenarioOutcome:
 
         summary = self.recorder.summary
         down = {each.display_name for each in self.topology.nodes() if not each.running}
+        looping = {e.data[NODE] for e in summary.expectations if e.kind is ResultKind.CRASH_LOOP}
         exits = [
             each
             for each in self.exits.all
+            if each.node not in looping
             if each.node in down or any(start <= each.at <= end for start, end in periods)
         ]
         if summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):

@@ -59,7 +59,7 @@ class StoryDetails:
             return story  # The errors in the logs are those of all the other trials.
         if failure.kind is ResultKind.UNEXPECTED_EXIT and (last := self._unanswered(failure)):
             story.witness = witness_of(last)
-        if story.witness and (sent := self._sent_at(story.witness.sent, story.witness.node)):
+        if story.witness and (sent := self._sent_at(story.witness.sent, story.witness.answered)):
             if request := self._request(*sent):
                 story.exchanges = [Exchange(request, story.witness.outcome, story.witness.node)]
             read = self._sent_at(story.witness.read_at)
@@ -129,12 +129,14 @@ class StoryDetails:
         for called in self.oplog.call_histories.values():
             yield from zip(called.clients, called.history, strict=False)
 
-    def _sent_at(self, moment: float | None, node: str = "") -> tuple[Client, Operation] | None:
+    def _sent_at(
+        self, moment: float | None, end: float | None = None
+    ) -> tuple[Client, Operation] | None:
         """Return the operation that began at a time, unless several different ones did."""
         found = [
             (client, each)
             for client, each in self._operations()
-            if each.invoked == moment and node in ("", each.display_node)
+            if each.invoked == moment and end in (None, each.completed)
         ]
         found = [each for each in found if kind_of(each[1]) == FLOW] or found
         return found[0] if len({(o.f, repr(o.args)) for _, o in found}) == 1 else None
