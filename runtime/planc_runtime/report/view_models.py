@@ -24,7 +24,13 @@ from planc_runtime.report.plain_text import seconds
 from planc_runtime.report.timeline_data import PageShares, shares_of, timeline_data
 from planc_runtime.report.verdict_explanation import Explanation, explain_verdict
 from planc_runtime.results.coverage_totals import Coverage
-from planc_runtime.results.failure_text import Row, Told, background_rows, reason_rows, stories_of
+from planc_runtime.results.failure_text import (
+    ReportedStory,
+    Row,
+    background_rows,
+    reason_rows,
+    stories_of,
+)
 from planc_runtime.results.manifest import line_number
 from planc_runtime.results.summary import (
     ExpectationSummary,
@@ -75,7 +81,7 @@ class ScenarioView:
     """The duration in virtual time, on the simulator."""
     conflict: Conflict | None
     sentences: Explanation
-    stories: Sequence[Told]
+    stories: Sequence[ReportedStory]
     reason: Sequence[Row]
     background: Sequence[Row]
     proofs: Sequence[CounterexampleView]

@@ -19,7 +19,7 @@ from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, S
 from planc_vocabulary.result_kinds import ResultKind
 
 _IN_FULL, LISTED = 3, 6
-"""The number of failures that are told in full, and at all."""
+"""The number of failures that are reported in full, and at all."""
 _QUOTED = 120
 """The characters of a request or a statement that fit into two lines of a terminal."""
 _BRIEF = 48
@@ -42,7 +42,7 @@ class Line(NamedTuple):
 
 
 @dataclass(slots=True)
-class Told:
+class ReportedStory:
     """A story, with the results that it stands for."""
 
     story: Story
@@ -88,22 +88,24 @@ def by_statement(failures: Iterable[ExpectationSummary]) -> list[list[Expectatio
     return list(rounds.values())
 
 
-def stories_of(summary: ScenarioSummary) -> list[Told]:
+def stories_of(summary: ScenarioSummary) -> list[ReportedStory]:
     """Return one story for each violation, however many checks have seen it."""
-    told: list[Told] = []
+    reported: list[ReportedStory] = []
     for rounds in by_statement(failures_of(summary)):
         first = rounds[0]
         # The faults and the errors of a scenario's other run are not stored.
         faults, errors = ([], []) if first.run else (summary.faults, summary.errors)
         story = first.story or story_of(first, faults, errors)
         alike = (
-            e for e in told if (e.rounds[0].run, e.rounds[0].result) == (first.run, first.result)
+            e
+            for e in reported
+            if (e.rounds[0].run, e.rounds[0].result) == (first.run, first.result)
         )
         if same := next((each for each in alike if story.has_cause_of(each.story)), None):
             same.also.append(story)
         else:
-            told.append(Told(story, rounds))
-    return told
+            reported.append(ReportedStory(story, rounds))
+    return reported
 
 
 # --- rows ---
@@ -255,22 +257,22 @@ class _Page:
     lines: list[Line] = field(default_factory=list)
 
     def scenario(self, summary: ScenarioSummary, *, verbose: bool) -> None:
-        told, context = stories_of(summary), ""
+        reported, context = stories_of(summary), ""
         if stated := next((e for e in failures_of(summary) if _repeats(summary.because, e)), None):
             context = summary.because.partition(stated.measured)[2].partition("\n")[2]
         elif summary.because:
             self.add("", f"{summary.verdict}: {summary.because}".replace("\n", "\n  "), "heading")
         self.rows(reason_rows(summary))
         # A scenario that planc has cut short must always say so.
-        listed = told[:LISTED] + [
-            e for e in told[LISTED:] if verbose or e.rounds[0].kind is ResultKind.KNOWN_SYMPTOM
+        listed = reported[:LISTED] + [
+            e for e in reported[LISTED:] if verbose or e.rounds[0].kind is ResultKind.KNOWN_SYMPTOM
         ]
         self._stories(listed, summary.replay, verbose=verbose)
-        if len(told) > len(listed):
-            self.add("", f"... and {len(told) - len(listed)} more, which are in the report")
+        if len(reported) > len(listed):
+            self.add("", f"... and {len(reported) - len(listed)} more, which are in the report")
         for line in summary.stacks:
             self.add("    ", line)
-        notes = (note for each in told[:_IN_FULL] for note in each.story.notes)
+        notes = (note for each in reported[:_IN_FULL] for note in each.story.notes)
         for note in dict.fromkeys(filter(None, (context, *notes, *_caveats(summary)))):
             self.add("note: ", note)
         if summary.not_reached:
@@ -280,9 +282,9 @@ class _Page:
         if verbose:
             self._everything_else(summary)
 
-    def _stories(self, told: Sequence[Told], replay: str, *, verbose: bool) -> None:
+    def _stories(self, reported: Sequence[ReportedStory], replay: str, *, verbose: bool) -> None:
         said: set[Row] = set()
-        for place, each in enumerate(told):
+        for place, each in enumerate(reported):
             story, rows = each.story, each.rows
             if not (verbose or story.replay):
                 rows = _shortened(rows, story, said, is_brief=place >= _IN_FULL)
@@ -321,7 +323,7 @@ class _Page:
 
 
 def _shortened(rows: list[Row], story: Story, said: set[Row], *, is_brief: bool) -> list[Row]:
-    """Leave out each part of a story that an earlier story has told completely."""
+    """Leave out each part of a story that an earlier story has reported completely."""
     parts = [{"log"}] if story.witness else [{"request", "response"}, {"fault"}, {"found"}, {"log"}]
     if is_brief:
         rows = [row for row in rows if row.label not in ("found", "log")]

@@ -88,19 +88,19 @@ def preceding(faults: Faults, moment: float) -> list[FaultSummary]:
 
 def for_story(faults: Iterable[FaultSummary]) -> list[StoryFault]:
     """Describe faults by their real nodes, and count the repetitions of each."""
-    told: dict[str, StoryFault] = {}
+    reported: dict[str, StoryFault] = {}
     for each in faults:
-        if same := told.get(text := each.applied or _with_targets(each)):
+        if same := reported.get(text := each.applied or _with_targets(each)):
             same.count, same.end = same.count + 1, each.end
             continue
-        told[text] = StoryFault(
+        reported[text] = StoryFault(
             text=text,
             start=each.start,
             end=each.end,
             leaders=each.leaders,
             destroys=bool(_harm(each)),
         )
-    return list(told.values())
+    return list(reported.values())
 
 
 def _with_targets(fault: FaultSummary) -> str:

@@ -229,7 +229,8 @@ class ScenarioOutcome:
         exits = [
             each
             for each in self.exits.all
-            if each.node not in looping
+            # The story of a crash loop has the exits of one node.
+            if {each.node} != looping
             if each.node in down or any(start <= each.at <= end for start, end in periods)
         ]
         if summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):

@@ -103,8 +103,8 @@ def test_one_story(case: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -
 
     [summary] = ran(tmp_path, PLAN.replace("MIX", mix).replace("CHECKS", checks), "sim")
 
-    [told], text = stories_of(summary), failure_text(summary)
-    assert told.story.faults[-1].text == "crash n1"
+    [reported], text = stories_of(summary), failure_text(summary)
+    assert reported.story.faults[-1].text == "crash n1"
     assert quoted in text
     for noise in ("unrelated", "slow links", "victim", "the plan calls"):
         assert noise not in text
