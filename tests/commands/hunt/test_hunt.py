@@ -77,8 +77,8 @@ def test_a_generated_crash_is_found_and_saved_as_a_plan(
     text = found.read_text()
     assert text.startswith("# `expect history is linearizable` did not hold: client ")
     assert 'scenario "history is linearizable when registers restarts"' in text
-    for told in (text, done.out):
-        assert re.search(r"request: .*response: .*fault: +restart n1", told, re.S), told
+    for output in (text, done.out):
+        assert re.search(r"request: .*response: .*fault: +restart n1", output, re.S), output
     assert f"  replay: planc run plans/found/{found.name} --plant memory_only\n" in done.out
     assert "--plant memory_only --runs 2 --seed 3" in text
     assert "\n  simulator 9\n" in text
