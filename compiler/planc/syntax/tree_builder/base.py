@@ -10,7 +10,7 @@ from planc.diagnostics.diagnostic import Diagnostic, Edit, Related
 from planc.diagnostics.spelling import did_you_mean, nearest
 from planc.source.file import SourceFile
 from planc.source.span import Span
-from planc.syntax.nodes import Expr, Name, Text
+from planc.syntax.nodes import Name, Text
 
 Children = list[Any]
 """The children of a rule: nodes, tokens as `str`, and None for absent optional parts."""
@@ -123,4 +123,3 @@ def plain_text(text: Text) -> str | None:
 
 
 _new_span = tuple.__new__
-__all__ = ["BuilderBase", "Children", "Expr", "Option", "plain_text"]

@@ -9,11 +9,20 @@ from planc.syntax import nodes as n
 from planc.syntax.request_path_fixes import fix_path
 from planc.syntax.tree_builder.base import Children, Option
 from planc.syntax.tree_builder.expressions import Expressions
+from planc.syntax.tree_builder.plain_rules import node, node_with_items
 
 
 class Calls(Expressions):
-    def call_statement(self, span: Span, children: Children) -> n.CallStatement:
-        return n.CallStatement(span, children[0])
+    call_statement = node(n.CallStatement)
+    ends_ok = node(n.CallOutcome)
+    dialogue = node_with_items(n.Dialogue)
+    dialogue_wait = node(n.DialogueWait)
+    exec_call = node(n.ExecCall)
+    exec_request = node(n.ExecCall)
+    python_request = node(n.PythonCall)
+    flow = node_with_items(n.Flow)
+    flow_expect = node(n.FlowExpect)
+    flow_wait = node(n.FlowWait)
 
     def client_call(self, span: Span, children: Children) -> n.ClientCall:
         path, arguments, on, origin = children
@@ -39,9 +48,6 @@ class Calls(Expressions):
             n.Name(self.span(middle, path.span.end), operation),
         )
 
-    def ends_ok(self, span: Span, children: Children) -> n.CallOutcome:
-        return n.CallOutcome(span, children[0])
-
     def ends_with(self, span: Span, children: Children) -> n.CallOutcome:
         return n.CallOutcome(span, children[0], "has", children[1])
 
@@ -64,14 +70,8 @@ class Calls(Expressions):
         method, url, *options, dialogue = children
         return n.HttpCall(span, method, url, dialogue=dialogue, **self.options(options))
 
-    def dialogue(self, span: Span, children: Children) -> n.Dialogue:
-        return n.Dialogue(span, tuple(children))
-
     def dialogue_send(self, span: Span, children: Children) -> n.DialogueSend:
         return n.DialogueSend(span, **self.options(filter(None, children)))
-
-    def dialogue_wait(self, span: Span, children: Children) -> n.DialogueWait:
-        return n.DialogueWait(span, children[0])
 
     def check_path(self, url: n.Text, parameters: tuple[str, ...]) -> None:
         """Report a request path that includes a host or uses another tool's parameter syntax."""
@@ -92,17 +92,8 @@ class Calls(Expressions):
         method, message, file, port, *options = children
         return n.GrpcCall(span, method, message, file=file, port=port, **self.options(options))
 
-    def exec_call(self, span: Span, children: Children) -> n.ExecCall:
-        return n.ExecCall(span, children[0], children[1])
-
-    def exec_request(self, span: Span, children: Children) -> n.ExecCall:
-        return n.ExecCall(span, children[0])
-
     def python_call(self, span: Span, children: Children) -> n.PythonCall:
         return n.PythonCall(span, children[0], children[1] or ())
-
-    def python_request(self, span: Span, children: Children) -> n.PythonCall:
-        return n.PythonCall(span, children[0])
 
     def header_name(self, span: Span, children: Children) -> n.Text:
         name = children[0]
@@ -119,9 +110,6 @@ class Calls(Expressions):
     def option_resume(self, span: Span, children: Children) -> Option:
         return Option("resume", span, n.Resume(span, *children))
 
-    def flow(self, span: Span, children: Children) -> n.Flow:
-        return n.Flow(span, tuple(children))
-
     def flow_call(self, span: Span, children: Children) -> n.FlowCall:
         name, operation, arguments, *poll = children
         return n.FlowCall(span, name, operation, arguments or (), *poll)
@@ -129,12 +117,6 @@ class Calls(Expressions):
     def flow_setup_call(self, span: Span, children: Children) -> n.FlowCall:
         name, operation, arguments = children
         return n.FlowCall(span, name, operation, arguments or (), is_setup=True)
-
-    def flow_expect(self, span: Span, children: Children) -> n.FlowExpect:
-        return n.FlowExpect(span, *children)
-
-    def flow_wait(self, span: Span, children: Children) -> n.FlowWait:
-        return n.FlowWait(span, children[0])
 
     def subscribers(self, span: Span, children: Children) -> n.Subscribers:
         count, path, on, reconnect = children

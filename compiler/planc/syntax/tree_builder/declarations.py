@@ -9,6 +9,7 @@ from typing import Any
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.syntax.tree_builder.base import Children, plain_text
+from planc.syntax.tree_builder.plain_rules import constant, node, node_with_items, sequence
 from planc.syntax.tree_builder.statements import Statements
 from planc.vocabulary.keywords import (
     CLIENT_PROTOCOLS,
@@ -23,6 +24,11 @@ from planc_vocabulary.tls_file_names import CLIENT_CERTIFICATES, VERSIONS
 
 
 class Declarations(Statements):
+    library_header = node(n.Header, "library")
+    texts = sequence
+    extend = node_with_items(n.Extend, after=2)
+    allow = node(n.Allow)
+
     def method(self, name: str) -> Any:
         if name in ("setting_setup_once", "setting_setup_always"):
             is_once = name == "setting_setup_once"
@@ -44,20 +50,11 @@ class Declarations(Statements):
     def plan_header(self, span: Span, children: Children) -> n.Header:
         return n.Header(span, "plan", children[0], tuple(children[1:]))
 
-    def library_header(self, span: Span, children: Children) -> n.Header:
-        return n.Header(span, "library", children[0])
-
     def use(self, span: Span, children: Children) -> n.Use | n.UseStack:
         path, files, profiles, without, alias = children
         if files or profiles or without or is_compose_file("".join(map(str, path.parts[-1:]))):
             return n.UseStack(span, path, files or (), profiles or (), without or (), alias)
         return n.Use(span, path, alias)
-
-    def texts(self, span: Span, children: Children) -> tuple[n.Text, ...]:
-        return tuple(children)
-
-    def extend(self, span: Span, children: Children) -> n.Extend:
-        return n.Extend(span, children[0], children[1], tuple(children[2:]))
 
     def port_number(self, span: Span, children: Children) -> n.Name:
         """Return a port that is given by its number, as a name that consists of digits."""
@@ -66,15 +63,20 @@ class Declarations(Statements):
             self.report("PLC0404", span, f"`{value}` is not a port number from 1 to 65535")
         return n.Name(span, str(int(value)))
 
-    def allow(self, span: Span, children: Children) -> n.Allow:
-        return n.Allow(span, children[0], children[1])
-
     # --- ids ---
 
-    def ids(self, span: Span, children: Children) -> tuple[n.Name, ...]:
-        return tuple(children)
-
-    outcomes = ids
+    ids = sequence
+    outcomes = sequence
+    requirement_id = node(n.Name)
+    ids_covers = node(n.Ids, "covers")
+    ids_catches = node(n.Ids, "catches")
+    ids_tags = node(n.Ids, "tags")
+    ids_only = node(n.Ids, "only on")
+    ids_skip = node(n.Ids, "skip on")
+    ids_unknown = node(n.Ids, "unknown on")
+    ids_fail = node(n.Ids, "fail on")
+    ids_ok = node(n.Ids, "ok on")
+    ids_absent = node(n.Ids, "absent on")
 
     def outcome(self, span: Span, children: Children) -> n.Name:
         return n.Name(span, " ".join(word for word in children if word is not None))
@@ -84,9 +86,6 @@ class Declarations(Statements):
     def tolerates(self, span: Span, children: Children) -> n.Tolerates:
         return n.Tolerates(span, tuple(children[:-1]), children[-1])
 
-    def requirement_id(self, span: Span, children: Children) -> n.Name:
-        return n.Name(span, children[0])
-
     def requirements(self, span: Span, children: Children) -> tuple[n.Name, ...]:
         """Return the IDs. One with an interpolation is empty, which the analysis reports."""
         return tuple(
@@ -94,37 +93,22 @@ class Declarations(Statements):
             for each in children
         )
 
-    def ids_covers(self, span: Span, children: Children) -> n.Ids:
-        return n.Ids(span, "covers", children[0])
-
-    def ids_catches(self, span: Span, children: Children) -> n.Ids:
-        return n.Ids(span, "catches", children[0])
-
-    def ids_tags(self, span: Span, children: Children) -> n.Ids:
-        return n.Ids(span, "tags", children[0])
-
-    def ids_only(self, span: Span, children: Children) -> n.Ids:
-        return n.Ids(span, "only on", children[0])
-
-    def ids_skip(self, span: Span, children: Children) -> n.Ids:
-        return n.Ids(span, "skip on", children[0], children[1])
-
-    def ids_unknown(self, span: Span, children: Children) -> n.Ids:
-        return n.Ids(span, "unknown on", children[0])
-
-    def ids_fail(self, span: Span, children: Children) -> n.Ids:
-        return n.Ids(span, "fail on", children[0])
-
-    def ids_ok(self, span: Span, children: Children) -> n.Ids:
-        return n.Ids(span, "ok on", children[0])
-
-    def ids_absent(self, span: Span, children: Children) -> n.Ids:
-        return n.Ids(span, "absent on", children[0])
-
     # --- services ---
 
-    def service(self, span: Span, children: Children) -> n.Service:
-        return n.Service(span, children[0], tuple(children[1:]))
+    service = node_with_items(n.Service, after=1)
+    ports = node_with_items(n.Ports)
+    port = node(n.Port)
+    source_wheel = node(n.Source, "wheel")
+    source_package = node(n.Source, "package")
+    source_path = node(n.Source, "path")
+    tcp_check = node(n.TcpCheck)
+    log_check = node(n.LogCheck)
+    ready = node(n.Ready)
+    status = node(n.Status)
+    metrics = node(n.Metrics)
+    role = node(n.Role)
+    job = node(n.Job)
+    hook = node(n.Hook)
 
     def file_of_text(self, span: Span, children: Children) -> n.FileLine:
         path, text, mode = children
@@ -133,12 +117,6 @@ class Declarations(Statements):
     def file_of_project(self, span: Span, children: Children) -> n.FileLine:
         path, source, mode = children
         return n.FileLine(span, path, None, source, mode)
-
-    def ports(self, span: Span, children: Children) -> n.Ports:
-        return n.Ports(span, tuple(children))
-
-    def port(self, span: Span, children: Children) -> n.Port:
-        return n.Port(span, *children)
 
     def tls_port(self, span: Span, children: Children) -> n.Port:
         name, number = children
@@ -154,35 +132,8 @@ class Declarations(Statements):
     def module(self, span: Span, children: Children) -> str:
         return ".".join(part.id for part in children)
 
-    def source_wheel(self, span: Span, children: Children) -> n.Source:
-        return n.Source(span, "wheel", children[0])
-
-    def source_package(self, span: Span, children: Children) -> n.Source:
-        return n.Source(span, "package", children[0])
-
-    def source_path(self, span: Span, children: Children) -> n.Source:
-        return n.Source(span, "path", children[0])
-
-    def tcp_check(self, span: Span, children: Children) -> n.TcpCheck:
-        return n.TcpCheck(span, children[0])
-
-    def log_check(self, span: Span, children: Children) -> n.LogCheck:
-        return n.LogCheck(span, children[0])
-
-    def ready(self, span: Span, children: Children) -> n.Ready:
-        return n.Ready(span, *children)
-
     def status_call(self, span: Span, children: Children) -> n.ClientCall:
         return self.client_call(span, [*children, None, None])
-
-    def status(self, span: Span, children: Children) -> n.Status:
-        return n.Status(span, children[0], children[1])
-
-    def metrics(self, span: Span, children: Children) -> n.Metrics:
-        return n.Metrics(span, children[0], children[1])
-
-    def role(self, span: Span, children: Children) -> n.Role:
-        return n.Role(span, children[0], children[1])
 
     def stop_policy(self, span: Span, children: Children) -> n.Stop:
         signal, second, after = children
@@ -196,9 +147,6 @@ class Declarations(Statements):
             )
         return n.Stop(span, signal, after)
 
-    def job(self, span: Span, children: Children) -> n.Job:
-        return n.Job(span, children[0])
-
     def restart_policy(self, span: Span, children: Children) -> n.RestartPolicy:
         self.known_word(children[0], RESTART_POLICIES, "restart policy")
         return n.RestartPolicy(span, *children)
@@ -207,17 +155,16 @@ class Declarations(Statements):
         settings = tuple(each for each in children[2:] if isinstance(each, n.Setting))
         return n.Plant(span, children[0], children[1], settings)
 
-    def hook(self, span: Span, children: Children) -> n.Hook:
-        return n.Hook(span, children[0], children[1])
-
     def hook_with_undo(self, span: Span, children: Children) -> n.Hook:
         name, request, *undo = children
         return n.Hook(span, name, request, next(iter(undo), None), has_undo=True)
 
     # --- clusters ---
 
-    def cluster(self, span: Span, children: Children) -> n.Cluster:
-        return n.Cluster(span, children[0], tuple(children[1:]))
+    cluster = node_with_items(n.Cluster, after=1)
+    depends = node_with_items(n.Depends)
+    after_ready = node(n.AfterReady)
+    normal_links = node(n.NormalLinks)
 
     def nodes(self, span: Span, children: Children) -> n.Nodes:
         count, service, label, zone = children
@@ -227,21 +174,17 @@ class Declarations(Statements):
         count, service, label, zone = children
         return n.Nodes(span, count, service, label, zone and zone.id, spare=True)
 
-    def depends(self, span: Span, children: Children) -> n.Depends:
-        return n.Depends(span, tuple(children))
-
     def dependency(self, span: Span, children: Children) -> n.Dependency:
         if children[1] is not None:
             self.known_word(children[1], START_CONDITIONS, "start condition")
         return n.Dependency(span, *children)
 
-    def after_ready(self, span: Span, children: Children) -> n.AfterReady:
-        return n.AfterReady(span, children[0])
-
-    def normal_links(self, span: Span, children: Children) -> n.NormalLinks:
-        return n.NormalLinks(span, *children)
-
     # --- clients ---
+
+    meanings = sequence
+    tcp_line = node(n.TcpLine)
+    sql_transaction = node_with_items(n.SqlTransaction)
+    named = node(n.Named)
 
     def client(self, span: Span, children: Children) -> n.Client:
         name, protocol, reference, port, *body = children
@@ -273,9 +216,6 @@ class Declarations(Statements):
             self.check_path(action.url, tuple(each.id for each in parameters))
         return n.Operation(span, name, parameters, action, roles, verb, **self.options(options))
 
-    def meanings(self, span: Span, children: Children) -> tuple[Any, ...]:
-        return tuple(children)
-
     def meant(self, span: Span, children: Children) -> tuple[n.Name | None, n.Name]:
         first, second = children
         return (None, first) if second is None else (first, second)
@@ -283,31 +223,19 @@ class Declarations(Statements):
     def redis_command(self, span: Span, children: Children) -> n.RedisCommand:
         return n.RedisCommand(span, children[0].items)
 
-    def tcp_line(self, span: Span, children: Children) -> n.TcpLine:
-        return n.TcpLine(span, children[0])
-
     def sql_query(self, span: Span, children: Children) -> n.SqlQuery:
         [query_value] = children
         return n.SqlQuery(
             span, query_value.items if isinstance(query_value, n.ListLiteral) else (query_value,)
         )
 
-    def sql_transaction(self, span: Span, children: Children) -> n.SqlTransaction:
-        return n.SqlTransaction(span, tuple(children))
-
-    def named(self, span: Span, children: Children) -> n.Named:
-        return n.Named(span, *children)
-
     # --- workloads ---
 
-    def workload(self, span: Span, children: Children) -> n.Workload:
-        return n.Workload(span, children[0], children[1], tuple(children[2:]))
-
-    def rate(self, span: Span, children: Children) -> n.Rate:
-        return n.Rate(span, *children)
-
-    def mix(self, span: Span, children: Children) -> n.Mix:
-        return n.Mix(span, tuple(children))
+    workload = node_with_items(n.Workload, after=2)
+    rate = node(n.Rate)
+    mix = node_with_items(n.Mix)
+    values_unique = node(n.Values, "unique")
+    values_size = node(n.Values, "size")
 
     def mix_part(self, span: Span, children: Children) -> tuple[n.Name, n.Expr]:
         return children[0], children[1]
@@ -321,12 +249,6 @@ class Declarations(Statements):
         self.known_word(distribution, DISTRIBUTIONS, "key distribution")
         return n.Keys(span, count, distribution.id, parameter, name)
 
-    def values_unique(self, span: Span, children: Children) -> n.Values:
-        return n.Values(span, "unique")
-
-    def values_size(self, span: Span, children: Children) -> n.Values:
-        return n.Values(span, "size", children[0])
-
     def values_like(self, span: Span, children: Children) -> n.Values:
         return n.Values(span, "like", described=children[0])
 
@@ -338,17 +260,21 @@ class Declarations(Statements):
 
     # --- faults, mocks, state machines, scenarios ---
 
+    mock = node_with_items(n.Mock, after=1)
+    mock_route = node_with_items(n.MockRoute, after=2)
+    of_service = constant(False)
+    on_cluster = constant(True)
+    schedule = node_with_items(n.Schedule, after=1)
+    interleaving = node_with_items(n.Interleaving, after=1)
+    for_each = node(n.ForEach)
+    case_columns = sequence
+    case_row = sequence
+
     def steps_declaration(self, span: Span, children: Children) -> n.FaultDeclaration:
         return n.FaultDeclaration(span, children[0], children[1] or (), children[2], is_fault=False)
 
     def fault_declaration(self, span: Span, children: Children) -> n.FaultDeclaration:
         return n.FaultDeclaration(span, children[0], children[1] or (), children[2])
-
-    def mock(self, span: Span, children: Children) -> n.Mock:
-        return n.Mock(span, children[0], tuple(children[1:]))
-
-    def mock_route(self, span: Span, children: Children) -> n.MockRoute:
-        return n.MockRoute(span, children[0], children[1], tuple(children[2:]))
 
     def reply(self, span: Span, children: Children) -> n.MockReply:
         probability, status, *options = children
@@ -359,21 +285,9 @@ class Declarations(Statements):
         name, on_cluster, of, *body = children
         return n.Machine(span, name, of, on_cluster, tuple(body))
 
-    def of_service(self, span: Span, children: Children) -> bool:
-        return False
-
-    def on_cluster(self, span: Span, children: Children) -> bool:
-        return True
-
     def transition(self, span: Span, children: Children) -> n.Transition:
         *sources, target, event = children
         return n.Transition(span, tuple(sources), target, event)
-
-    def schedule(self, span: Span, children: Children) -> n.Schedule:
-        return n.Schedule(span, children[0], tuple(children[1:]))
-
-    def interleaving(self, span: Span, children: Children) -> n.Interleaving:
-        return n.Interleaving(span, children[0], tuple(children[1:]))
 
     def turn(self, span: Span, children: Children) -> n.ScheduleStep:
         session, query, returns = children
@@ -383,9 +297,6 @@ class Declarations(Statements):
         title, *rest = children
         loops = tuple(each for each in rest if isinstance(each, n.ForEach))
         return n.Scenario(span, title, loops, tuple(rest[len(loops) :]))
-
-    def for_each(self, span: Span, children: Children) -> n.ForEach:
-        return n.ForEach(span, children[0], children[1])
 
     def cases(self, span: Span, children: Children) -> n.Cases:
         columns, *rows = children
@@ -403,12 +314,6 @@ class Declarations(Statements):
                 help="write one value for each column",
             )
         return n.Cases(span, columns, tuple(valid_rows))
-
-    def case_columns(self, span: Span, children: Children) -> tuple[n.Name, ...]:
-        return tuple(children)
-
-    def case_row(self, span: Span, children: Children) -> tuple[n.Expr, ...]:
-        return tuple(children)
 
 
 def _setting(word: str) -> Any:

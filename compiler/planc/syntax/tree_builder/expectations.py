@@ -10,20 +10,24 @@ from planc.syntax import nodes as n
 from planc.syntax.traversal import with_fields
 from planc.syntax.tree_builder.base import Children
 from planc.syntax.tree_builder.faults import Faults
+from planc.syntax.tree_builder.plain_rules import constant, node
 from planc.vocabulary.expectations import HISTORY_PROPERTIES, MODELS, NO_LOST_WRITES
 from planc_vocabulary.measures import GENERATED_RULES, PERCENTILE, STATISTICS, TARGET
 from planc_vocabulary.multiplicities import NEVER
 
 
 class Expectations(Faults):
+    expect_condition = node(n.ExpectCondition)
+    expect_ending = node(n.ExpectCondition)
+    expect_transitions = node(n.ExpectTransitions)
+    exactly_once = constant("exactly once")
+    at_least_once = constant("at least once")
+    at_most_once = constant("at most once")
+    expect_levels_off = node(n.ExpectLevelsOff)
+    window_between = node(n.Window, "between")
+
     def expect(self, span: Span, children: Children) -> n.Expect:
         return n.Expect(span, children[0], xfail=children[1])
-
-    def expect_condition(self, span: Span, children: Children) -> n.ExpectCondition:
-        return n.ExpectCondition(span, children[0], children[1])
-
-    def expect_ending(self, span: Span, children: Children) -> n.ExpectCondition:
-        return n.ExpectCondition(span, children[0])
 
     def expect_history(self, span: Span, children: Children) -> n.ExpectHistory:
         workload, negated, name, model, window = children
@@ -58,9 +62,6 @@ class Expectations(Faults):
     def expect_measure_baseline(self, span: Span, children: Children) -> n.ExpectMeasure:
         measure, window, amount = children
         return n.ExpectMeasure(span, measure, "baseline", None, amount, window)
-
-    def expect_transitions(self, span: Span, children: Children) -> n.ExpectTransitions:
-        return n.ExpectTransitions(span)
 
     def expect_no_log_line(self, span: Span, children: Children) -> n.ExpectNoLogLine:
         target, _, pattern, ignoring, window, *excepted = children
@@ -98,15 +99,6 @@ class Expectations(Faults):
     def id_per(self, span: Span, children: Children) -> tuple[n.Expr, bool]:
         return children[0], True
 
-    def exactly_once(self, span: Span, children: Children) -> str:
-        return "exactly once"
-
-    def at_least_once(self, span: Span, children: Children) -> str:
-        return "at least once"
-
-    def at_most_once(self, span: Span, children: Children) -> str:
-        return "at most once"
-
     def each_operation(self, span: Span, children: Children) -> tuple[n.Node | None, ...]:
         return (children[0],)
 
@@ -115,9 +107,6 @@ class Expectations(Faults):
 
     def each_value(self, span: Span, children: Children) -> tuple[n.Node | None, ...]:
         return (None, *children)
-
-    def expect_levels_off(self, span: Span, children: Children) -> n.ExpectLevelsOff:
-        return n.ExpectLevelsOff(span, children[0])
 
     def expect_schema(self, span: Span, children: Children) -> n.ExpectSchema:
         return n.ExpectSchema(span, children[0], children[2])
@@ -133,9 +122,6 @@ class Expectations(Faults):
         name, labels, target = children
         return target, name, labels
 
-    def window_between(self, span: Span, children: Children) -> n.Window:
-        return n.Window(span, "between", children[0], children[1])
-
 
 def _measured(name: str, words: list[str]) -> Callable[..., Any]:
     """Return the builder of a generated rule, which yields (name, statistic, target)."""
@@ -145,10 +131,6 @@ def _measured(name: str, words: list[str]) -> Callable[..., Any]:
         children[0] if words[0] == PERCENTILE else keyword,
         children[-1] if TARGET in words else None,
     )
-
-
-def _window(kind: str) -> Callable[..., n.Window]:
-    return lambda self, span, children: n.Window(span, kind)
 
 
 def _metric(stat: str) -> Callable[..., Any]:
@@ -166,4 +148,4 @@ for _word, _stat in (
 for _rule, (_row, _words) in GENERATED_RULES.items():
     setattr(Expectations, _rule, _measured(_row.name, _words))
 for _kind in ("during faults", "outside faults", "before faults", "after heal"):
-    setattr(Expectations, f"window_{_kind.split()[0]}", _window(_kind))
+    setattr(Expectations, f"window_{_kind.split()[0]}", node(n.Window, _kind))

@@ -10,6 +10,7 @@ from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.syntax.string_scanner import scan_string, unescape
 from planc.syntax.tree_builder.base import BuilderBase, Children, plain_text
+from planc.syntax.tree_builder.plain_rules import node, node_with_items, sequence
 from planc_vocabulary.units import UNIT_MISSPELLINGS, UNITS
 
 
@@ -20,13 +21,14 @@ class Expressions(BuilderBase):
 
     # --- names and numbers ---
 
-    def name(self, span: Span, children: Children) -> n.Name:
-        return n.Name(span, children[0])
-
-    soft_name = name
-    operation_word = name
-    variable_word = name
-    id = name
+    name = node(n.Name)
+    soft_name = node(n.Name)
+    operation_word = node(n.Name)
+    variable_word = node(n.Name)
+    id = node(n.Name)
+    true = node(n.Bool, True)
+    false = node(n.Bool, False)
+    none = node(n.NoneLiteral)
 
     def plain(self, span: Span, children: Children) -> n.Name:
         return n.Name(span, ".".join(children))
@@ -79,15 +81,6 @@ class Expressions(BuilderBase):
             replace=suggestion,
         )
         return suggestion or "s"
-
-    def true(self, span: Span, children: Children) -> n.Bool:
-        return n.Bool(span, True)
-
-    def false(self, span: Span, children: Children) -> n.Bool:
-        return n.Bool(span, False)
-
-    def none(self, span: Span, children: Children) -> n.NoneLiteral:
-        return n.NoneLiteral(span)
 
     # --- strings ---
 
@@ -200,16 +193,15 @@ class Expressions(BuilderBase):
 
     # --- operators and collections ---
 
-    def attribute(self, span: Span, children: Children) -> n.Attribute:
-        return n.Attribute(span, children[0], children[1])
-
-    def index(self, span: Span, children: Children) -> n.Index:
-        return n.Index(span, children[0], children[1])
-
-    def arguments(self, span: Span, children: Children) -> tuple[n.Expr, ...]:
-        return tuple(children)
-
-    parameters = arguments
+    attribute = node(n.Attribute)
+    index = node(n.Index)
+    arguments = sequence
+    parameters = sequence
+    list = node_with_items(n.ListLiteral)
+    range_of = node(n.Range)
+    spread = node(n.Spread)
+    unary = node(n.Unary)
+    conditional = node(n.Conditional)
 
     def function_call(self, span: Span, children: Children) -> n.Call:
         return n.Call(span, self._callable(children[0]), children[1] or ())
@@ -235,9 +227,6 @@ class Expressions(BuilderBase):
     def all_call(self, span: Span, children: Children) -> n.Call:
         return n.Call(span, n.Name(self._prefix_span(span, 3), "all"), children[0] or ())
 
-    def list(self, span: Span, children: Children) -> n.ListLiteral:
-        return n.ListLiteral(span, tuple(children))
-
     def record(self, span: Span, children: Children) -> n.Record:
         seen: set[tuple[type, str]] = set()
         for name, value in children:
@@ -262,37 +251,18 @@ class Expressions(BuilderBase):
         plain = plain_text(key)
         return key if plain is None else plain, value
 
-    def range_of(self, span: Span, children: Children) -> n.Range:
-        return n.Range(span, children[0], children[1])
-
-    def spread(self, span: Span, children: Children) -> n.Spread:
-        return n.Spread(span, children[0], children[1])
-
-    def unary(self, span: Span, children: Children) -> n.Unary:
-        return n.Unary(span, children[0], children[1])
-
     def binary(self, span: Span, children: Children) -> n.Binary:
         return n.Binary(span, children[1], children[0], children[2])
 
-    def conditional(self, span: Span, children: Children) -> n.Conditional:
-        return n.Conditional(span, *children)
-
     # --- targets ---
+
+    any_of = node(n.AnyOf)
+    each_of = node(n.EachOf)
+    all_of = node(n.AllOf)
+    others = node(n.Others)
 
     def targets(self, span: Span, children: Children) -> Any:
         return children[0] if len(children) == 1 else n.ListLiteral(span, tuple(children))
 
-    def any_of(self, span: Span, children: Children) -> n.AnyOf:
-        return n.AnyOf(span, children[0], children[1])
-
-    def each_of(self, span: Span, children: Children) -> n.EachOf:
-        return n.EachOf(span, children[0])
-
-    def all_of(self, span: Span, children: Children) -> n.AllOf:
-        return n.AllOf(span, children[0])
-
     def zone_of(self, span: Span, children: Children) -> n.ZoneOf:
         return n.ZoneOf(span, children[0].id, children[1])
-
-    def others(self, span: Span, children: Children) -> n.Others:
-        return n.Others(span)

@@ -8,6 +8,7 @@ from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.syntax.tree_builder.base import Children, Option
 from planc.syntax.tree_builder.calls import Calls
+from planc.syntax.tree_builder.plain_rules import constant, node
 from planc.vocabulary.faults import FAULTS
 from planc_vocabulary.faults import VERSION_CHANGES
 from planc_vocabulary.io_steps import Moment, Verb
@@ -17,6 +18,12 @@ _TRIGGER = "before` or `after"
 
 
 class Faults(Calls):
+    one_by_one = constant(False)
+    all_at_once = constant(True)
+    links_of = node(n.Links, "of")
+    links_to = node(n.Links, "to")
+    links_between = node(n.Links, "between")
+
     def fault(self, span: Span, children: Children) -> n.Fault:
         fault, *options = children
         values = self.options(options)
@@ -53,23 +60,8 @@ class Faults(Calls):
         target, at_once, every = children
         return n.Fault(span, "roll_back", (target,), every=every, at_once=bool(at_once))
 
-    def one_by_one(self, span: Span, children: Children) -> bool:
-        return False
-
-    def all_at_once(self, span: Span, children: Children) -> bool:
-        return True
-
     def fault_call(self, span: Span, children: Children) -> n.FaultCall:
         return n.FaultCall(span, children[0], children[1] or (), children[2])
-
-    def links_of(self, span: Span, children: Children) -> n.Links:
-        return n.Links(span, "of", children[0])
-
-    def links_to(self, span: Span, children: Children) -> n.Links:
-        return n.Links(span, "to", children[0], children[1])
-
-    def links_between(self, span: Span, children: Children) -> n.Links:
-        return n.Links(span, "between", children[0], children[1])
 
 
 _FIELD_BY_SLOT = {"links": "links", "pattern": "pattern", "nodes": "target"}
@@ -92,12 +84,8 @@ def _fault(kind: str) -> Callable[..., n.Fault]:
     return build
 
 
-def _word(word: str) -> Callable[..., str]:
-    return lambda self, span, children: word
-
-
 for _step_word in (*Moment, *Verb):
-    setattr(Faults, f"step_{_step_word}", _word(_step_word.value))
+    setattr(Faults, f"step_{_step_word}", constant(_step_word.value))
 for _kind in FAULTS:
     if not hasattr(Faults, _kind) or _kind not in VERSION_CHANGES:
         setattr(Faults, _kind, _fault(_kind))
