@@ -37,20 +37,15 @@ class SharedSession(Session):
     """True once the run knows that it was rejected."""
 
 
+@dataclass(eq=False, repr=False)
 class SharedLogin:
-    def __init__(
-        self,
-        client: ClientSpec,
-        operation: str,
-        arguments: tuple[Any, ...],
-        clock: Callable[[], float],
-        rng: random.Random,
-    ) -> None:
-        self._client = client
-        self._operation = operation
-        self._arguments = arguments
-        self._rng = rng
-        self.clock = clock
+    client: ClientSpec
+    operation: str
+    arguments: tuple[Any, ...]
+    clock: Callable[[], float]
+    rng: random.Random
+
+    def __post_init__(self) -> None:
         self.pages = LoginPages()
         self.session: SharedSession | None = None
         self._attempt: asyncio.Task[str | None] | None = None
@@ -98,12 +93,12 @@ class SharedLogin:
 
     async def _log_in(self, endpoints: Sequence[Endpoint]) -> str | None:
         jar = CookieJar()
-        client = replace(self._client, jar=jar, screen=self.pages.record)
+        client = replace(self.client, jar=jar, screen=self.pages.record)
         client.added[Added.LOGIN] += 1
         self.pages.begin_login()
-        connection = connect(client, endpoints, clock=self.clock, rng=self._rng)
+        connection = connect(client, endpoints, clock=self.clock, rng=self.rng)
         try:
-            reply = await connection.invoke(self._operation, self._arguments)
+            reply = await connection.invoke(self.operation, self.arguments)
         finally:
             self._due = self.clock() + INTERVAL
             await connection.close()
@@ -116,8 +111,8 @@ class SharedLogin:
         return None
 
     def _failure(self, reply: Reply, jar: CookieJar) -> str | None:
-        name = f"{self._client.name}.{self._operation}"
-        if self._client.operations[self._operation].returns is not None:
+        name = f"{self.client.name}.{self.operation}"
+        if self.client.operations[self.operation].returns is not None:
             if reply.outcome is Outcome.OK:
                 return f"{name} returned none" if reply.value is None else None
         elif reply.succeeded or reply.reply_class is ReplyClass.REDIRECTED:

@@ -117,32 +117,26 @@ class StateMachineExplorer:
         return nodes
 
 
+@dataclass(eq=False, repr=False)
 class _Walk:
-    def __init__(
-        self,
-        machine: StateMachine,
-        found: Exploration,
-        context: EvalContext,
-        observer: Observer,
-        executor: CallExecutor,
-        conditions: Conditions,
-    ) -> None:
-        self._machine = machine
-        self._exploration = found
-        self._context = context
-        self._observer = observer
-        self._executor = executor
-        self._conditions = conditions
+    machine: StateMachine
+    found: Exploration
+    context: EvalContext
+    observer: Observer
+    executor: CallExecutor
+    conditions: Conditions
 
-        self._events = list(dict.fromkeys(t.by for t in machine.transitions))
+    def __post_init__(self) -> None:
+
+        self._events = list(dict.fromkeys(t.by for t in self.machine.transitions))
 
     async def step(self, node: ClusterNode, rng: Random) -> None:
         state = await self._state(node)
         if state is None:
-            self._exploration.unclear += 1
+            self.found.unclear += 1
             return
-        self._exploration.visited[state] = self._exploration.visited.get(state, 0) + 1
-        legal = {t.by: t for t in self._machine.transitions if state in t.sources}
+        self.found.visited[state] = self.found.visited.get(state, 0) + 1
+        legal = {t.by: t for t in self.machine.transitions if state in t.sources}
         illegal = [event for event in self._events if event not in legal]
         if illegal and (not legal or rng.random() < SHARE_OF_ILLEGAL):
             await self._illegal(node, state, rng.choice(illegal))
@@ -150,55 +144,51 @@ class _Walk:
             await self._legal(node, state, legal[rng.choice(list(legal))])
 
     async def _legal(self, node: ClusterNode, state: str, transition: Transition) -> None:
-        self._exploration.legal += 1
+        self.found.legal += 1
         outcome, error = await self._send_event(node, transition.by)
         description = f"{node.display_name}: {state} -> {transition.target} by {transition.by}"
         if outcome is Outcome.FAIL:
-            self._exploration.wrong.append(f"{description} was refused: {error}")
+            self.found.wrong.append(f"{description} was refused: {error}")
             return
         if state == transition.target:
             # The last observation predates the event, and would confirm any self-transition.
-            await self._observer.poll(node)
+            await self.observer.poll(node)
         arrived = self._expression(node) == transition.target
-        after, _ = await self._conditions.becomes_true(arrived, SETTLE, self._context.now())
+        after, _ = await self.conditions.becomes_true(arrived, SETTLE, self.context.now())
         if after is None:
             actual_state = await self._state(node)
-            self._exploration.wrong.append(f"{description} left it in {actual_state}")
+            self.found.wrong.append(f"{description} left it in {actual_state}")
 
     async def _illegal(self, node: ClusterNode, state: str, event: str) -> None:
         outcome, _ = await self._send_event(node, event)
         description = f"{node.display_name}: {event} in state {state}"
         after = await self._state(node)
         if outcome is Outcome.OK:
-            self._exploration.accepted.append(
-                f"{description} was accepted; the state is now {after}"
-            )
+            self.found.accepted.append(f"{description} was accepted; the state is now {after}")
         elif after is not None and after != state:
-            self._exploration.accepted.append(
-                f"{description} was refused, yet the state is now {after}"
-            )
+            self.found.accepted.append(f"{description} was refused, yet the state is now {after}")
         elif outcome is Outcome.FAIL:
-            self._exploration.refused += 1
+            self.found.refused += 1
         else:
-            self._exploration.unclear += 1
+            self.found.unclear += 1
 
     async def _send_event(self, node: ClusterNode, event: str) -> tuple[Outcome, str | None]:
-        parameters = self._machine.client.operations[event].parameters
+        parameters = self.machine.client.operations[event].parameters
         args = [node.name][: len(parameters)]
         on = NamedValue(NodeSet((node,), single=True), node.display_name)
-        reply = await self._executor.reply(self._machine.client, event, args, on)
+        reply = await self.executor.reply(self.machine.client, event, args, on)
         return reply.outcome, reply.error and error_text(reply)
 
     async def _state(self, node: ClusterNode) -> str | None:
-        await self._observer.poll(node)
+        await self.observer.poll(node)
         try:
-            return str(self._expression(node).value(self._context.scope()))
+            return str(self._expression(node).value(self.context.scope()))
         except Missing:
             return None
 
     def _expression(self, node: ClusterNode) -> Expr:
         """Return the expression for a node's state, which is `status.state` by default."""
-        state = self._machine.state
+        state = self.machine.state
         if state is None:
             return NamedValue(NodeSet((node,), single=True), node.display_name)["status"]["state"]
         return _OnNode(node, state)

@@ -9,7 +9,7 @@ same paths. That is why a plan for `local` also works on `docker`. For a node wi
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
@@ -35,26 +35,19 @@ _RESOLVER_FILES = {
 }
 
 
+@dataclass(eq=False, repr=False)
 class SpecBuilder:
     """A builder of the container settings for the nodes of one world."""
 
-    def __init__(
-        self,
-        settings: Settings,
-        run_labels: Labels,
-        host_image: str,
-        names: Path,
-        images: ImageStore,
-        volumes: Volumes,
-        host_of: Callable[[str], str] = str,
-    ) -> None:
-        self._host_of = host_of
-        self._settings = settings
-        self._run_labels = run_labels
-        self._host_image = host_image
-        self._names = names
-        self.images = images
-        self._volumes = volumes
+    settings: Settings
+    run_labels: Labels
+    host_image: str
+    names: Path
+    images: ImageStore
+    volumes: Volumes
+    host_of: Callable[[str], str] = str
+
+    def __post_init__(self) -> None:
         self._first_launches: dict[str, Launch] = {}
 
     async def make(self, launch: Launch, placement: Placement, holder: str) -> ContainerSpec:
@@ -75,12 +68,12 @@ class SpecBuilder:
         capabilities = ["DAC_READ_SEARCH"] if any("dac_read_search" in w for w in prefix) else []
         return ContainerSpec(
             name=placement.name,
-            image=self._host_image,
+            image=self.host_image,
             argv=(*prefix, *argv),
-            env=command_line.environment(launch, self._settings.directory),
+            env=command_line.environment(launch, self.settings.directory),
             folder=launch.cwd or placement.data,
             mounts=tuple(self._mounts(launch, placement, program)),
-            labels=self._run_labels.of(placement.name),
+            labels=self.run_labels.of(placement.name),
             network=holder,
             user=own_user(),
             host_config={"CapAdd": capabilities},
@@ -93,7 +86,7 @@ class SpecBuilder:
         container = launch.container or Container()
         process = image_process(launch, placement, image, self._first_launches[placement.name])
         implied = [path for path in image.words("Volumes") if path != process.data_volume]
-        storage = await self._volumes.of(placement.name, container.mounts, implied)
+        storage = await self.volumes.of(placement.name, container.mounts, implied)
         if process.data_volume is not None:
             storage.volumes[process.data_volume] = placement.data
             storage.mounts[process.data_volume] = host_image_builder.bind_mount(
@@ -108,7 +101,7 @@ class SpecBuilder:
             env=_environment(launch),
             folder=Path(process.folder),
             mounts=tuple(mount for mount in mounts if mount["Target"] not in storage.tmpfs),
-            labels=self._run_labels.of(placement.name),
+            labels=self.run_labels.of(placement.name),
             network=holder,
             user=process.user,
             volumes=storage.volumes,
@@ -142,16 +135,16 @@ class SpecBuilder:
         mounts = [*(host_image_builder.mounts() if uses_host_files else ()), *found.values()]
         mounts.append(host_image_builder.bind_mount(placement.data, writable=True))
         if launch.coverage and uses_host_files:
-            coverage_dir = self._settings.directory.absolute() / "coverage"
+            coverage_dir = self.settings.directory.absolute() / "coverage"
             mounts.append(host_image_builder.bind_mount(coverage_dir, writable=True))
-        mounts.append(host_image_builder.bind_mount(self._names))
-        return [*_unique(mounts), *self._resolver_mounts(self._host_of(placement.name))]
+        mounts.append(host_image_builder.bind_mount(self.names))
+        return [*_unique(mounts), *self._resolver_mounts(self.host_of(placement.name))]
 
     def _resolver_mounts(self, node: str) -> list[Any]:
         """Return the mounts that restrict a node's name lookups to the test network."""
-        found = [host_image_builder.bind_mount(self._names / f"{node}.hosts", target="/etc/hosts")]
+        found = [host_image_builder.bind_mount(self.names / f"{node}.hosts", target="/etc/hosts")]
         for target, name in _RESOLVER_FILES.items():
-            if (file := self._names / name).exists():
+            if (file := self.names / name).exists():
                 found.append(host_image_builder.bind_mount(file, target=target))
         return found
 

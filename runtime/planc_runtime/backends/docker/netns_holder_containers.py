@@ -14,6 +14,7 @@ from __future__ import annotations
 import asyncio
 import os
 from collections.abc import Mapping
+from dataclasses import dataclass
 from pathlib import Path
 
 from planc_runtime.backends.docker import container_options, host_image_builder, launcher
@@ -39,34 +40,29 @@ def _sysctls() -> dict[str, str]:
     return found
 
 
+@dataclass(eq=False, repr=False)
 class NetworkHolders:
     """The holders of one world. They start concurrently and are awaited when they are needed."""
 
-    def __init__(
-        self,
-        engine: EngineClient,
-        run_labels: Labels,
-        image: str,
-        network: ContainerNetwork,
-        names: Path,
-    ) -> None:
-        self._engine = engine
-        self._run_labels = run_labels
-        self._image = image
-        self._network = network
-        self._names = names
-        self._program = launcher.idle_program(names)
+    engine: EngineClient
+    run_labels: Labels
+    image: str
+    network: ContainerNetwork
+    names: Path
+
+    def __post_init__(self) -> None:
+        self._program = launcher.idle_program(self.names)
         self._pending: dict[str, Container] = {}
         self._tasks: dict[str, asyncio.Task[str]] = {}
 
     def add(self, node: str) -> None:
         """Register a node. Its holder starts later, because it needs the node's settings."""
-        if node not in self._network.owners:
+        if node not in self.network.owners:
             self._pending[node] = Container()
 
     def is_shared(self, node: str) -> bool:
         """Return whether another node is in the same network."""
-        return node in self._network.owners or node in self._network.owners.values()
+        return node in self.network.owners or node in self.network.owners.values()
 
     def begin(self, containers: Mapping[str, Container | None]) -> None:
         """Start the holders of all registered nodes without waiting for them."""
@@ -79,12 +75,12 @@ class NetworkHolders:
     async def of(self, node: str, container: Container | None = None) -> str:
         """Wait until a node is attached to the test network, and return the id of its holder."""
         self.begin({node: container})
-        return await asyncio.shield(self._tasks[self._network.host_of(node)])
+        return await asyncio.shield(self._tasks[self.network.host_of(node)])
 
     async def ready(self, names: set[str]) -> None:
         """Wait until all nodes among these hosts are attached to the test network."""
         self.begin({})
-        hosts = set(map(self._network.host_of, names))
+        hosts = set(map(self.network.host_of, names))
         await asyncio.gather(*(self.of(name) for name in sorted(hosts & set(self._tasks))))
 
     async def close(self) -> None:
@@ -95,15 +91,15 @@ class NetworkHolders:
         from docker.errors import DockerException
 
         try:
-            holder, pid = await self._engine.request(self._start, node, settings)
+            holder, pid = await self.engine.request(self._start, node, settings)
         except DockerException as error:
             raise CannotRun(
                 f"the container engine cannot start the network container of {node!r}: "
                 f"{explain(error)}"
             ) from None
-        address = self._network.place(node, pid)
+        address = self.network.place(node, pid)
         if entries := self._host_entries(settings, address):
-            self._network.rpc.request("add_host_entries", name=node, entries=entries)
+            self.network.rpc.request("add_host_entries", name=node, entries=entries)
         return holder
 
     def _host_entries(self, settings: Container, address: str) -> list[tuple[str, str]]:
@@ -112,7 +108,7 @@ class NetworkHolders:
         if own and settings.domainname:
             own.insert(0, f"{settings.hostname}.{settings.domainname}")
         # The engine's host is outside the test network, so the controller takes its place.
-        gateway = {_HOST_GATEWAY: self._network.address(TESTER)}
+        gateway = {_HOST_GATEWAY: self.network.address(TESTER)}
         return [
             *([(" ".join(own), address)] if own else []),
             *(
@@ -126,12 +122,12 @@ class NetworkHolders:
 
         Each feature that is switched off here would add to the start-up time of every node.
         """
-        api = self._engine.client.api
+        api = self.engine.client.api
         holder = api.create_container_from_config(
             {
-                "Image": self._image,
+                "Image": self.image,
                 "Cmd": [self._program],
-                "Labels": self._run_labels.of(f"network of {node}"),
+                "Labels": self.run_labels.of(f"network of {node}"),
                 # A container that joins this network gets these names too.
                 "Hostname": settings.hostname or node,
                 "Domainname": settings.domainname or "",
@@ -139,7 +135,7 @@ class NetworkHolders:
                     "CapDrop": ["ALL"],
                     "IpcMode": "none",
                     "LogConfig": {"Type": "none"},
-                    "Mounts": [host_image_builder.bind_mount(self._names, target=launcher.FOLDER)],
+                    "Mounts": [host_image_builder.bind_mount(self.names, target=launcher.FOLDER)],
                     # `NetworkDisabled` is faster, but leaves the node without statistics.
                     "NetworkMode": "none",
                     # Its program makes one system call.

@@ -15,7 +15,7 @@ import errno
 import os
 import shutil
 from collections.abc import Awaitable, Callable, Mapping
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from planc_host.project_environment import search_path
@@ -38,6 +38,7 @@ _NO_COVERAGE = (*HOOK_VARIABLES, "NODE_V8_COVERAGE")
 _MAX_LISTED = 3
 
 
+@dataclass(eq=False, repr=False)
 class ContainerCommands:
     """The runner for one world.
 
@@ -45,23 +46,15 @@ class ContainerCommands:
     settings of a node's container.
     """
 
-    def __init__(
-        self,
-        engine: EngineClient,
-        api: ExecApi,
-        instrumentation: Instrumentation,
-        nodes: Mapping[str, DockerNode],
-        host_image: str,
-        has_image: Callable[[Launch], bool],
-        spec_of: Callable[[DockerNode, Launch], Awaitable[ContainerSpec]],
-    ) -> None:
-        self._engine = engine
-        self._api = api
-        self._instrumentation = instrumentation
-        self._nodes = nodes
-        self._host_image = host_image
-        self._has_image = has_image
-        self._spec_of = spec_of
+    engine: EngineClient
+    api: ExecApi
+    instrumentation: Instrumentation
+    nodes: Mapping[str, DockerNode]
+    host_image: str
+    has_image: Callable[[Launch], bool]
+    spec_of: Callable[[DockerNode, Launch], Awaitable[ContainerSpec]]
+
+    def __post_init__(self) -> None:
         self._absent: set[tuple[str, str]] = set()
         """The pairs of a container and a program that it lacks and this host provides."""
         self.remarks: dict[str, None] = {}
@@ -73,7 +66,7 @@ class ContainerCommands:
         the program, except for a step on a running node that has an image. It is also so for a node
         without an image while it is not running.
         """
-        node, has_image = self._nodes[name], self._has_image(command.launch)
+        node, has_image = self.nodes[name], self.has_image(command.launch)
         argv = command.argv if has_image else _resolved(command)
         if not has_image and not _is_mounted(node, argv[0]):
             return None
@@ -107,8 +100,8 @@ class ContainerCommands:
     ) -> CommandResult:
         """Run a program in a container, with the clock of a node."""
         clock = node.host_rules.clock() if node.host_rules.clocks else None
-        argv = await self._instrumentation.for_command(container.spec, argv, clock)
-        result = await self._api.run(container.id, argv, _NO_COVERAGE)
+        argv = await self.instrumentation.for_command(container.spec, argv, clock)
+        result = await self.api.run(container.id, argv, _NO_COVERAGE)
         if result["errors"] == launcher.FAILED:
             raise NotExecutable(os.strerror(errno.ENOENT))
         return result
@@ -136,8 +129,8 @@ class ContainerCommands:
         self, node: DockerNode, launch: Launch, argv: tuple[str, ...]
     ) -> CommandResult:
         name = node.placement.name
-        spec = self._instrumentation.idle(await self._spec_of(node, launch))
-        container = await Container.make(self._engine, spec)
+        spec = self.instrumentation.idle(await self.spec_of(node, launch))
+        container = await Container.make(self.engine, spec)
         try:
             await node.share_data(container)
             await container.start(node.log.path)
@@ -155,7 +148,7 @@ class ContainerCommands:
             await asyncio.shield(container.remove())
 
     async def _changed_files(self, container: Container) -> set[str]:
-        changes = await self._engine.request(self._engine.client.api.diff, container.id)
+        changes = await self.engine.request(self.engine.client.api.diff, container.id)
         return {change["Path"] for change in changes or ()}
 
     async def run_for_client(self, name: str, argv: tuple[str, ...]) -> CommandResult | None:
@@ -164,8 +157,8 @@ class ContainerCommands:
         A program of this host that connects to the node's address stays on the client's host,
         where faults on the client's links reach it. This may run in a fork, whose nodes are stale.
         """
-        node = self._nodes.get(name)
-        if node is None or node.container is None or node.container.spec.image == self._host_image:
+        node = self.nodes.get(name)
+        if node is None or node.container is None or node.container.spec.image == self.host_image:
             return None
         place = node.placement
         connects = any(
@@ -188,13 +181,13 @@ class ContainerCommands:
 
     async def _in_current_container(self, known: Container, argv: tuple[str, ...]) -> CommandResult:
         try:
-            return await self._api.run(known.id, argv, _NO_COVERAGE)
+            return await self.api.run(known.id, argv, _NO_COVERAGE)
         except NotRunning:
             # The node may have got a new container since this process was forked.
-            current = await self._api.find([f"{k}={v}" for k, v in known.spec.labels.items()])
+            current = await self.api.find([f"{k}={v}" for k, v in known.spec.labels.items()])
             if current is None or current == known.id:
                 raise
-            return await self._api.run(current, argv, _NO_COVERAGE)
+            return await self.api.run(current, argv, _NO_COVERAGE)
 
 
 def _is_on_host(program: str) -> bool:

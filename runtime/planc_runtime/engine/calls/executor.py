@@ -7,7 +7,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Mapping, Sequence
 from contextlib import asynccontextmanager
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from functools import partial
 from socket import gaierror
 from ssl import SSLError
@@ -82,43 +82,31 @@ class NoResponse(StepFailed):
         self.ending = ending
 
 
+@dataclass(eq=False, repr=False)
 class CallExecutor:
     """Step executor with a connection pool for each client and set of nodes."""
 
-    def __init__(
-        self,
-        config: ScenarioConfig,
-        topology: Topology,
-        context: EvalContext,
-        oplog: OperationLog,
-        user_code: UserCode,
-        commands: NodeCommands,
-        controls: Controller,
-        certificates: Certificates,
-        client_factory: ClientFactory,
-        absent_keys: AbsentKeys,
-        callers: CallerHosts,
-        default_cluster: DefaultCluster,
-    ) -> None:
-        self._default_cluster = default_cluster
-        self._config = config
-        self._topology = topology
-        self._context = context
-        self._oplog = oplog
-        self._user_code = user_code
-        self._commands = commands
-        self._controls = controls
-        self._certificates = certificates
-        self._client_factory = client_factory
-        self._absent_keys = absent_keys
-        self._callers = callers
+    config: ScenarioConfig
+    topology: Topology
+    context: EvalContext
+    oplog: OperationLog
+    user_code: UserCode
+    commands: NodeCommands
+    controls: Controller
+    certificates: Certificates
+    client_factory: ClientFactory
+    absent_keys: AbsentKeys
+    callers: CallerHosts
+    default_cluster: DefaultCluster
+
+    def __post_init__(self) -> None:
         self._idle: dict[tuple[Client, str, tuple[tuple[str, int], ...]], list[Connection]] = {}
         """The idle connections. A connection carries one operation at a time."""
         self.jars: dict[tuple[Client, str], CookieJar] = {}
         """The cookies of each client on each caller host, which outlast its connections."""
 
     def now(self) -> float:
-        return self._context.now()
+        return self.context.now()
 
     async def close(self) -> None:
         for connections in self._idle.values():
@@ -145,7 +133,7 @@ class CallExecutor:
         values = await self._values(args)
         reply = await self._step(client, operation, values, on, origin, location)
         if must and not (reply.succeeded or is_submitted(client.operations[operation], reply)):
-            stored = self._absent_keys.was_stored
+            stored = self.absent_keys.was_stored
             if is_not_found(client, operation, reply) and not stored(client, operation, values):
                 self.assume_absent(client, operation, reply)
                 return reply
@@ -184,14 +172,14 @@ class CallExecutor:
         reply = await self._invoke(client, operation, values, on, origin)
         if location is not None:
             cluster, status = reply.cluster_tag.name, reply.fields.get("status")
-            nodes = self._topology.nodes_of(cluster or "")
+            nodes = self.topology.nodes_of(cluster or "")
             node = next(
                 (each for each in nodes if each.name == reply.node), next(iter(nodes), None)
             )
             ending = StepEnding(
                 location, began, node.machine if node else None, reply.reply_class, status
             )
-            self._oplog.failed_steps.record((client, operation, cluster), ending)
+            self.oplog.failed_steps.record((client, operation, cluster), ending)
         return reply
 
     async def observe(
@@ -205,14 +193,14 @@ class CallExecutor:
 
     async def repeat(self, client: Client, earlier: Operation) -> Reply:
         """Send an operation again, to the cluster that it went to."""
-        own = served_by(client, self._topology.nodes_of(earlier.cluster or ""))
+        own = served_by(client, self.topology.nodes_of(earlier.cluster or ""))
         nodes = own or await self._nodes(client, None)
         async with self._connection(client, nodes, TESTER) as connection:
-            self._config.added[Added.DUPLICATE] += 1
+            self.config.added[Added.DUPLICATE] += 1
             called = self._send(connection, nodes, earlier.f, earlier.args, TESTER)
             return await log_call(
-                self._topology.world,
-                self._oplog,
+                self.topology.world,
+                self.oplog,
                 client,
                 earlier.f,
                 earlier.args,
@@ -222,10 +210,10 @@ class CallExecutor:
 
     def assume_absent(self, client: Client, operation: str, reply: Reply) -> None:
         """See `AbsentKeys.assume`."""
-        self._absent_keys.assume(client, operation, reply)
+        self.absent_keys.assume(client, operation, reply)
 
     async def _values(self, args: Sequence[Any]) -> list[Any]:
-        scope = self._context.scope()
+        scope = self.context.scope()
         return [await evaluate(argument, scope) for argument in args]
 
     async def _invoke(
@@ -234,25 +222,25 @@ class CallExecutor:
         nodes, host = await self.route(client, on, origin)
         declared = client.operations.get(operation)
         if declared and isinstance(declared.action, Flow) and declared.meaning.verb not in VERBS:
-            spec = self._client_factory.client_spec(client).operations[operation]
+            spec = self.client_factory.client_spec(client).operations[operation]
             invoke = partial(self._invoke, client, on=on, origin=origin)
-            flow = run_flow(spec, values, self._context.now, invoke)
+            flow = run_flow(spec, values, self.context.now, invoke)
             return _unless_violated(
-                await log_call(self._topology.world, self._oplog, client, operation, values, flow)
+                await log_call(self.topology.world, self.oplog, client, operation, values, flow)
             )
         async with self._connection(client, nodes, host) as connection:
             called = self._send(connection, nodes, operation, values, host)
-            called = log_call(self._topology.world, self._oplog, client, operation, values, called)
+            called = log_call(self.topology.world, self.oplog, client, operation, values, called)
             called = track_call(
-                self._topology.world, self._oplog, nodes, client, operation, values, called
+                self.topology.world, self.oplog, nodes, client, operation, values, called
             )
             reply = await record_call(
-                self._config, self._topology.world, self._oplog, client, operation, values, called
+                self.config, self.topology.world, self.oplog, client, operation, values, called
             )
-        self._oplog.server_errors.record(reply.fields.get("status"), partial(exchange_of, reply))
+        self.oplog.server_errors.record(reply.fields.get("status"), partial(exchange_of, reply))
         if reply.is_turned_away:
-            self._oplog.turned_away.append(self.now())
-        self._absent_keys.record(client, operation, reply)
+            self.oplog.turned_away.append(self.now())
+        self.absent_keys.record(client, operation, reply)
         return _unless_violated(reply)
 
     async def _send(
@@ -275,7 +263,7 @@ class CallExecutor:
     ) -> AsyncIterator[Connection]:
         """Borrow an idle connection, or open a new one."""
         is_setup = bool(DEFAULT_NODES.get()) and host == TESTER
-        if is_setup and client.over == "sql" and self._user_code.runs_only_probes:
+        if is_setup and client.over == "sql" and self.user_code.runs_only_probes:
             # `after ready` borrows the worker of the probes, which has loaded the driver.
             host = OBSERVER
         # The key includes the incarnation, because a connection does not survive a restart.
@@ -310,17 +298,17 @@ class CallExecutor:
         """
         given = NOTHING if json is None else json
         template = Http(method, as_url_template(url), headers=headers or {}, json=given, body=body)
-        scope = self._context.scope()
+        scope = self.context.scope()
         request = build_request(template, scope)
         seconds = 5.0 if timeout is None else number(timeout, scope)
         host = await self._host(origin)
-        began = self._context.now()
+        began = self.context.now()
         if request.method not in ("GET", "HEAD"):
-            self._client_factory.second_logins.record_change()
-        certificates = self._certificates
+            self.client_factory.second_logins.record_change()
+        certificates = self.certificates
         tls = certificates.anonymous() if certificates.wanted() else None
         request_line = f"{request.method} {request.path}"
-        target, cuts = self._node_at(request.path), self._topology.watched_cuts()
+        target, cuts = self._node_at(request.path), self.topology.watched_cuts()
         node = target.display_name if target else ""
 
         def ended(found: ReplyClass, status: int | None = None) -> ReplyClass:
@@ -328,18 +316,18 @@ class CallExecutor:
                 ending = StepEnding(
                     location, began, target.machine if target else None, found, status
                 )
-                self._oplog.failed_steps.record(request_line, ending)
+                self.oplog.failed_steps.record(request_line, ending)
             return found
 
         try:
-            fields = await self._controls.http(
+            fields = await self.controls.http(
                 request.method,
                 request.path,
                 seconds,
                 lambda: self.as_tester(send(request, seconds, tls, cuts), host),
             )
         except TimeoutError:
-            self._oplog.turned_away.append(self.now())
+            self.oplog.turned_away.append(self.now())
             message = f"no whole answer within {seconds:g} s"
             raise NoResponse(request_line, message, ended(ReplyClass.TIMEOUT), node) from None
         except (NotSent, NoAnswer) as error:
@@ -347,14 +335,14 @@ class CallExecutor:
                 request_line, failure_text(error, tls), ended(_ending(error)), node
             ) from None
         if fields["status"] in BUSY_STATUSES:
-            self._oplog.turned_away.append(self.now())
+            self.oplog.turned_away.append(self.now())
         status = fields["status"]
         ended(ReplyClass.OK if status < 400 else class_of_status(status, Outcome.FAIL), status)
         quote = partial(step_exchange, request, node, fields)
-        self._oplog.server_errors.record(fields["status"], quote)
+        self.oplog.server_errors.record(fields["status"], quote)
         if must and fields["status"] >= 400:
             raise RequestFailed(f"{request_line} answered {fields['status']}", quote)
-        return {**fields, "latency": self._context.now() - began}, quote
+        return {**fields, "latency": self.context.now() - began}, quote
 
     def _node_at(self, url: str) -> ClusterNode | None:
         """Return the node that a URL leads to."""
@@ -362,7 +350,7 @@ class CallExecutor:
         return next(
             (
                 node
-                for node in self._topology.nodes()
+                for node in self.topology.nodes()
                 for port in node.placement.ports.values()
                 if place == host_port(node.host, port)
             ),
@@ -374,20 +362,20 @@ class CallExecutor:
         errors.
         """
         is_flush = on is not None and isinstance(text, str) and text == FLUSH
-        if traits_of(self._topology.world.name).simulated and not is_flush:
+        if traits_of(self.topology.world.name).simulated and not is_flush:
             raise NotSupported(
-                self._topology.world.name,
+                self.topology.world.name,
                 "run programs",
                 help=f"exec needs real processes: {ON_LOCAL}",
             )
-        scope = self._context.scope()
+        scope = self.context.scope()
         if on is None:
             argv = render_argv(text, scope)
             result = await run_locally(argv)
         else:
-            node = self._node((await wait_for_nodes(on, self._topology, self._context))[0])
+            node = self._node((await wait_for_nodes(on, self.topology, self.context))[0])
             argv = render_argv(text, scope.with_names(**node.names()))
-            result = await self._commands.run_on_node(node, argv)
+            result = await self.commands.run_on_node(node, argv)
         quote = partial(
             step_exchange, Command(argv), "" if on is None else node.display_name, result
         )
@@ -397,27 +385,27 @@ class CallExecutor:
         return result, quote
 
     async def python(self, reference: str, args: Sequence[Any]) -> Any:
-        return await self.as_tester(self._user_code.call(reference, await self._values(args)))
+        return await self.as_tester(self.user_code.call(reference, await self._values(args)))
 
     async def play(self, schedule: Schedule, client: Client, level: Any, showing: Any) -> Verdict:
         """Play a schedule on the first node that has the client's port and is not a standby."""
-        spec = self._client_factory.client_spec(client)
-        nodes = self._client_factory.endpoints(client, await self._nodes(client, None))
+        spec = self.client_factory.client_spec(client)
+        nodes = self.client_factory.endpoints(client, await self._nodes(client, None))
         primaries = (each for each in nodes if not (each.is_replica and each.is_replica()))
         destination = next(primaries, nodes[0])
         from planc_runtime.engine.calls.sql_interleaving_runner import play
 
-        played = play(schedule, spec, destination, self._context, level=level, showing=showing)
+        played = play(schedule, spec, destination, self.context, level=level, showing=showing)
         return await self.as_tester(played)
 
     async def as_tester(self, work: Coroutine[Any, Any, T], host: str = TESTER) -> T:
         """Run a coroutine on a caller host, by default the one that steps come from."""
-        context = self._topology.world.host(host)
-        await self._callers.admit(host)
+        context = self.topology.world.host(host)
+        await self.callers.admit(host)
         return await asyncio.get_running_loop().create_task(work, context=context)
 
     async def _host(self, origin: Any) -> str:
-        return TESTER if origin is None else await self._callers.host_of(origin)
+        return TESTER if origin is None else await self.callers.host_of(origin)
 
     async def route(
         self, client: Client, on: Any, origin: Any
@@ -428,24 +416,24 @@ class CallExecutor:
     def connect(
         self, client: Client, nodes: Sequence[ClusterNode], host: str, min_timeout: float = 0.0
     ) -> Connection:
-        spec = self._client_factory.client_spec(client, host=host)
+        spec = self.client_factory.client_spec(client, host=host)
         if spec.timeout < min_timeout:
             spec = replace(spec, timeout=min_timeout)
         if client.cookies:
             spec = replace(spec, jar=self.jars.setdefault((client, host), CookieJar()))
-        rng = self._context.rng("step", client.name)
-        destination = self._client_factory.entrances(client, nodes)
-        return connect(spec, destination, clock=self._context.now, rng=rng)
+        rng = self.context.rng("step", client.name)
+        destination = self.client_factory.entrances(client, nodes)
+        return connect(spec, destination, clock=self.context.now, rng=rng)
 
     async def _nodes(self, client: Client, on: Any) -> Sequence[ClusterNode]:
         """Return the nodes named, or those of the cluster that the client is meant for."""
         if on is not None:
-            targets = await wait_for_nodes(on, self._topology, self._context)
+            targets = await wait_for_nodes(on, self.topology, self.context)
             named = [self._node(target) for target in targets]
-            self._default_cluster.note(client, named)
+            self.default_cluster.note(client, named)
             return named
         home = DEFAULT_NODES.get()
-        if fitting := served_by(client, home) if home else self._default_cluster.nodes_for(client):
+        if fitting := served_by(client, home) if home else self.default_cluster.nodes_for(client):
             return fitting
         raise CannotRun(
             f"no cluster of this scenario has the port {client.port!r} of client {client.name!r}"

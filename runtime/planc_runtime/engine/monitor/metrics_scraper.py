@@ -82,33 +82,28 @@ class Readings:
         return [reading for reading in self.all if reading.page is not None]
 
 
+@dataclass(eq=False, repr=False)
 class MetricsScraper:
     """Scraper of all nodes if the scenario uses a metric, or else of services that declare
     `metrics`.
     """
 
-    def __init__(
-        self,
-        config: ScenarioConfig,
-        context: EvalContext,
-        user_code: UserCode,
-        commands: NodeCommands,
-        window_boundary: Notifier,
-    ) -> None:
-        self._config = config
-        self._context = context
-        self._user_code = user_code
-        self._commands = commands
+    config: ScenarioConfig
+    context: EvalContext
+    user_code: UserCode
+    commands: NodeCommands
+    window_boundary: Notifier
+
+    def __post_init__(self) -> None:
         self._tasks: dict[ClusterNode, asyncio.Task[None]] = {}
         self._probe_clients: dict[ClusterNode, ProbeClient] = {}
         self._readings: dict[ClusterNode, Readings] = {}
-        self._window_boundary = window_boundary
 
     def watch(self, nodes: Iterable[ClusterNode]) -> None:
         """Start scraping the nodes that are not being scraped yet."""
-        required = REQUIRED_BY in requirements_of(self._config.declaration.body).words
-        options = self._config.options
-        required &= not self._config.omits_measures
+        required = REQUIRED_BY in requirements_of(self.config.declaration.body).words
+        options = self.config.options
+        required &= not self.config.omits_measures
         # Nobody reads the pages of such a run. On `sim`, the requests are part of a seed's run.
         if options.verdict_only and not traits_of(options.backend).simulated and not required:
             return
@@ -131,7 +126,7 @@ class MetricsScraper:
 
     def store(self) -> None:
         """Write all pages, each preceded by a comment with the time of its scrape."""
-        folder = self._config.folder / "metrics"
+        folder = self.config.folder / "metrics"
         for node, readings in self._readings.items():
             with writing(folder):
                 folder.mkdir(exist_ok=True)
@@ -187,19 +182,19 @@ class MetricsScraper:
 
     async def _watch(self, node: ClusterNode) -> None:
         declared = node.service.metrics
-        every = number(declared.every, self._context.scope()) if declared else DEFAULT_INTERVAL
-        due = self._context.now()
+        every = number(declared.every, self.context.scope()) if declared else DEFAULT_INTERVAL
+        due = self.context.now()
         while self._readings[node].size < _MAX_BYTES:
             await self._scrape(node)
-            now = self._context.now()
+            now = self.context.now()
             if now >= due:
                 due = max(due + every, now)
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(max(due - now, 0.001)):
-                    await self._window_boundary.wait()
+                    await self.window_boundary.wait()
 
     async def _scrape(self, node: ClusterNode) -> None:
-        moment = self._context.now()
+        moment = self.context.now()
         readings = self._readings[node]
         try:
             if not node.running:
@@ -214,23 +209,21 @@ class MetricsScraper:
 
     async def page(self, node: ClusterNode) -> str:
         """Fetch a node's metrics page. Raises ProbeFailed, Missing or OSError."""
-        scope = self._context.scope().with_names(**node.names())
-        self._config.added[Added.SCRAPE] += 1
+        scope = self.context.scope().with_names(**node.names())
+        self.config.added[Added.SCRAPE] += 1
         request = node.service.metrics.request if node.service.metrics else default_request(node)
         match request:
             case Http():
                 return await self._over_http(node, request, scope)
             case Command():
                 try:
-                    return str((await self._commands.run_command(node, request))["output"])
+                    return str((await self.commands.run_command(node, request))["output"])
                 except StepFailed as failure:
                     raise ProbeFailed(failure.message) from failure
             case Python(reference=reference):
                 try:
                     return str(
-                        await self._user_code.call(
-                            reference, (node,), node.service.folder, OBSERVER
-                        )
+                        await self.user_code.call(reference, (node,), node.service.folder, OBSERVER)
                     )
                 except StepFailed as failure:
                     raise ProbeFailed(failure.message) from failure

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
@@ -22,22 +23,14 @@ from planc_runtime.plan.nodeset import Each, NodeSet
 from planc_runtime.plan.scope import Missing
 
 
+@dataclass(eq=False, repr=False)
 class ValueReaders:
-    def __init__(
-        self,
-        topology: Topology,
-        user_code: UserCode,
-        readiness: Readiness,
-        scraper: MetricsScraper,
-        faults: ActiveFaults,
-        oplog: OperationLog,
-    ) -> None:
-        self._faults = faults
-        self._oplog = oplog
-        self._topology = topology
-        self._user_code = user_code
-        self._readiness = readiness
-        self._scraper = scraper
+    topology: Topology
+    user_code: UserCode
+    readiness: Readiness
+    scraper: MetricsScraper
+    faults: ActiveFaults
+    oplog: OperationLog
 
     def by_name(self) -> dict[str, Reader]:
         return {
@@ -52,14 +45,14 @@ class ValueReaders:
         }
 
     async def _python(self, reference: Any, *arguments: Any) -> Any:
-        return await self._user_code.call(str(reference), list(arguments))
+        return await self.user_code.call(str(reference), list(arguments))
 
     async def _ready(self, target: Any) -> bool:
         """Return whether all nodes are ready. Spare nodes count once they have been started."""
-        nodes = [self._topology.node_on(node.placement.name) for node in _node_set("ready", target)]
+        nodes = [self.topology.node_on(node.placement.name) for node in _node_set("ready", target)]
         nodes = [node for node in nodes if node.starts]
         for node in nodes:
-            if not await self._readiness.is_ready(node):
+            if not await self.readiness.is_ready(node):
                 return False
         return bool(nodes)
 
@@ -67,20 +60,20 @@ class ValueReaders:
         from planc_runtime.engine.monitor.failovers import has_failed_over
 
         named = _node_set("failed_over", target)
-        nodes = [self._topology.node_on(node.placement.name) for node in named]
-        return has_failed_over(nodes, self._faults, self._oplog)
+        nodes = [self.topology.node_on(node.placement.name) for node in named]
+        return has_failed_over(nodes, self.faults, self.oplog)
 
     async def _resource(self, name: str, node: ClusterNode) -> Any:
-        return (await resource_usage(node, self._topology.world))[name]
+        return (await resource_usage(node, self.topology.world))[name]
 
     async def _connections(self, node: ClusterNode) -> int:
-        world = self._topology.world
+        world = self.topology.world
         if not isinstance(world, CountsConnections):
             raise NotSupported(world.name, "count the connections of nodes")
         return await world.count_connections(node.machine)
 
     async def _children(self, node: ClusterNode) -> int:
-        world = self._topology.world
+        world = self.topology.world
         if not isinstance(world, CrashesChildren):
             raise NotSupported(world.name, "count the child processes of nodes")
         return await world.count_children(node.machine)
@@ -89,7 +82,7 @@ class ValueReaders:
         """Return the current sum of a metric's samples on a node."""
         name = str(selector)
         try:
-            found = sample_sum(await self._scraper.page(node), name)
+            found = sample_sum(await self.scraper.page(node), name)
         except ProbeFailed as failure:
             raise Missing(f"{node.display_name} did not show its metrics: {failure}") from None
         except InvalidMetrics as error:

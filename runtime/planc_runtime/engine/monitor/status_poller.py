@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import Sequence
+from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.backends.catalog import traits_of
@@ -29,23 +30,17 @@ FIRST_STATUS_TIMEOUT = 5.0
 """Seconds to wait for the first status of a node that has just started."""
 
 
+@dataclass(eq=False, repr=False)
 class Observer:
-    def __init__(
-        self,
-        world: World,
-        recorder: Recorder,
-        observations: Observations,
-        status_probe: StatusProbe,
-        log_timestamps: LogTimestamps,
-        exits: UnexpectedExits,
-    ) -> None:
-        self._world = world
-        self._recorder = recorder
-        self._observations = observations
-        self._status_probe = status_probe
-        self._log_timestamps = log_timestamps
-        self._exits = exits
-        self._period = SIMULATED_PERIOD if traits_of(self._world.name).simulated else REAL_PERIOD
+    world: World
+    recorder: Recorder
+    observations: Observations
+    status_probe: StatusProbe
+    log_timestamps: LogTimestamps
+    exits: UnexpectedExits
+
+    def __post_init__(self) -> None:
+        self._period = SIMULATED_PERIOD if traits_of(self.world.name).simulated else REAL_PERIOD
         self._tasks: dict[ClusterNode, asyncio.Task[None]] = {}
         self._closed = False
 
@@ -61,15 +56,15 @@ class Observer:
         for task in self._tasks.values():
             task.cancel()
         await asyncio.gather(*self._tasks.values(), return_exceptions=True)
-        await self._status_probe.close()
+        await self.status_probe.close()
         for node in self._tasks:
-            self._log_timestamps.record_size(node)
+            self.log_timestamps.record_size(node)
             node.forget()
 
     def check_exits(self) -> None:
         """Check all nodes for unexpected exits once more."""
         for node in self._tasks:
-            self._exits.check(node)
+            self.exits.check(node)
 
     async def wait_for_first_status(self, nodes: Sequence[ClusterNode]) -> None:
         """Wait briefly until every running node has reported a status, so that roles are known."""
@@ -77,7 +72,7 @@ class Observer:
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(FIRST_STATUS_TIMEOUT):
                 while any(node.running and not node.known for node in with_status):
-                    await self._observations.polled.wait()
+                    await self.observations.polled.wait()
 
     async def poll_all(self) -> None:
         """Poll every running node now, so that an expectation sees the current state."""
@@ -90,47 +85,47 @@ class Observer:
             return
         incarnation = node.starts
         try:
-            status = await self._status_probe.read_status(node)
+            status = await self.status_probe.read_status(node)
         except (ProbeFailed, Missing, OSError) as failure:
             known = node.known
             node.forget(str(failure))
             if known:
-                self._recorder.emit("status", node=node.display_name, role=None, fields=None)
-                self._observations.polled.notify_all()
+                self.recorder.emit("status", node=node.display_name, role=None, fields=None)
+                self.observations.polled.notify_all()
             return
         if node.running and node.starts == incarnation:
             self._update(node, status)
 
     async def _watch(self, node: ClusterNode) -> None:
-        clock = self._world.now
+        clock = self.world.now
         while not self._closed:
             began = clock()
             if node.running:
                 await self.poll(node)
-            self._log_timestamps.record_size(node)
-            self._exits.check(node)
-            self._observations.note(node)
+            self.log_timestamps.record_size(node)
+            self.exits.check(node)
+            self.observations.note(node)
             # A condition may also depend on files, logs or time, so it is evaluated after every
             # poll.
-            self._observations.polled.notify_all()
+            self.observations.polled.notify_all()
             elapsed = clock() - began
             await asyncio.sleep(max(self._period - elapsed % self._period, 0.001))
 
     def _update(self, node: ClusterNode, status: Any) -> None:
-        role, unclear = self._status_probe.role_of(node, status)
+        role, unclear = self.status_probe.role_of(node, status)
         if (
             unclear
             and role == "follower"
-            and not self._observations.role_seen(node.cluster, "leader")
+            and not self.observations.role_seen(node.cluster, "leader")
         ):
             # No leader has been recognized yet, so this node could be one.
             role = None
         changed = node.learn(status, role)
-        self._observations.answered(node, unclear)
+        self.observations.answered(node, unclear)
         if changed:
-            node.record_changes(self._world.now())
-            self._recorder.emit("status", node=node.display_name, role=node.role, fields=status)
-            self._observations.polled.notify_all()
-        self._observations.record_role(node)
+            node.record_changes(self.world.now())
+            self.recorder.emit("status", node=node.display_name, role=node.role, fields=status)
+            self.observations.polled.notify_all()
+        self.observations.record_role(node)
         if changed:
-            self._observations.changed(by_poll=True)
+            self.observations.changed(by_poll=True)

@@ -12,6 +12,7 @@ import json
 import re
 import socket
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 from random import Random
 from typing import Any
 from urllib.parse import unquote
@@ -267,28 +268,23 @@ async def _read_body(reader: asyncio.StreamReader, headers: Mapping[str, str]) -
     return b"".join(chunks)
 
 
+@dataclass(eq=False, repr=False)
 class MockServers:
     """The servers of all mocks that a scenario declares."""
 
-    def __init__(
-        self,
-        config: ScenarioConfig,
-        topology: Topology,
-        context: EvalContext,
-        recorder: Recorder,
-        faults: ActiveFaults,
-    ) -> None:
-        self._config = config
-        self._topology = topology
-        self._context = context
-        self._recorder = recorder
-        self._faults = faults
+    config: ScenarioConfig
+    topology: Topology
+    context: EvalContext
+    recorder: Recorder
+    faults: ActiveFaults
+
+    def __post_init__(self) -> None:
         self._servers: dict[str, MockServer] = {}
 
     async def open(self) -> None:
-        for mock in self._config.declaration.mocks:
-            server = MockServer(mock, self._topology, self._context, self._recorder, self._faults)
-            self._topology.mocks[mock.name] = self._servers[mock.name] = server
+        for mock in self.config.declaration.mocks:
+            server = MockServer(mock, self.topology, self.context, self.recorder, self.faults)
+            self.topology.mocks[mock.name] = self._servers[mock.name] = server
             await server.open()
 
     async def close(self) -> None:

@@ -10,6 +10,7 @@ import asyncio
 import math
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Sequence
 from contextlib import asynccontextmanager
+from dataclasses import dataclass
 from functools import partial
 from itertools import filterfalse
 from typing import TYPE_CHECKING, Any
@@ -131,36 +132,24 @@ def _outlasts_statement(action: Action) -> bool:
     return is_triggered(action) or not is_over
 
 
+@dataclass(eq=False, repr=False)
 class BlockRunner:
     """Runner of `run` and `over` blocks."""
 
-    def __init__(
-        self,
-        config: ScenarioConfig,
-        context: EvalContext,
-        recorder: Recorder,
-        oplog: OperationLog,
-        phases: RunPhases,
-        conditions: Conditions,
-        injectors: InjectorFactory,
-        load_runner: LoadRunner,
-        workload_values: WorkloadValues,
-        upgrades: Upgrades,
-        open_suite: Callable[[Suite], Awaitable[SuiteRunner]],
-        conclude_suite: Callable[[SuiteRunner], Awaitable[None]],
-    ) -> None:
-        self._config = config
-        self._context = context
-        self._recorder = recorder
-        self._oplog = oplog
-        self._phases = phases
-        self._conditions = conditions
-        self._injectors = injectors
-        self._load_runner = load_runner
-        self._workload_values = workload_values
-        self._upgrades = upgrades
-        self._open_suite = open_suite
-        self._conclude_suite = conclude_suite
+    config: ScenarioConfig
+    context: EvalContext
+    recorder: Recorder
+    oplog: OperationLog
+    phases: RunPhases
+    conditions: Conditions
+    injectors: InjectorFactory
+    load_runner: LoadRunner
+    workload_values: WorkloadValues
+    upgrades: Upgrades
+    open_suite: Callable[[Suite], Awaitable[SuiteRunner]]
+    conclude_suite: Callable[[SuiteRunner], Awaitable[None]]
+
+    def __post_init__(self) -> None:
         self.suites: dict[Suite, SuiteRunner] = {}
 
     @asynccontextmanager
@@ -173,26 +162,26 @@ class BlockRunner:
         location: SourceLocation | None = None,
     ) -> AsyncIterator[Block]:
         """Collect the statements of a block, then execute them."""
-        collected = Block(self._context)
+        collected = Block(self.context)
         yield collected
         # `--stretch` lengthens the block, but it scales neither `at` times nor `until` deadlines.
-        stretch = self._config.options.stretch if until is None else 1.0
-        length = None if seconds is None else number(seconds, self._context.scope()) * stretch
+        stretch = self.config.options.stretch if until is None else 1.0
+        length = None if seconds is None else number(seconds, self.context.scope()) * stretch
         check_limit(limits.DURATION if until is None else limits.TIME_BOUND, length or 0.0)
         workloads, suites = [each for each in loads if isinstance(each, Workload)], []
         for each in dict.fromkeys(each for each in loads if isinstance(each, Suite)):
-            runner = self.suites[each] = self.suites.get(each) or await self._open_suite(each)
+            runner = self.suites[each] = self.suites.get(each) or await self.open_suite(each)
             if isinstance(runner.location, MarkedLocation):
                 runner.has_failed = False  # A known bug must not turn off the checks of this run.
             runner.location = location
             await runner.prepare(is_load=length is not None, has_statements=bool(collected.planned))
             suites.append(runner)
-        began = self._context.now()
-        async with self._load_runner.subscribed(workloads):
+        began = self.context.now()
+        async with self.load_runner.subscribed(workloads):
             await self.execute(collected, workloads, length, rate, until, suites)
-        self._load_runner.check_flows(workloads, began)
+        self.load_runner.check_flows(workloads, began)
         for runner in suites:
-            await self._conclude_suite(runner)
+            await self.conclude_suite(runner)
 
     async def execute(
         self,
@@ -209,33 +198,33 @@ class BlockRunner:
         does.
         """
         values = {
-            w: await self._workload_values.values_for(w, seconds, rate, place)
+            w: await self.workload_values.values_for(w, seconds, rate, place)
             for place, w in enumerate(workloads)
         }
-        await self._upgrades.prepare([each for _, actions in block.planned for each in actions])
-        first_operation = len(self._oplog.history)
-        monitors = [self._conditions.monitor(*each) for each in block.conditions]
+        await self.upgrades.prepare([each for _, actions in block.planned for each in actions])
+        first_operation = len(self.oplog.history)
+        monitors = [self.conditions.monitor(*each) for each in block.conditions]
         running = BlockTasks(
-            self._recorder,
-            self._injectors,
-            self._context.now() + (math.inf if seconds is None else seconds),
+            self.recorder,
+            self.injectors,
+            self.context.now() + (math.inf if seconds is None else seconds),
         )
-        self._phases.workloads += workloads
+        self.phases.workloads += workloads
         # Without a duration, a workload that has no end of its own ends with the rest of the block.
         endless = [each for each in workloads if seconds is None and each.operations is None]
         stopped = endless if until is None else workloads
         reached = asyncio.get_running_loop().create_future()
         timeout_error: PlancError | None = None
-        record = BlockRecord(self._context.now(), 0.0, [], driven=bool(workloads))
-        self._phases.load_since = record.start if workloads else None
+        record = BlockRecord(self.context.now(), 0.0, [], driven=bool(workloads))
+        self.phases.load_since = record.start if workloads else None
         if workloads or suites:
-            self._recorder.show_phase(Phase.LOAD)
+            self.recorder.show_phase(Phase.LOAD)
         try:
             async with asyncio.TaskGroup() as group:
                 running.group = group
 
                 def drive(start: asyncio.Barrier | None) -> list[asyncio.Task[LoadStats]]:
-                    run = partial(self._load_runner.drive_workload, seconds=seconds, rate=rate)
+                    run = partial(self.load_runner.drive_workload, seconds=seconds, rate=rate)
                     run = partial(run, is_alone=len(workloads) == 1)
                     ends = dict.fromkeys(stopped, reached)
                     return [
@@ -262,17 +251,17 @@ class BlockRunner:
                         running.watch(monitor.watch())
                     for each in suites:
                         await each.started.wait()
-                    load_start.set_result(self._context.now())
+                    load_start.set_result(self.context.now())
                     if seconds is not None:
                         record.start = load_start.result()
                         running.injector.end_at(record.start + seconds)
                 loads = []
-                if any(self._config.is_aimed or self._starts_slowly(each) for each in workloads):
+                if any(self.config.is_aimed or self._starts_slowly(each) for each in workloads):
                     # No fault may come before the load.
                     loads = drive(start := asyncio.Barrier(len(workloads) + 1))
-                    self._phases.load_since = None
+                    self.phases.load_since = None
                     await start.wait()
-                    record.start = self._phases.load_since = self._context.now()
+                    record.start = self.phases.load_since = self.context.now()
                     length = math.inf if seconds is None else seconds
                     running.injector.end_at(record.start + length)
                 for monitor in unwatched:
@@ -287,11 +276,11 @@ class BlockRunner:
                     await self._wait_for_end(block, running, [*ending, *commands], seconds)
                     if endless:
                         await running.finish()
-                        reached.set_result(self._context.now())
+                        reached.set_result(self.context.now())
                 else:
                     timeout_error = await self._until_true(until, seconds or 0.0, reached)
                 ended.set()
-                record.end, self._phases.load_since = self._context.now(), None
+                record.end, self.phases.load_since = self.context.now(), None
                 for monitor in monitors:
                     await monitor.finish()
                 self._cut_off(running.injector, record, early=until is not None)
@@ -302,16 +291,16 @@ class BlockRunner:
         except BaseExceptionGroup as errors:
             raise first_error(errors) from None
         finally:
-            record.end = record.end or self._context.now()
-            self._phases.load_since = None
-            self._phases.blocks.append(record)
-            self._recorder.show_phase(Phase.CHECK)
-            self._oplog.history.merge(self._oplog.unmerged)
-            self._oplog.unmerged.clear()
-            self._oplog.forked.clear()
+            record.end = record.end or self.context.now()
+            self.phases.load_since = None
+            self.phases.blocks.append(record)
+            self.recorder.show_phase(Phase.CHECK)
+            self.oplog.history.merge(self.oplog.unmerged)
+            self.oplog.unmerged.clear()
+            self.oplog.forked.clear()
             for workload in filter(values.get, workloads):
-                self._recorder.summary.remarks += remarks(
-                    workload, self._oplog.history.operations[first_operation:]
+                self.recorder.summary.remarks += remarks(
+                    workload, self.oplog.history.operations[first_operation:]
                 )
             for monitor in monitors:
                 monitor.record_verdict()
@@ -321,7 +310,7 @@ class BlockRunner:
 
     def _starts_slowly(self, workload: Workload) -> bool:
         """Programs can take seconds to start, and so can the password hashes of logins."""
-        logs_in = workload.client.token is not None and aligns_loads(self._config)
+        logs_in = workload.client.token is not None and aligns_loads(self.config)
         return logs_in or workload.client.program is not None
 
     def _cut_off(self, injector: FaultInjector, record: BlockRecord, *, early: bool) -> None:
@@ -334,17 +323,17 @@ class BlockRunner:
         else:
             advice = "move it earlier, or make the block longer"
         ended = f"its block ended after {round(record.end - record.start, 2):g} s"
-        self._recorder.pending.cut_off(entries, ended, advice)
+        self.recorder.pending.cut_off(entries, ended, advice)
 
     async def _until_true(
         self, condition: Any, seconds: float, reached: asyncio.Future[float]
     ) -> PlancError | None:
         """Wait until a condition holds and stop the load. Return the error if it never holds."""
-        since = self._context.now()
-        after, last, dead = await self._conditions.unless_in_vain(condition, seconds, since)
+        since = self.context.now()
+        after, last, dead = await self.conditions.unless_in_vain(condition, seconds, since)
         if after is not None or dead:
-            reached.set_result(self._context.now())
-        return self._conditions.load_expired(last, seconds, since, dead) if after is None else None
+            reached.set_result(self.context.now())
+        return self.conditions.load_expired(last, seconds, since, dead) if after is None else None
 
     async def _wait_for_end(
         self,

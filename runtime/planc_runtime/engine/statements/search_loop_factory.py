@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import AsyncIterator
 from contextlib import AbstractAsyncContextManager
+from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.engine.inputs.generator_client import generator_request
@@ -24,28 +25,17 @@ from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary import limits
 
 
+@dataclass(eq=False, repr=False)
 class Searches:
-    def __init__(
-        self,
-        config: ScenarioConfig,
-        world: World,
-        context: EvalContext,
-        recorder: Recorder,
-        phases: RunPhases,
-        user_code: UserCode,
-        inconclusive: InconclusiveReasons,
-        backlog: BacklogDrain,
-        thresholds: list[ExpectationSummary],
-    ) -> None:
-        self._config = config
-        self._world = world
-        self._context = context
-        self._recorder = recorder
-        self._phases = phases
-        self._user_code = user_code
-        self._inconclusive = inconclusive
-        self._backlog = backlog
-        self._thresholds = thresholds
+    config: ScenarioConfig
+    world: World
+    context: EvalContext
+    recorder: Recorder
+    phases: RunPhases
+    user_code: UserCode
+    inconclusive: InconclusiveReasons
+    backlog: BacklogDrain
+    thresholds: list[ExpectationSummary]
 
     def find_largest(
         self, location: SourceLocation, name: str, values: Any, unit: str
@@ -53,16 +43,16 @@ class Searches:
         from planc_runtime.engine.statements.capacity_search import LargestSearch
 
         return LargestSearch(
-            self._context,
-            self._recorder,
-            self._phases,
-            self._inconclusive,
-            self._backlog,
+            self.context,
+            self.recorder,
+            self.phases,
+            self.inconclusive,
+            self.backlog,
             location,
             name,
             values,
             unit,
-            self._thresholds,
+            self.thresholds,
         )
 
     def generated(
@@ -76,14 +66,14 @@ class Searches:
     ) -> AsyncIterator[AbstractAsyncContextManager[Expr]]:
         from planc_runtime.engine.statements.property_test_loop import Trials
 
-        scope = self._context.scope()
+        scope = self.context.scope()
         wanted: dict[str, Any] = {
-            "seed": self._config.seed,
+            "seed": self.config.seed,
             "count": int(check_limit(limits.GENERATED, number(count, scope))),
         }
         wanted |= generator_request(
             declaration_builders.generator_spec(like, unlike, python),
-            self._context,
-            self._user_code,
+            self.context,
+            self.user_code,
         )
-        return Trials(self._config, self._world, self._recorder, location, name, wanted)
+        return Trials(self.config, self.world, self.recorder, location, name, wanted)

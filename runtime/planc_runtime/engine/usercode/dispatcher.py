@@ -8,7 +8,7 @@ import asyncio
 import json
 import sys
 from collections.abc import Iterable, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -65,23 +65,17 @@ def is_unguarded(reference: str, backend: str) -> bool:
     return not is_bundled and not traits_of(backend).guards_workers
 
 
+@dataclass(eq=False, repr=False)
 class UserCode:
-    def __init__(
-        self,
-        config: ScenarioConfig,
-        topology: Topology,
-        recorder: Recorder,
-        oplog: OperationLog,
-        overload: OverloadMonitor,
-        time_limit: TimeLimit,
-    ) -> None:
-        self._time_limit = time_limit
-        self._config = config
-        self._topology = topology
-        self._recorder = recorder
-        self._oplog = oplog
-        self._overload = overload
-        self._uses_workers = isinstance(self._topology.world, CanExec)
+    config: ScenarioConfig
+    topology: Topology
+    recorder: Recorder
+    oplog: OperationLog
+    overload: OverloadMonitor
+    time_limit: TimeLimit
+
+    def __post_init__(self) -> None:
+        self._uses_workers = isinstance(self.topology.world, CanExec)
         """True if user code runs in worker processes."""
         self._prepared = False
         """True once the world has been prepared for user code in this process."""
@@ -97,11 +91,11 @@ class UserCode:
 
     def _prepare_in_process(self) -> None:
         """Prepare the world for user code that runs in this process."""
-        if not self._prepared and isinstance(self._topology.world, RunsUserCodeInProcess):
-            self._topology.world.prepare_user_code()
-            if isinstance(self._topology.world, InterruptsUserCode):
-                module = self._config.declaration.body.__code__.co_filename
-                self._topology.world.limit_user_code(self._time_limit, module)
+        if not self._prepared and isinstance(self.topology.world, RunsUserCodeInProcess):
+            self.topology.world.prepare_user_code()
+            if isinstance(self.topology.world, InterruptsUserCode):
+                module = self.config.declaration.body.__code__.co_filename
+                self.topology.world.limit_user_code(self.time_limit, module)
         self._prepared = True
 
     async def import_all(self, services: Iterable[Service]) -> None:
@@ -109,9 +103,9 @@ class UserCode:
 
         Raises CannotRun.
         """
-        for name in self._config.declaration.variables:
+        for name in self.config.declaration.variables:
             env(name).value(Scope())
-        requirements = requirements_of(self._config.declaration.body)
+        requirements = requirements_of(self.config.declaration.body)
         probes = [(e, each) for e in dict.fromkeys(services) for each in probe_functions(e)]
         if self._uses_workers and probes and (requirements.clients or requirements.functions):
             # The second worker starts while the first one imports.
@@ -130,7 +124,7 @@ class UserCode:
                 if client.over == "sql":
                     driver = client.python.partition(":")[0].partition(".")[0]
                     missing.location = client.location
-                    fix = import_advice(driver, self._config.root) or install_module(driver)
+                    fix = import_advice(driver, self.config.root) or install_module(driver)
                     missing.help = f"client {client.name!r} needs it: {fix}"
                 raise
         for reference in requirements.functions:
@@ -141,14 +135,14 @@ class UserCode:
             await self._find(reference, self.folders(service.folder), OBSERVER)
 
     def _keep_from_neighbours(self, reference: str) -> None:
-        if is_unguarded(reference, self._config.options.backend):
+        if is_unguarded(reference, self.config.options.backend):
             require_host(f"{reference} runs in the project, where it may write any file")
 
     async def _find(
         self, reference: str, folders: Sequence[Path], host: str, operations: Any = None
     ) -> None:
         """Import one reference in the process that will run it."""
-        if isinstance(self._topology.world, CanExec):
+        if isinstance(self.topology.world, CanExec):
             worker = await self._worker(host)
             await worker.ask("find", reference, _path_strings(folders), operations, doing=reference)
             return
@@ -166,7 +160,7 @@ class UserCode:
         """
         if host != TESTER:  # Probes have limits of their own.
             return await self._call(reference, arguments, folder, host)
-        async with self._time_limit.calling(reference):
+        async with self.time_limit.calling(reference):
             return await self._call(reference, arguments, folder, host)
 
     async def _call(self, reference: str, arguments: Sequence[Any], folder: str, host: str) -> Any:
@@ -188,13 +182,13 @@ class UserCode:
         """Check a history with a user-defined model in a worker. Return None if there are no
         workers.
         """
-        if not isinstance(self._topology.world, CanExec):
+        if not isinstance(self.topology.world, CanExec):
             self._prepare_in_process()
             return None
         worker = await self._worker(TESTER)
-        seed = self._config.rng("power", prop).getrandbits(64)
+        seed = self.config.rng("power", prop).getrandbits(64)
         request_args = (prop, history, reference, _path_strings(folders), seed)
-        async with self._time_limit.calling(reference, is_search=True):
+        async with self.time_limit.calling(reference, is_search=True):
             verdict: Verdict = await worker.ask(
                 "check_history", *request_args, doing=f"the model {reference}"
             )
@@ -212,10 +206,10 @@ class UserCode:
 
         Each `part` of a load has its own worker process, and so has each calling `host`.
         """
-        if not isinstance(self._topology.world, CanExec):
+        if not isinstance(self.topology.world, CanExec):
             if spec.over == "sql":
                 reason = "its network is simulated, and a SQL driver opens real connections"
-                raise NotSupported(self._topology.world.name, "run SQL", help=reason)
+                raise NotSupported(self.topology.world.name, "run SQL", help=reason)
             self._prepare_in_process()
             methods = [name for name, each in spec.operations.items() if each.flow is None]
             return replace(spec, python=load_client(reference, folders, methods))
@@ -268,28 +262,28 @@ class UserCode:
         return worker
 
     async def _open(self, host: str, part: int) -> WorkerClient:
-        world = self._topology.world
+        world = self.topology.world
         assert isinstance(world, CanExec)
         name = f"{host}-{part + 1}" if part else host
-        log = self._config.folder.absolute() / "logs" / f"python-of-{name}.log"
+        log = self.config.folder.absolute() / "logs" / f"python-of-{name}.log"
         from planc_runtime.engine.usercode.worker_client import WorkerClient
 
         worker = WorkerClient(
             name,
             log,
-            self._oplog.history,
-            self._topology.node_on,
-            on_error=self._recorder.note,
-            on_overload=self._overload.add,
+            self.oplog.history,
+            self.topology.node_on,
+            on_error=self.recorder.note,
+            on_overload=self.overload.add,
         )
 
         async def begin(path: str) -> WorkerProcess:
             argv = (sys.executable, "-P", "-c", _BOOTSTRAP_CODE, json.dumps(sys.path), path)
-            files_folder = str((self._config.folder / FILES).absolute())
+            files_folder = str((self.config.folder / FILES).absolute())
             env = {**_WORKER_ENV, FILES_VARIABLE: files_folder}
             return await world.exec_command(host, HostCommand(argv, log, env=env))
 
-        await worker.open(self._config.folder, begin, world.open_socket_channel())
+        await worker.open(self.config.folder, begin, world.open_socket_channel())
         return worker
 
     def folders(self, first: str = "") -> Sequence[Path]:
@@ -297,7 +291,7 @@ class UserCode:
 
         It consists of the folder `first`, the plan's folder, the services' folders and the project.
         """
-        services = tuple(dict.fromkeys(node.service.folder for node in self._topology.nodes()))
+        services = tuple(dict.fromkeys(node.service.folder for node in self.topology.nodes()))
         key = (first, services, *sys.path)
         if key not in self._folders:
             self._folders[key] = self._build_search_path(first, services)
@@ -305,10 +299,10 @@ class UserCode:
 
     def _build_search_path(self, first: str, services: Sequence[str]) -> list[Path]:
         # Clusters that the scenario starts itself are not in the topology at its beginning.
-        services = [*services, *filter(None, folders_of(self._config.declaration.body.__globals__))]
-        found = [self._config.root / first] if first else []
-        found += [self._config.plan_folder, *(self._config.root / folder for folder in services)]
-        found += project_path(self._config.root)
+        services = [*services, *filter(None, folders_of(self.config.declaration.body.__globals__))]
+        found = [self.config.root / first] if first else []
+        found += [self.config.plan_folder, *(self.config.root / folder for folder in services)]
+        found += project_path(self.config.root)
         return list(dict.fromkeys(found))
 
 

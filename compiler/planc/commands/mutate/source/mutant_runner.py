@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 import tempfile
 from collections.abc import Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Protocol
 
@@ -86,20 +86,15 @@ def baseline_passed(result: RunResult) -> bool:
     return bool(result.outcomes) and all(each.ok for each in result.outcomes)
 
 
+@dataclass(eq=False, repr=False)
 class _MutantRunner:
-    def __init__(
-        self,
-        compiled: Compiled,
-        healthy: RunRequest,
-        copies: ProjectCopies,
-        observer: MutationObserver,
-        executor: Executor,
-    ) -> None:
-        self._compiled = compiled
-        self._healthy = healthy
-        self._copies = copies
-        self._observer = observer
-        self._executor = executor
+    compiled: Compiled
+    healthy: RunRequest
+    copies: ProjectCopies
+    observer: MutationObserver
+    executor: Executor
+
+    def __post_init__(self) -> None:
         self._files: list[str] = []
         self._covered: CoveredLines = {}
         self._timeout = math.inf
@@ -110,27 +105,27 @@ class _MutantRunner:
         The second healthy run uses a copy. It shows that the nodes execute the copy's files, and
         that a later failure is caused by neither the copy nor chance.
         """
-        healthy = self._healthy
+        healthy = self.healthy
         if not baseline_passed(self._run_baseline(healthy, in_copy=False)):
             return None
-        helpers = helper_files(self._compiled, healthy.root) if healthy.backend == "sim" else set()
-        with self._copies.lend() as copy:
-            files = files_in(read_covered_lines(self._compiled, healthy)) - helpers
+        helpers = helper_files(self.compiled, healthy.root) if healthy.backend == "sim" else set()
+        with self.copies.lend() as copy:
+            files = files_in(read_covered_lines(self.compiled, healthy)) - helpers
             self._files = sorted(each for each in files if is_inside_copy(copy / each, copy))
             if not self._files:
                 raise _no_code_error()
-            request = self._request_in(copy, self._compiled.plans)
+            request = self._request_in(copy, self.compiled.plans)
             request = replace(request, reports=healthy.reports.with_name("copied"), coverage=True)
             result = self._run_baseline(request, in_copy=True)
             if not baseline_passed(result):
                 return None
             self._timeout = max(MIN_TIMEOUT, _TIMEOUT_FACTOR * result.wall)
-            self._covered = read_covered_lines(self._compiled, request)
+            self._covered = read_covered_lines(self.compiled, request)
             mutants = []
             for path in self._files:
                 lines = {line for plan in self._covered.values() for line in plan.get(path, ())}
                 if not lines:
-                    self._observer.file_skipped(path)
+                    self.observer.file_skipped(path)
                 mutants += generate_mutants(path, (copy / path).read_bytes(), lines)
         if not mutants and files_in(self._covered).isdisjoint(self._files):
             raise UsageError(
@@ -144,10 +139,10 @@ class _MutantRunner:
     def test(self, mutant: Mutant) -> MutantResult:
         plans = [
             plan
-            for plan in self._compiled.plans
+            for plan in self.compiled.plans
             if mutant.statement in self._covered[plan.key].get(mutant.path, ())
         ]
-        with self._copies.lend_mutated(mutant) as copy:
+        with self.copies.lend_mutated(mutant) as copy:
             complete = self._request_in(copy, plans)
             fail_fast = replace(complete, pytest_args=["-x"])
             result = classify_run(mutant, self._run(fail_fast))
@@ -165,36 +160,36 @@ class _MutantRunner:
         if result.verdict is MutantVerdict.TIMED_OUT and self._is_host_overloaded(plans):
             reason = "it timed out, but a run without it is slow too: the host is overloaded"
             result = replace(result, verdict=MutantVerdict.INCONCLUSIVE, reason=reason)
-        self._observer.mutant_ended(result)
+        self.observer.mutant_ended(result)
         return result
 
     def _is_host_overloaded(self, plans: Sequence[CompiledPlan]) -> bool:
         """Return whether a run without a mutant now takes more than a third of the timeout."""
-        with self._copies.lend() as copy:
+        with self.copies.lend() as copy:
             return self._run(self._request_in(copy, plans)).wall > self._timeout / 3
 
     def _request_in(self, copy: Path, plans: Sequence[CompiledPlan]) -> RunRequest:
-        root = self._healthy.root
+        root = self.healthy.root
         return replace(
-            self._healthy,
+            self.healthy,
             modules=[copy / plan.module.absolute().relative_to(root) for plan in plans],
             reports=copy.with_name(f"{copy.name}-reports"),
             root=copy,
             # Each mutant needs a build of its own.
             run_id=new_run_id(),
-            python_path=self._copies.python_path(copy, self._files),
+            python_path=self.copies.python_path(copy, self._files),
             coverage=False,
         )
 
     def _run_baseline(self, request: RunRequest, *, in_copy: bool) -> RunResult:
         result = self._run(request)
-        self._observer.baseline_ended(result, request.reports, in_copy=in_copy)
+        self.observer.baseline_ended(result, request.reports, in_copy=in_copy)
         return result
 
     def _run(self, request: RunRequest) -> RunResult:
         """Run a request until it ends or times out. Raise UsageError if the user interrupts it."""
-        result = self._executor.run(request, cancel=lambda seconds: seconds > self._timeout)
-        self._executor.check()
+        result = self.executor.run(request, cancel=lambda seconds: seconds > self._timeout)
+        self.executor.check()
         return result
 
 
