@@ -27,7 +27,7 @@ from planc_runtime.backends.docker.launcher_server import ContainerInjectors, tr
 from planc_runtime.linux.coverage_snapshot import snapshot  # noqa: F401 (a crash must not wait for it)
 from planc_runtime.linux.detection import container_probe
 from planc_runtime.linux.host_faults.injector import State
-from planc_runtime.linux.netns.rpc_server import NetnsServer, Reply
+from planc_runtime.linux.netns.rpc_server import NetnsServer
 from planc_runtime.linux.process import libc, process_tree_signals, procfs
 from planc_runtime.linux.process.cpu_contention_meter import CpuWaitMeter
 from planc_runtime.linux.process.server_children import ServerChildren
@@ -59,81 +59,77 @@ class ContainerNetnsServer(NetnsServer):
         node_disk.remove_journals(Path(self._directory))
         super().close()
 
-    def _do_probe(self) -> Reply:
+    def _do_probe(self) -> object:
         """Probe the network and process capabilities of this kernel."""
-        return container_probe.probe(), []
+        return container_probe.probe()
 
-    def _do_number(self, name: str) -> Reply:
-        return self._bridge.number(name), []
+    def _do_number(self, name: str) -> object:
+        return self._bridge.number(name)
 
-    def _do_expect(self, key: str, **settings: Any) -> Reply:
+    def _do_expect(self, key: str, **settings: Any) -> None:
         """Announce a launcher; see `ContainerInjectors.expected`."""
         self.injectors.expected[key] = settings
-        return None, []
 
-    def _do_host_fault(self, pid: int, state: State) -> Reply:
-        return self.injectors.apply(pid, state), []
+    def _do_host_fault(self, pid: int, state: State) -> object:
+        return self.injectors.apply(pid, state)
 
-    def _do_flush(self, disk: State) -> Reply:
+    def _do_flush(self, disk: State) -> None:
         self.injectors.record_sync(disk, None)
-        return None, []
 
-    def _do_ended(self, pid: int) -> Reply:
-        return self.injectors.release(pid), []
+    def _do_ended(self, pid: int) -> object:
+        return self.injectors.release(pid)
 
-    def _do_file_task(self, descriptor: int) -> Reply:
+    def _do_file_task(self, descriptor: int) -> None:
         """Run a function for `FileAccess`, without delaying the intercepted calls of nodes."""
         host_command_server.in_background(lambda: node_disk.serve_file_task(descriptor))
         os.close(descriptor)
-        return None, []
 
-    def _do_kill_command(self, pid: int) -> Reply:
+    def _do_kill_command(self, pid: int) -> None:
         """Kill a command in a container, which the engine has started in a session of its own."""
         session = [int(name) for name in os.listdir("/proc") if _session(name) == pid]
         below = [process.pid for member in session for process in procfs.descendants(member)]
         for member in (*session, *below, pid):
             process_tree_signals.send(member, signal.SIGKILL)
-        return None, []
 
-    def _do_cpu_wait(self, pids: list[int]) -> Reply:
-        return {"seconds": self._cpu_meter.read(map(tree_root, pids))}, []
+    def _do_cpu_wait(self, pids: list[int]) -> object:
+        return {"seconds": self._cpu_meter.read(map(tree_root, pids))}
 
-    def _do_listeners(self, pid: int) -> Reply:
+    def _do_listeners(self, pid: int) -> object:
         found = (procfs.listening(each.pid) for each in procfs.descendants(tree_root(pid)))
-        return sorted({endpoint for endpoints in found for endpoint in endpoints}), []
+        return sorted({endpoint for endpoints in found for endpoint in endpoints})
 
-    def _do_kill(self, pid: int) -> Reply:
+    def _do_kill(self, pid: int) -> object:
         process = procfs.read(pid)
         if process is None or process.state in procfs.GONE:
-            return False, []
+            return False
         below = procfs.children(pid)
         try:
             os.kill(pid, signal.SIGKILL)
         except OSError:
-            return False, []
+            return False
         # The kernel ends the others only once the init process has had a CPU on which to exit.
         while below:
             child = below.pop()
             below += procfs.children(child)
             process_tree_signals.send(child, signal.SIGKILL)
-        return True, []
+        return True
 
-    def _do_crash_child(self, pid: int) -> Reply:
-        return self._children.kill_oldest(procfs.descendants(tree_root(pid))), []
+    def _do_crash_child(self, pid: int) -> object:
+        return self._children.kill_oldest(procfs.descendants(tree_root(pid)))
 
-    def _do_is_gone(self, pid: int, started: int) -> Reply:
-        return procfs.is_gone(pid, started), []
+    def _do_is_gone(self, pid: int, started: int) -> object:
+        return procfs.is_gone(pid, started)
 
-    def _do_count_children(self, pid: int) -> Reply:
-        return self._children.count(procfs.descendants(tree_root(pid))), []
+    def _do_count_children(self, pid: int) -> object:
+        return self._children.count(procfs.descendants(tree_root(pid)))
 
-    def _do_count_connections(self, pid: int) -> Reply:
+    def _do_count_connections(self, pid: int) -> object:
         pids = [process.pid for process in procfs.descendants(tree_root(pid))]
-        return procfs.connection_count(pids), []
+        return procfs.connection_count(pids)
 
-    def _do_measure(self, pid: int) -> Reply:
+    def _do_measure(self, pid: int) -> object:
         pids = [process.pid for process in procfs.descendants(tree_root(pid))]
-        return procfs.usage(pids), []
+        return procfs.usage(pids)
 
 
 def _session(name: str) -> int | None:

@@ -15,7 +15,7 @@ import os
 import select
 import socket
 from functools import cached_property
-from typing import Any
+from typing import Any, NamedTuple
 
 from planc_runtime.interfaces.name_table import NameTable
 from planc_runtime.linux.netns import dns_server, hosts_files, namespaces, tcp_reset
@@ -33,7 +33,12 @@ USERNS, ROOT, REDIRECT, LOOPBACK = "userns", "root", "redirect", "loopback"
 MAX_MESSAGE = 1 << 17
 """The maximum size of a request or response in bytes."""
 
-Reply = tuple[Any, list[int]]
+
+class WithDescriptors(NamedTuple):
+    """The result of a request that also passes descriptors, which the server then closes."""
+
+    value: object
+    descriptors: list[int]
 
 
 def enter_namespaces(mode: str) -> None:
@@ -101,13 +106,15 @@ class NetnsServer:
             message = json.loads(request)
             if given:
                 message["descriptor"] = given[0]
-            reply, passed = getattr(self, f"_do_{message.pop('op')}")(**message)
-            handle_requests = {"reply": reply}
+            reply = getattr(self, f"_do_{message.pop('op')}")(**message)
+            if isinstance(reply, WithDescriptors):
+                reply, passed = reply
+            response = {"reply": reply}
         except OSError as error:
             where = error.filename or "the network"
-            handle_requests = {"errno": error.errno, "reason": f"{where}: {error.strerror}"}
+            response = {"errno": error.errno, "reason": f"{where}: {error.strerror}"}
         try:
-            socket.send_fds(connection, [json.dumps(handle_requests).encode()], passed)
+            socket.send_fds(connection, [json.dumps(response).encode()], passed)
         except ConnectionError:
             return False
         finally:
@@ -140,11 +147,13 @@ class NetnsServer:
         """The pids of the server's own helper processes."""
         return {each for each in (self._steering.process, self.sandbox) if each}
 
-    def _do_identity(self) -> Reply:
+    def _do_identity(self) -> WithDescriptors:
         """Return the user namespace, which a program must enter before it can enter a host."""
-        return os.getpid(), [os.open("/proc/self/ns/user", os.O_RDONLY | os.O_CLOEXEC)]
+        return WithDescriptors(
+            os.getpid(), [os.open("/proc/self/ns/user", os.O_RDONLY | os.O_CLOEXEC)]
+        )
 
-    def _do_add(self, name: str, pid: int | None = None) -> Reply:
+    def _do_add(self, name: str, pid: int | None = None) -> WithDescriptors:
         """Create a host, in the network namespace of the process `pid` if that is given."""
         network = (
             None if pid is None else os.open(f"/proc/{pid}/ns/net", os.O_RDONLY | os.O_CLOEXEC)
@@ -157,38 +166,36 @@ class NetnsServer:
             probes = open_probe_socket(INTERFACE)
             if new and name not in self._name_servers:
                 self._open_dns_socket(name)
-        handle_requests = {
+        response = {
             "address": host.address,
             "address6": host.address6,
             "mac": host.mac.hex(),
         }
-        return handle_requests, [os.dup(host.network), probes.detach()]
+        return WithDescriptors(response, [os.dup(host.network), probes.detach()])
 
     def _open_dns_socket(self, name: str) -> None:
         listener = dns_server.open_socket()
         self._dns_sockets[listener.fileno()] = (name, listener)
         self.channel.register(listener, select.EPOLLIN)
 
-    def _do_create_sandbox(self, store: str, real: str, project: str) -> Reply:
+    def _do_create_sandbox(self, store: str, real: str, project: str) -> WithDescriptors:
         from planc_runtime.linux.netns import sandbox_holder
         from planc_runtime.linux.netns.file_view import builder
 
         view = builder.create(store, real, project)
         holder = sandbox_holder.start(view.namespace, project, real)
         self.sandbox = holder.pid
-        return (view.layers, holder), [view.root, view.store]
+        return WithDescriptors((view.layers, holder), [view.root, view.store])
 
-    def _do_forward_localhost(self, name: str, targets: list[tuple[int, str]]) -> Reply:
+    def _do_forward_localhost(self, name: str, targets: list[tuple[int, str]]) -> None:
         from planc_runtime.linux.netns import localhost_forwarding
 
         localhost_forwarding.forward(self._bridge, name, dict(targets))
-        return None, []
 
-    def _do_add_names(self, groups: dict[str, list[str]]) -> Reply:
+    def _do_add_names(self, groups: dict[str, list[str]]) -> None:
         self._name_table.groups.update(groups)
-        return None, []
 
-    def _do_exempt_hosts(self, ipv4_only: list[str], name_servers: list[str]) -> Reply:
+    def _do_exempt_hosts(self, ipv4_only: list[str], name_servers: list[str]) -> None:
         """Omit the IPv6 addresses of some hosts, and free port 53 on others."""
         self._names.omit_ipv6(ipv4_only)
         self._name_servers.update(name_servers)
@@ -197,32 +204,28 @@ class NetnsServer:
                 self.channel.unregister(descriptor)
                 del self._dns_sockets[descriptor]
                 listener.close()
-        return None, []
 
-    def _do_point_name(self, name: str, address: str) -> Reply:
-        return self._name_table.point(name, address), []
+    def _do_point_name(self, name: str, address: str) -> object:
+        return self._name_table.point(name, address)
 
-    def _do_list_address(self, address: str, listed: bool) -> Reply:
+    def _do_list_address(self, address: str, listed: bool) -> None:
         self._name_table.set_listed(address, listed)
-        return None, []
 
-    def _do_socket(self, name: str, family: int, type: int, proto: int) -> Reply:
+    def _do_socket(self, name: str, family: int, type: int, proto: int) -> WithDescriptors:
         with namespaces.inside(self._bridge.hosts[name].network):
-            return None, [socket.socket(family, type, proto).detach()]
+            return WithDescriptors(None, [socket.socket(family, type, proto).detach()])
 
-    def _do_own_addresses(self, name: str, addresses: list[str], is_own: bool) -> Reply:
+    def _do_own_addresses(self, name: str, addresses: list[str], is_own: bool) -> None:
         """Deliver a host's packets for other hosts to itself. Those hosts notice nothing."""
         for each in addresses:
             self._bridge.hosts[name].interfaces.set_local(each, is_local=is_own)
-        return None, []
 
-    def _do_listen(self, descriptor: int) -> Reply:
+    def _do_listen(self, descriptor: int) -> None:
         """Accept another client connection, from a process that runs the clients of many hosts."""
         self._connections[descriptor] = socket.socket(fileno=descriptor)
         self.channel.register(descriptor, select.EPOLLIN)
-        return None, []
 
-    def _do_redirect_thread(self, name: str, descriptor: int) -> Reply:
+    def _do_redirect_thread(self, name: str, descriptor: int) -> None:
         """Create the sockets of a thread on a host. `descriptor` is the thread's seccomp
         listener.
         """
@@ -230,66 +233,59 @@ class NetnsServer:
             descriptor, self._bridge.hosts[name].network
         )
         self.channel.register(descriptor, select.EPOLLIN)
-        return None, []
 
-    def _do_cut(self, add: list[Pair], remove: list[Pair]) -> Reply:
+    def _do_cut(self, add: list[Pair], remove: list[Pair]) -> None:
         self._bridge.cut(add, remove)
         self._steering.cut([(a, b) for a, b in add], [(a, b) for a, b in remove])
-        return None, []
 
-    def _do_refuse(self, add: list[Pair], remove: list[Pair]) -> Reply:
+    def _do_refuse(self, add: list[Pair], remove: list[Pair]) -> None:
         self._bridge.refuse(add, remove)
-        return None, []
 
-    def _do_backoff(self, names: list[str], seconds: float | None) -> Reply:
-        return [self._bridge.limit_backoff(name, seconds) for name in names], []
+    def _do_backoff(self, names: list[str], seconds: float | None) -> object:
+        return [self._bridge.limit_backoff(name, seconds) for name in names]
 
-    def _do_reset(self, pairs: list[Pair]) -> Reply:
-        return tcp_reset.reset_links(self._bridge, [(a, b, None, None) for a, b in pairs]), []
+    def _do_reset(self, pairs: list[Pair]) -> object:
+        return tcp_reset.reset_links(self._bridge, [(a, b, None, None) for a, b in pairs])
 
-    def _do_counts(self, what: str) -> Reply:
+    def _do_counts(self, what: str) -> object:
         packets = {"cut": self._bridge.cut_packets, "refuse": self._bridge.refused_packets}[what]()
-        return [[*pair, count] for pair, count in packets.items()], []
+        return [[*pair, count] for pair, count in packets.items()]
 
-    def _do_calls(self) -> Reply:
+    def _do_calls(self) -> object:
         """Return the called hosts by caller, or None if they are unknown or too many to send."""
         if (pairs := self._bridge.calls()) is None:
-            return None, []
+            return None
         called: dict[str, list[str]] = {}
         for source, target in pairs:
             called.setdefault(source, []).append(target)
-        return (called if len(json.dumps(called)) < MAX_MESSAGE // 2 else None), []
+        return called if len(json.dumps(called)) < MAX_MESSAGE // 2 else None
 
-    def _do_shape(self, rules: list[tuple[str, str, dict[str, Any] | None]], seed: str) -> Reply:
+    def _do_shape(self, rules: list[tuple[str, str, dict[str, Any] | None]], seed: str) -> None:
         self._steering.shape([((a, b), rule) for a, b, rule in rules], seed)
-        return None, []
 
-    def _do_shaped(self) -> Reply:
-        return self._steering.counts(), []
+    def _do_shaped(self) -> object:
+        return self._steering.counts()
 
-    def _do_add_host_entries(self, name: str, entries: list[list[str]]) -> Reply:
+    def _do_add_host_entries(self, name: str, entries: list[list[str]]) -> None:
         self._names.add_entries(name, entries)
-        return None, []
 
-    def _do_filter_ports(self, add: list[Entry], remove: list[Entry]) -> Reply:
+    def _do_filter_ports(self, add: list[Entry], remove: list[Entry]) -> None:
         self._port_filter.add((name, a, b, port) for name, a, b, port in add)
         self._port_filter.remove((name, a, b, port) for name, a, b, port in remove)
-        return None, []
 
-    def _do_filtered_ports(self, entries: list[Entry]) -> Reply:
-        return self._port_filter.counts(entries), []
+    def _do_filtered_ports(self, entries: list[Entry]) -> object:
+        return self._port_filter.counts(entries)
 
-    def _do_reset_ports(self, links: list[PortLink]) -> Reply:
-        return tcp_reset.reset_links(self._bridge, [each for each in links if any(each[2:])]), []
+    def _do_reset_ports(self, links: list[PortLink]) -> object:
+        return tcp_reset.reset_links(self._bridge, [each for each in links if any(each[2:])])
 
     def _do_shape_port(
         self, fault: int, links: list[PortLink], rule: dict[str, Any] | None, seed: str
-    ) -> Reply:
+    ) -> None:
         self._steering.shape_port(fault, links, rule, seed)
-        return None, []
 
-    def _do_shaped_port(self, fault: int) -> Reply:
-        return self._steering.port_counts(fault), []
+    def _do_shaped_port(self, fault: int) -> object:
+        return self._steering.port_counts(fault)
 
     @cached_property
     def _silent_cuts(self) -> SilentCuts:
@@ -299,19 +295,17 @@ class NetnsServer:
     def _reply_cuts(self) -> ReplyCuts:
         return ReplyCuts(self._bridge, self._steering, self._silent_cuts)
 
-    def _do_begin_silent_cut(self, fault: int, links: list[PortLink]) -> Reply:
-        return self._silent_cuts.begin(fault, links), []
+    def _do_begin_silent_cut(self, fault: int, links: list[PortLink]) -> object:
+        return self._silent_cuts.begin(fault, links)
 
-    def _do_end_silent_cut(self, fault: int) -> Reply:
+    def _do_end_silent_cut(self, fault: int) -> None:
         self._silent_cuts.end(fault)
-        return None, []
 
-    def _do_begin_reply_cuts(self, fault: int, links: list[PortLink], seed: str) -> Reply:
+    def _do_begin_reply_cuts(self, fault: int, links: list[PortLink], seed: str) -> None:
         self._reply_cuts.begin(fault, links, seed)
-        return None, []
 
-    def _do_end_reply_cuts(self, fault: int) -> Reply:
-        return self._reply_cuts.end(fault), []
+    def _do_end_reply_cuts(self, fault: int) -> object:
+        return self._reply_cuts.end(fault)
 
-    def _do_hide_names(self, name: str, hidden: bool) -> Reply:
-        return self._names.hide(name, hidden), []
+    def _do_hide_names(self, name: str, hidden: bool) -> object:
+        return self._names.hide(name, hidden)
