@@ -6,7 +6,7 @@ from planc import model as m
 from planc.analysis import constant_folding
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.fault_parameter_inference import parameter_types
-from planc.analysis.scenario_dependencies import dependencies_of, has_sides, parts
+from planc.analysis.scenario_dependencies import dependencies_of, has_sides
 from planc.analysis.scope import Scope
 from planc.analysis.statement_placement_rules import StatementContext
 from planc.analysis.trigger_resolver import trigger
@@ -14,6 +14,7 @@ from planc.analysis.type_compatibility import fits
 from planc.analysis.upgrade_resolver import upgrade
 from planc.diagnostics import did_you_mean
 from planc.syntax import nodes as n
+from planc.syntax.traversal import walk
 from planc.vocabulary import FAULTS
 from planc.vocabulary.faults import FaultDefinition
 from planc_vocabulary.faults import BETWEEN_SIDES, SENDABLE_SIGNALS, VERSION_CHANGES
@@ -356,7 +357,7 @@ def _hook_name(node: n.Fault) -> str:
 def _may_have_sides(declaration: n.Node) -> bool:
     return any(
         isinstance(part, n.FaultCall) or (isinstance(part, n.Fault) and has_sides(part))
-        for part in parts(declaration)
+        for part in walk(declaration)
     )
 
 

@@ -3,32 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
-from typing import Any
 
 from planc import model as m
 from planc.analysis.symbol_tables import FileSymbols, Symbol
 from planc.syntax import nodes as n
+from planc.syntax.traversal import walk
 
 OTHERS = "others"
-_FIELD_NAMES: dict[type[n.Node], tuple[str, ...]] = {}
-
-
-def _field_names(kind: type[n.Node]) -> tuple[str, ...]:
-    if kind not in _FIELD_NAMES:
-        _FIELD_NAMES[kind] = tuple(name for name in kind.__match_args__ if name != "span")
-    return _FIELD_NAMES[kind]
-
-
-def parts(node: Any) -> Iterator[n.Node]:
-    """Yield `node` and all of its descendants."""
-    pending = [node]
-    while pending:
-        current = pending.pop()
-        if isinstance(current, n.Node):
-            yield current
-            pending.extend(getattr(current, name) for name in _field_names(type(current)))
-        elif type(current) is tuple:
-            pending.extend(current)
 
 
 def mentioned_clusters(node: n.Node, file: FileSymbols) -> list[str]:
@@ -63,11 +44,11 @@ def _used_names(node: n.Node, file: FileSymbols) -> Iterator[str]:
     """Yield the names used in a subtree, including `others` where it is not the keyword."""
     keyword_node_ids: set[int] = set()
     declared = file.find(OTHERS) is not None
-    for part in parts(node):
+    for part in walk(node):
         if isinstance(part, n.Name):
             yield part.id
         elif declared and isinstance(part, n.Fault) and has_sides(part):
-            keyword_node_ids.update(map(id, parts(part)))
+            keyword_node_ids.update(map(id, walk(part)))
         elif declared and isinstance(part, n.Others) and id(part) not in keyword_node_ids:
             yield OTHERS
 

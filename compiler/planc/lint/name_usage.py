@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from planc.analysis.scenario_dependencies import parts
 from planc.lint.rule_inputs import File
 from planc.source import Span
 from planc.syntax import nodes as n
+from planc.syntax.traversal import walk
 
 _BINDERS = (n.Let, n.For, n.ForEach, n.Cluster)
 
@@ -20,7 +20,7 @@ def used_names(nodes: Iterable[n.Node]) -> set[str]:
     found: set[str] = set()
     for node in nodes:
         declared = set()
-        for part in parts(node):
+        for part in walk(node):
             if isinstance(part, _BINDERS):
                 declared.add(id(part.name))
             elif isinstance(part, n.FaultDeclaration):
@@ -35,7 +35,7 @@ def used_names(nodes: Iterable[n.Node]) -> set[str]:
 
 
 def _names(node: n.Node, declared: set[int]) -> Iterator[str]:
-    for part in parts(node):
+    for part in walk(node):
         if isinstance(part, n.Name) and id(part) not in declared:
             yield part.id
             yield part.id.partition(".")[0]

@@ -16,7 +16,7 @@ def fields(node: Node) -> dict[str, Any]:
 
 
 def walk(root: object) -> Iterator[Node]:
-    """Yield all nodes in a node or a tuple of nodes, in no particular order."""
+    """Yield all nodes in a node or a tuple of nodes, each before its descendants."""
     pending = [root]
     while pending:
         current = pending.pop()

@@ -9,11 +9,11 @@ from planc import model as m
 from planc.analysis.call_resolver import with_words
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.protocols.base import ParameterPositions, RequestContext, parameters_in
-from planc.analysis.scenario_dependencies import parts
 from planc.analysis.scope import Scope
 from planc.analysis.settings_reader import SettingsBlock
 from planc.analysis.sql_client_resolver import text_of
 from planc.syntax import nodes as n
+from planc.syntax.traversal import walk
 from planc_vocabulary.operation_verbs import STEPS, canonical_verb
 from planc_vocabulary.protocols import PROTOCOLS
 
@@ -63,7 +63,7 @@ def _check_placeholders(resolver: ExpressionResolver, line: n.Operation) -> None
     if not isinstance(line.action, n.SqlQuery):
         return
     texts = [each for each in line.action.texts if isinstance(each, n.Text)]
-    used = {part.id for part in parts(line.action) if isinstance(part, n.Name)}
+    used = {part.id for part in walk(line.action) if isinstance(part, n.Name)}
     unused = [each.id for each in line.parameters if each.id not in used]
     for text in texts if unused else ():
         sql = "".join(part if isinstance(part, str) else " " for part in text.parts)

@@ -66,18 +66,18 @@ def _tags_in(phase: str) -> list[str]:
 
 def _tags_of(project: Project) -> Iterator[str]:
     """Yield the tags of all plans of a project, including plans with errors."""
-    from planc.analysis.scenario_dependencies import parts
     from planc.pipeline.plan_discovery import find_plans
     from planc.source.file import SourceFile
     from planc.syntax.nodes import Ids
     from planc.syntax.parser import parse
+    from planc.syntax.traversal import walk
 
     for path in find_plans(str(project.root), project.config, ())[0]:
         try:
             text = (project.root / path).read_text("utf-8-sig", "replace")
         except OSError:
             continue
-        for part in parts(parse(SourceFile(path, text))[0]):
+        for part in walk(parse(SourceFile(path, text))[0]):
             if isinstance(part, Ids) and part.word == "tags":
                 yield from (name.id for name in part.ids)
 

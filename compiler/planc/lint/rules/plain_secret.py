@@ -17,10 +17,10 @@ import re
 from collections import Counter
 from collections.abc import Iterator
 
-from planc.analysis.scenario_dependencies import parts
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import File
 from planc.syntax import nodes as n
+from planc.syntax.traversal import walk
 
 _TOKEN_FORMATS = {
     "an AWS access key": r"\b(?:AKIA|ASIA)[0-9A-Z]{16}\b",
@@ -81,7 +81,7 @@ def _candidate_strings(file: File) -> Iterator[tuple[n.Text, str]]:
     """Yield every string. Strings in positions that usually hold secrets come first, with a
     description.
     """
-    for part in parts(file.tree):
+    for part in walk(file.tree):
         if isinstance(part, n.Setting) and part.word == "auth":
             yield from ((each, "a password") for each in part.arguments[1:2] if _is_text(each))  # type: ignore[misc]
         elif isinstance(part, n.ClientToken):
@@ -91,7 +91,7 @@ def _candidate_strings(file: File) -> Iterator[tuple[n.Text, str]]:
         elif isinstance(part, n.HttpCall):
             for pair in part.headers:
                 yield from _named(pair)
-    for part in parts(file.tree):
+    for part in walk(file.tree):
         if isinstance(part, n.Text):
             yield part, ""
 

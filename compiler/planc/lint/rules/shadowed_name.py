@@ -9,12 +9,12 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from planc.analysis.scenario_dependencies import parts
 from planc.diagnostics import Related
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import Subject
 from planc.source import Span
 from planc.syntax import nodes as n
+from planc.syntax.traversal import walk
 
 _NODE = re.compile(r"n[1-9][0-9]?")
 _DECLARES = (
@@ -90,7 +90,7 @@ def _check_scope(
     for name in [*_parameter_names(node), *own]:
         yield from _check_binding(name, without_clusters if name in own else declared, {})
         outer.setdefault(name.id, name.span)
-    for part in parts(node.body):
+    for part in walk(node.body):
         if isinstance(part, n.Let | n.For):
             yield from _check_binding(part.name, declared, outer)
 

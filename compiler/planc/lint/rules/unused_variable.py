@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from planc.analysis.scenario_dependencies import parts
 from planc.lint.name_usage import used_names
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import File
 from planc.syntax import nodes as n
+from planc.syntax.traversal import walk
 
 
 @rule(
@@ -41,7 +41,7 @@ def check(file: File) -> Iterator[Finding]:
                     yield _finding(name, "the parameter")
         if isinstance(node, n.Scenario | n.FaultDeclaration):
             read = used_names([node])
-            for part in parts(node.body):
+            for part in walk(node.body):
                 if isinstance(part, n.Let) and part.name.id not in read:
                     yield _finding(part.name, "the value")
 

@@ -111,15 +111,9 @@ class StatementBinder(ScopeRecorder):
             at = self.search(node.method, r"\b({})\b", node.span.start, node.span.end)
             if at is not None:
                 self.add(at, at + len(node.method), node.method, local)
-        if node.port is not None and self.service:
-            self.name(node.port, Member((self.service,), "port", node.port.id))
-        self.visit_children(node, "port")
+        self.on_port(node)
 
-    def tcp(self, node: n.TcpCheck) -> None:
-        if self.service:
-            self.name(node.port, Member((self.service,), "port", node.port.id))
-
-    def grpc(self, node: n.GrpcCall) -> None:
+    def on_port(self, node: n.HttpCall | n.GrpcCall | n.TcpCheck) -> None:
         if node.port is not None and self.service:
             self.name(node.port, Member((self.service,), "port", node.port.id))
         self.visit_children(node, "port")
@@ -217,9 +211,9 @@ _HANDLERS: Mapping[type[n.Node], Any] = {
     n.Call: StatementBinder.call,
     n.ClientCall: StatementBinder.client_call,
     n.HttpCall: StatementBinder.http,
-    n.GrpcCall: StatementBinder.grpc,
+    n.GrpcCall: StatementBinder.on_port,
     n.Fault: StatementBinder.fault_injection,
-    n.TcpCheck: StatementBinder.tcp,
+    n.TcpCheck: StatementBinder.on_port,
     n.FaultCall: StatementBinder.fault_call,
     n.Explore: StatementBinder.explore,
     n.ExploreTogether: StatementBinder.nested,
