@@ -1,11 +1,12 @@
 """Interface through which negative controls (deliberate defects) access the running scenario.
 
-The engine implements it.
+The engine fills it in.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
 from pathlib import Path
 from random import Random
 from typing import Any, Protocol
@@ -17,7 +18,6 @@ from planc_runtime.history.windows import Timeline
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.node import Launch, NodeFiles
 from planc_runtime.plan.entities import Service, Workload
-from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.sourcemap import PlanLine
@@ -47,35 +47,22 @@ class Invariant(Protocol):
         """Record the nodes' roles, and look for a violation without letting another task run."""
 
 
-class Run(Protocol):
-    @property
-    def declaration(self) -> ScenarioDeclaration: ...
-    @property
-    def world(self) -> World: ...
-    @property
-    def folder(self) -> Path: ...
-    @property
-    def summary(self) -> ScenarioSummary: ...
-    @property
-    def history(self) -> History: ...
-    @property
-    def faults(self) -> ActiveFaults: ...
-    @property
-    def marks(self) -> Mapping[str, float]: ...
-    @property
-    def workloads(self) -> Sequence[Workload]: ...
-
-    def nodes(self) -> Sequence[ControlledNode]: ...
-
-    def timeline(self) -> Timeline: ...
-
-    def scope(self) -> Scope: ...
-
-    def rng(self, *name: Any) -> Random: ...
-
-    def line(self, location: SourceLocation | None) -> PlanLine: ...
-
-    def note(self, message: str) -> None: ...
+@dataclass(frozen=True, slots=True)
+class Run:
+    declaration: ScenarioDeclaration
+    folder: Path
+    world: World
+    summary: ScenarioSummary
+    history: History
+    faults: ActiveFaults
+    marks: Mapping[str, float]
+    workloads: Sequence[Workload]
+    nodes: Callable[[], Sequence[ControlledNode]]
+    timeline: Callable[[], Timeline]
+    scope: Callable[[], Scope]
+    rng: Callable[..., Random]
+    line: Callable[..., PlanLine]
+    note: Callable[..., None]
 
 
 def injected_faults(run: Run) -> list[ActiveFault]:

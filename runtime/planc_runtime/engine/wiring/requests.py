@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from planc_runtime.controls.controller import Controller
+from planc_runtime.controls.run_interface import Run
 from planc_runtime.engine.calls.caller_hosts import CallerHosts
 from planc_runtime.engine.calls.default_cluster import DefaultCluster
 from planc_runtime.engine.calls.executor import CallExecutor
@@ -14,7 +15,6 @@ from planc_runtime.engine.calls.outcome_capture import ending_of
 from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.engine.clients.not_found_tracker import AbsentKeys
 from planc_runtime.engine.clients.second_logins import SecondLogins
-from planc_runtime.engine.controls_adapter import ControlledRun
 from planc_runtime.engine.nodes.certificates import Certificates
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.wiring.monitoring import Monitoring
@@ -86,7 +86,7 @@ def build_requests(run: RunState, monitoring: Monitoring) -> Requests:
 
 def _controller(run: RunState) -> Controller:
     config, phases = run.config, run.phases
-    controlled = ControlledRun(
+    controlled = Run(
         config.declaration,
         config.folder,
         run.world,
