@@ -30,7 +30,6 @@ from planc_runtime.faults.injector import InjectorFactory
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.history.windows import Window
 from planc_runtime.interfaces.exchange import RequestFailed
-from planc_runtime.interfaces.targets import Pods, Release
 from planc_runtime.plan import declaration_builders
 from planc_runtime.plan.actions import Action, Step
 from planc_runtime.plan.call_results import quotes_in
@@ -38,14 +37,12 @@ from planc_runtime.plan.entities import (
     Client,
     Cluster,
     Nodes,
-    NormalLinks,
     Schedule,
     StateMachine,
     Suite,
     Workload,
 )
 from planc_runtime.plan.expr import Expr, NamedValue, describe, evaluate, value_of
-from planc_runtime.plan.lifecycle_settings import Dependency
 from planc_runtime.plan.location import SourceLocation, caller_location, marked
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.overlaps import ExploredStep, ExploreTogether, KnownHarm
@@ -217,35 +214,8 @@ class Interpreter:
         self._recorder.emit_step(location, f"python {ref}")
         return NamedValue(await self._executor.python(ref, args), None, location)
 
-    async def cluster(
-        self,
-        name: str,
-        *members: Nodes,
-        set: Mapping[str, Any] | None = None,
-        links: NormalLinks | None = None,
-        retransmit: Any = None,
-        after_ready: Callable[[Expr], Any] | None = None,
-        depends: Sequence[Dependency] = (),
-        aliases: Sequence[str] = (),
-        pods: Pods | None = None,
-        release: Release | None = None,
-        addresses: Sequence[Any] = (),
-        node_aliases: Sequence[Sequence[str]] = (),
-    ) -> Cluster:
-        declared = declaration_builders.cluster(
-            name,
-            *members,
-            set=set,
-            links=links,
-            retransmit=retransmit,
-            after_ready=after_ready,
-            depends=depends,
-            aliases=aliases,
-            pods=pods,
-            release=release,
-            addresses=addresses,
-            node_aliases=node_aliases,
-        )
+    async def cluster(self, name: str, *members: Nodes, **settings: Any) -> Cluster:
+        declared = declaration_builders.cluster(name, *members, **settings)
         await self._launcher.launch([declared])
         return declared
 
