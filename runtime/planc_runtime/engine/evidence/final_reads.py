@@ -153,7 +153,12 @@ class FinalReads:
         client = self.reserved_keys.reader_of(workload)
         if client is None:
             return None
-        endpoints = self.client_factory.endpoints_of(client, workload.on.name)
+        stream = ("final reads", workload.name)
+        return self._reader_on(workload.on.name, client, self.oplog.history, stream)
+
+    def _reader_on(
+        self, cluster: str, client: Client, history: History, stream: tuple[Any, ...]
+    ) -> _Reader:
         return _Reader(
             self.config,
             self.world,
@@ -161,10 +166,10 @@ class FinalReads:
             self.client_factory,
             self.absent_keys,
             client,
-            self.client_factory.topology.tag_of(workload.on.name),
-            endpoints,
-            self.oplog.history,
-            ("final reads", workload.name),
+            self.client_factory.topology.tag_of(cluster),
+            self.client_factory.endpoints_of(client, cluster),
+            history,
+            stream,
         )
 
     def _call_readers(self) -> Iterator[tuple[_Reader, list[_Arguments]]]:
@@ -179,25 +184,9 @@ class FinalReads:
                 if call.f in _VERIFIABLE and keyed_read(client):
                     written.setdefault(client, {})[canonical(call.key)] = (call.key,)
             for client, keys in written.items():
-                endpoints, stream = (
-                    self.client_factory.endpoints_of(client, cluster),
-                    ("final reads", client.name),
-                )
-                yield (
-                    _Reader(
-                        self.config,
-                        self.world,
-                        self.oplog,
-                        self.client_factory,
-                        self.absent_keys,
-                        client,
-                        self.client_factory.topology.tag_of(cluster),
-                        endpoints,
-                        self.oplog.history,
-                        stream,
-                    ),
-                    list(keys.values()),
-                )
+                stream = ("final reads", client.name)
+                reader = self._reader_on(cluster, client, self.oplog.history, stream)
+                yield reader, list(keys.values())
 
     def _void_reserved_reads(self, workload: Workload) -> None:
         """Void the final reads of reserved keys where the store has never held any undeclared key.
@@ -274,20 +263,9 @@ class FinalReads:
             probed: set[Client] = set()
             for key, write in last.items():
                 if key in readers:
-                    endpoints = self.client_factory.endpoints_of(readers[key], cluster)
                     stream = ("final reads of calls", write.index)
-                    reader = _Reader(
-                        self.config,
-                        self.world,
-                        self.oplog,
-                        self.client_factory,
-                        self.absent_keys,
-                        readers[key],
-                        self.client_factory.topology.tag_of(cluster),
-                        endpoints,
-                        history,
-                        stream,
-                    ).beginning_at(write.node)
+                    reader = self._reader_on(cluster, readers[key], history, stream)
+                    reader = reader.beginning_at(write.node)
                     await reader.read([(write.key,)], retry_for=deadline - self.phases.now())
                     # A 404 shows a loss only if the read can find keys, which the probe tests.
                     unproven = (
