@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import os
 import sys
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
 from io import BufferedWriter
 
 if sys.platform == "win32":
@@ -68,3 +70,15 @@ else:
 def open_lock_file(path: os.PathLike[str]) -> int:
     """Open or create a file to lock. Windows must not translate its line ends."""
     return os.open(path, os.O_RDWR | os.O_CREAT | getattr(os, "O_BINARY", 0), 0o666)
+
+
+@contextmanager
+def holding(path: os.PathLike[str], *, shared: bool = False) -> Iterator[None]:
+    """Wait for the lock of a file, and hold it for the duration of the block."""
+    with ExitStack() as stack:
+        descriptor = open_lock_file(path)
+        stack.callback(os.close, descriptor)
+        lock(descriptor, shared=shared)
+        # Closing the descriptor does not release the lock while a forked child still has it.
+        stack.callback(unlock, descriptor)
+        yield

@@ -11,8 +11,7 @@ from __future__ import annotations
 import hashlib
 import os
 import shutil
-from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import AbstractContextManager, suppress
 from enum import StrEnum
 from pathlib import Path
 from typing import ClassVar
@@ -189,16 +188,8 @@ class Seat:
     def _others(self) -> list[Path]:
         return [each for each in self.folder.parent.iterdir() if each != self.folder]
 
-    @contextmanager
-    def _locked(self) -> Iterator[None]:
-        descriptor = locks.open_lock_file(self._session / _LOCK)
-        try:
-            locks.lock(descriptor)
-            yield
-        finally:
-            # Closing alone would not release the lock if another thread has forked meanwhile.
-            locks.unlock(descriptor)
-            os.close(descriptor)
+    def _locked(self) -> AbstractContextManager[None]:
+        return locks.holding(self._session / _LOCK)
 
 
 def require_host(reason: str, *, is_certain: bool = False) -> None:

@@ -8,7 +8,6 @@ readers-writer lock on two files, so it works across the workers of one run and 
 
 from __future__ import annotations
 
-import os
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
@@ -30,17 +29,6 @@ def host_lock(root: Path, *, exclusive: bool) -> Iterator[None]:
         with suppress(OSError):
             folder.mkdir(parents=True, exist_ok=True)
             # A waiting writer holds the entry lock, so that new readers cannot starve it.
-            with _locked(folder / _ENTRY_LOCK_FILE, shared=False):
-                stack.enter_context(_locked(folder / _MAIN_LOCK_FILE, shared=not exclusive))
-        yield
-
-
-@contextmanager
-def _locked(path: Path, *, shared: bool) -> Iterator[None]:
-    with ExitStack() as stack:
-        descriptor = locks.open_lock_file(path)
-        stack.callback(os.close, descriptor)
-        locks.lock(descriptor, shared=shared)
-        # Closing the descriptor does not release the lock while a forked child still has it.
-        stack.callback(locks.unlock, descriptor)
+            with locks.holding(folder / _ENTRY_LOCK_FILE, shared=False):
+                stack.enter_context(locks.holding(folder / _MAIN_LOCK_FILE, shared=not exclusive))
         yield

@@ -168,9 +168,5 @@ def _locked(file: Path, *, shared: bool = False) -> Iterator[None]:
         # A read-only project, or a file system without locks, builds without the lock.
         with suppress(OSError):
             file.parent.mkdir(parents=True, exist_ok=True)
-            descriptor = locks.open_lock_file(file)
-            stack.callback(os.close, descriptor)
-            locks.lock(descriptor, shared=shared)
-            # Closing alone would leave the lock with a process that has been forked meanwhile.
-            stack.callback(locks.unlock, descriptor)
+            stack.enter_context(locks.holding(file, shared=shared))
         yield
