@@ -95,14 +95,9 @@ def _dump(pid: int, request: _Request, log: Path) -> bytes:
         send(pid, signal.SIGCONT)
         text, deadline = b"", time.monotonic() + _TIMEOUT
         while time.monotonic() < deadline and len(text) < _MAX_BYTES:
-            is_complete = request.last_words in text if request.last_words else _has_exited(pid)
+            is_complete = request.last_words in text if request.last_words else procfs.is_gone(pid)
             time.sleep(_QUIET)
             text += (more := output.read(_MAX_BYTES))
             if is_complete and text and not more:
                 break
     return text
-
-
-def _has_exited(pid: int) -> bool:
-    process = procfs.read(pid)
-    return process is None or process.state in procfs.GONE

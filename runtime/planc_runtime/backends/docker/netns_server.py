@@ -99,8 +99,7 @@ class ContainerNetnsServer(NetnsServer):
         return sorted({endpoint for endpoints in found for endpoint in endpoints})
 
     def _do_kill(self, pid: int) -> object:
-        process = procfs.read(pid)
-        if process is None or process.state in procfs.GONE:
+        if procfs.is_gone(pid):
             return False
         below = procfs.children(pid)
         try:

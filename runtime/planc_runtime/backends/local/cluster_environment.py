@@ -448,8 +448,7 @@ async def _require_ended(running: dict[str, list[int]], deadline: float) -> None
 
 
 def _alive(pids: list[int]) -> list[int]:
-    entries = [procfs.read(pid) for pid in pids]
-    return [entry.pid for entry in entries if entry is not None and entry.state not in procfs.GONE]
+    return [pid for pid in pids if not procfs.is_gone(pid)]
 
 
 def _remove_empty(log: Path) -> None:

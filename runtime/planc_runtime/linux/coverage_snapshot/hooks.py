@@ -64,8 +64,7 @@ class Hook:
     def wait(self, deadline: float) -> bool:
         """Wait for the requested save of a running process, and return whether it was made."""
         while not self.announcement.exists():
-            process = procfs.read(self.pid)
-            if process is None or process.state in procfs.GONE or time.monotonic() > deadline:
+            if procfs.is_gone(self.pid) or time.monotonic() > deadline:
                 return False
             time.sleep(tracing.POLL_INTERVAL)
         return True

@@ -55,10 +55,10 @@ def children(pid: int) -> list[int]:
         return []
 
 
-def is_gone(pid: int, started: int) -> bool:
-    """Return whether a process has exited, even if its pid has been reused."""
+def is_gone(pid: int, started: int | None = None) -> bool:
+    """Return whether a process has exited. With `started`, a reused pid is recognized too."""
     process = read(pid)
-    return process is None or process.started != started or process.state in GONE
+    return process is None or started not in (None, process.started) or process.state in GONE
 
 
 def is_stopped(pid: int) -> bool:
