@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any
 
 from planc.cli.arguments import Parser
 from planc.cli.console import print_line
-from planc.errors import UsageError
+from planc.errors import UsageError, flag_of
 from planc.execution.runner.kubernetes.target import BACKEND, Target
 from planc.execution.runner.selection import Selection
 from planc.project.host_capabilities import require_backend
@@ -93,10 +93,6 @@ def add_options(parser: Parser, *, dry_run: bool = False) -> None:
                help="list the targets, faults and permissions, and change nothing")  # fmt: skip
 
 
-def _flag(name: str) -> str:
-    return f"--{name.replace('_', '-')}" if len(name) > 1 else f"-{name}"
-
-
 def require_extra() -> None:
     if not all(map(importlib.util.find_spec, ("aiohttp", "kubernetes_asyncio"))):
         from planc_host.program_lookup import install_extra
@@ -109,11 +105,15 @@ def read_target(options: argparse.Namespace, backends: Collection[str]) -> Targe
     given = [name for name in _OPTIONS if getattr(options, name)]
     if BACKEND not in backends:
         for name in (*given, *["dry_run"] * getattr(options, "dry_run", False)):
-            raise UsageError(f"`{_flag(name)}` is for --on kubernetes", "add that, or leave it out")
+            raise UsageError(
+                f"`{flag_of(name)}` is for --on kubernetes", "add that, or leave it out"
+            )
         return None
     for backend in backends:
         require_backend(backend)
-    if missing := [_flag(name) for name in ("context", "namespace", "image") if name not in given]:
+    if missing := [
+        flag_of(name) for name in ("context", "namespace", "image") if name not in given
+    ]:
         raise UsageError(
             f"--on kubernetes needs {', '.join(missing)}",
             "planc never uses the current context or its namespace; "
@@ -122,7 +122,7 @@ def read_target(options: argparse.Namespace, backends: Collection[str]) -> Targe
     for name, reason in _UNSUPPORTED.items():
         if getattr(options, name, None):
             raise UsageError(
-                f"`{_flag(name)}` does not work on kubernetes: {reason}", "leave it out"
+                f"`{flag_of(name)}` does not work on kubernetes: {reason}", "leave it out"
             )
     if str(options.n or 1) not in ("0", "1"):
         raise UsageError(
@@ -134,7 +134,7 @@ def read_target(options: argparse.Namespace, backends: Collection[str]) -> Targe
     for name in given:
         value = getattr(options, name)
         for each in value if isinstance(value, list) else [value]:
-            arguments += [_flag(name)] if each is True else [_flag(name), str(each)]
+            arguments += [flag_of(name)] if each is True else [flag_of(name), str(each)]
     return Target(
         context=options.context,
         namespace=options.namespace,

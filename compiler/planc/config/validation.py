@@ -100,10 +100,10 @@ def _format_error(error: Any, data: Any, lines: Mapping[Path, int]) -> tuple[int
     path: Path = tuple(part for part in error["loc"] if part != "[key]")
     name = ".".join(str(part) for part in path) or CONFIG
     line = next(lines[path[:end]] for end in range(len(path), -1, -1) if path[:end] in lines)
-    return line, f"`{name}`: {_error_text(error, path, data)}"
+    return line, f"`{name}`: {_error_text(error, path)}"
 
 
-def _error_text(error: Any, path: Path, data: Any) -> str:
+def _error_text(error: Any, path: Path) -> str:
     kind, given = error["type"], error["input"]
     if kind in ("extra_forbidden", "invalid_key"):
         return _unknown_key_message(path)

@@ -11,13 +11,10 @@ import sys
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from textwrap import dedent, indent
-from typing import TYPE_CHECKING, Any, Literal
+from typing import Any, Literal
 
 from planc.diagnostics import Code, Diagnostic, Edit, Related, Severity
 from planc.source import Span
-
-if TYPE_CHECKING:
-    from planc.lint.rule_inputs import File, Subject
 
 Scope = Literal["plan", "file", "allow"]
 """The input of a check: a resolved plan, or one file (which may be a library). Rules with the scope
@@ -129,8 +126,3 @@ def rule(
         )
 
     return make
-
-
-if TYPE_CHECKING:
-    PlanCheck = Callable[[Subject], Iterable[Finding]]
-    FileCheck = Callable[[File], Iterable[Finding]]

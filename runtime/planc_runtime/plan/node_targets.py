@@ -13,8 +13,6 @@ from planc_runtime.plan.scope import Missing, NotObserved, Scope
 from planc_vocabulary.cluster_tag import ClusterTag
 from planc_vocabulary.port_selection import declares
 
-Target = Expr
-
 
 def nodes_in(thing: Any, scope: Scope) -> NodeSet:
     """Evaluate a target to a node set. Raises Missing if the value is not a node."""

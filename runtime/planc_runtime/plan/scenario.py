@@ -491,6 +491,3 @@ def names_of_clusters(value: Any) -> str | list[str] | None:
     if isinstance(value, Items) and all(isinstance(each, Cluster) for each in value.members):
         return [each.name for each in value.members] or None
     return value.name if isinstance(value, Cluster) else None
-
-
-__all__ = ["Scenario", "ScenarioDeclaration", "Timeline", "bound", "cases", "for_values"]

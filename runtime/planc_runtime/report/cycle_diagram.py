@@ -94,7 +94,7 @@ def _layout(operations: Sequence[Any], edges: Sequence[Any], middle: float) -> G
     for edge in edges:
         source, target = by_id.get(edge.get("source")), by_id.get(edge.get("target"))
         if source is not None and target is not None:
-            graph.arrows.append(_arrow(edge, source, target, len(graph.arrows)))
+            graph.arrows.append(_arrow(edge, source, target))
     return graph
 
 
@@ -124,7 +124,7 @@ def _box(operation: Mapping[str, Any], place: int, x: float, y: float, height: f
     )
 
 
-def _arrow(edge: Mapping[str, Any], source: Box, target: Box, number: int) -> Arrow:
+def _arrow(edge: Mapping[str, Any], source: Box, target: Box) -> Arrow:
     """Curve an arrow to its left, so that opposite arrows between two boxes do not overlap."""
     ax, ay = source.x + source.width / 2, source.y + source.height / 2
     bx, by = target.x + target.width / 2, target.y + target.height / 2

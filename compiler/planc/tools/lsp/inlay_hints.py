@@ -45,7 +45,7 @@ def _scenario_hints(values: Values, positioned: PositionedChunk) -> Iterator[Hin
     markers = _uncertainty_markers(scenario)
     lines: dict[int, list[Bar]] = {}
     for bar in timeline.bars:
-        if 0 < bar.line <= len(source.line_starts) and _is_timed(bar, scenario):
+        if 0 < bar.line <= len(source.line_starts) and _is_timed(bar):
             lines.setdefault(bar.line, []).append(bar)
     for line, bars in sorted(lines.items()):
         first = min(bar.start for bar in bars)
@@ -56,7 +56,7 @@ def _scenario_hints(values: Values, positioned: PositionedChunk) -> Iterator[Hin
         yield source.line_starts[line - 1] + code, text, _TOOLTIPS[marker]
 
 
-def _is_timed(bar: Bar, scenario: m.Scenario) -> bool:
+def _is_timed(bar: Bar) -> bool:
     """Exclude expectations that are evaluated after the run, whose time is meaningless."""
     return not (bar.kind == "check" and bar.is_moment)
 

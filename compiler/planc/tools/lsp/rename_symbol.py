@@ -135,7 +135,7 @@ def _verify_rename(
             raise RenameError(f"`{to}` is not valid in every position in `{path}`")
         for index, (expected, actual) in enumerate(zip(wanted, found, strict=True)):
             if expected != actual:
-                raise RenameError(_conflict_message(renamed, document, index))
+                raise RenameError(_conflict_message(document, index))
 
 
 def _check_unique(project: Project, resolved: ResolvedSymbol, to: str) -> None:
@@ -149,7 +149,7 @@ def _check_unique(project: Project, resolved: ResolvedSymbol, to: str) -> None:
             raise RenameError(f"in `{document.path}`, `{to}` is already the name of a {kind}")
 
 
-def _conflict_message(renamed: Project, document: Document, index: int) -> str:
+def _conflict_message(document: Document, index: int) -> str:
     positioned, occurrence = list(document.occurrences())[index]
     line = document.source.line_and_column(positioned.start + occurrence.start)[0]
     name = occurrence.name
