@@ -141,7 +141,7 @@ def test_a_base_scenario_keeps_only_loads_and_invariants(starter: Path) -> None:
     assert "run traffic for 3s\n" in text
     assert "expect history is linearizable" in text
     assert "expect no acknowledged write is lost" in text
-    assert "at 5s" not in text
+    assert "at 2s" not in text
     assert "recovery" not in text
     assert first.planted_bugs == {"stale_read", "memory_only"}
     assert "crash" in first.fault_models[0].tolerated.kinds
@@ -228,7 +228,7 @@ def test_a_service_tolerates_its_tested_faults_and_related_ones() -> None:
 
 def test_invariants_and_clusters_of_other_scenarios_are_used(starter: Path) -> None:
     plan = starter / "plans/first.plan"
-    crash, cluster = "    at 5s  crash n1 for 2s\n", "cluster registers {"
+    crash, cluster = "    at 2s  crash n1 for 1s\n", "cluster registers {"
     more, pair = (
         "    always count(nodes(registers)) == 1\n",
         "cluster pair {\n  nodes 2 of register\n}\n",
