@@ -161,3 +161,9 @@ def test_each_operation_and_row_is_normalized_a_bounded_number_of_times(monkeypa
 
     assert verdict.result is Result.PASSED
     assert next(calls) == 2 * size
+
+
+def test_a_slow_query_counts_an_operation_once_however_often_it_is_read():
+    snapshots = [Snapshot(at, at + 1, ["0"], final=True) for at in (30.0, 31.0)]
+    verdict = appearance_verdict([request(0, 0)], snapshots, Rule(SINCE, WITHIN, True, True), [])
+    assert "whether 1 operation appeared" in verdict.measured
