@@ -101,3 +101,12 @@ def rich_console(stream: TextIO | None = None, width: int = TABLE_WIDTH) -> Cons
         markup=False,
         emoji=False,
     )
+
+
+def print_wrapped(console: Console, text: str, indent: int, style: str | None = None) -> None:
+    """Print text wrapped at spaces. A word that is wider than the console is not split."""
+    from planc_host.text_sanitizer import sanitize
+    from planc_host.text_wrapping import wrapped
+
+    for line in sanitize(text).splitlines() or [""]:
+        console.print(wrapped(line, console.width, indent), style=style, soft_wrap=True)

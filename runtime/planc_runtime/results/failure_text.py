@@ -7,14 +7,12 @@ from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 
 from planc_host.text_sanitizer import sanitize
-from planc_host.text_wrapping import wrapped
 from planc_runtime.history.verdict import Result
 from planc_runtime.history.witness import Witness
 from planc_runtime.interfaces.exchange import Exchange
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.interfaces.reply_class import in_plain_words
-from planc_runtime.results.story import Story, StoryFault
-from planc_runtime.results.story_builder import WITHOUT_SERVICE, story_of
+from planc_runtime.results.story import WITHOUT_SERVICE, Story, StoryFault
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.result_kinds import ResultKind
 
@@ -92,6 +90,9 @@ def stories_of(summary: ScenarioSummary) -> list[ReportedStory]:
     """Return one story for each violation, however many checks have seen it."""
     reported: list[ReportedStory] = []
     for rounds in by_statement(failures_of(summary)):
+        # A run that passes does not pay for this import.
+        from planc_runtime.results.story_builder import story_of
+
         first = rounds[0]
         # The faults and the errors of a scenario's other run are not stored.
         faults, errors = ([], []) if first.run else (summary.faults, summary.errors)
@@ -314,6 +315,8 @@ class _Page:
 
     def add(self, label: str, text: str, role: Role = "detail") -> None:
         """Add a text with a hanging indent. A command is never wrapped, so it can be copied."""
+        from planc_host.text_wrapping import wrapped
+
         indent = self.margin + " " * len(label)
         for place, part in enumerate(sanitize(text).split("\n")):
             line = (indent if place else self.margin + label) + part

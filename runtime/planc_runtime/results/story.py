@@ -7,6 +7,20 @@ from pydantic import Field
 from planc_runtime.history.witness import Witness
 from planc_runtime.interfaces.exchange import Exchange
 from planc_runtime.results.json_record import Record
+from planc_vocabulary.result_kinds import ResultKind
+
+EVIDENCE_LINES = 12
+"""The maximum number of lines of evidence in a story. The report has all of them."""
+WITHOUT_SERVICE = frozenset(
+    {
+        ResultKind.FLOWS_STOPPED,
+        ResultKind.KEY_NEVER_FOUND,
+        ResultKind.NOT_SERVING,
+        ResultKind.WORKLOAD_REJECTED,
+        ResultKind.WORKLOAD_UNANSWERED,
+    }
+)
+"""The results that an error of the load can explain, even a routine one such as a timeout."""
 
 
 class StoryFault(Record):

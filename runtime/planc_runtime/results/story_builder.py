@@ -18,22 +18,10 @@ from planc_runtime.history.witness import Witness
 from planc_runtime.interfaces.exchange import Exchange
 from planc_runtime.results import story_faults
 from planc_runtime.results.property_definitions import meaning
-from planc_runtime.results.story import Story
+from planc_runtime.results.story import EVIDENCE_LINES, WITHOUT_SERVICE, Story
 from planc_runtime.results.summary import ExpectationSummary, FaultSummary
 from planc_vocabulary.result_kinds import LOST, PERIOD, ResultKind
 
-EVIDENCE_LINES = 12
-"""The maximum number of lines of evidence in a story. The report has all of them."""
-WITHOUT_SERVICE = frozenset(
-    {
-        ResultKind.FLOWS_STOPPED,
-        ResultKind.KEY_NEVER_FOUND,
-        ResultKind.NOT_SERVING,
-        ResultKind.WORKLOAD_REJECTED,
-        ResultKind.WORKLOAD_UNANSWERED,
-    }
-)
-"""The results that an error of the load can explain, even a routine one such as a timeout."""
 _OUTCOMES = {"ok": "acknowledged", "fail": "refused", "unknown": "outcome unknown"}
 _ROLLBACKS = 3
 

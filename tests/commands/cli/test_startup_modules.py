@@ -28,10 +28,6 @@ def record(moment):
     os.write(records, json.dumps(row).encode() + b"\\n")
     profile.enable()
 
-def end_fork(status, end=os._exit):
-    record("lane")
-    end(status)
-
 def audit(event, arguments):
     if event == "os.scandir":
         listed.append(str(arguments[0]))
@@ -40,21 +36,15 @@ def audit(event, arguments):
 
 profile, listed = cProfile.Profile(builtins=False, subcalls=False), []
 path = os.path.join(os.path.dirname(__file__), "records")
-# A lane may open no such file, and a session renumbers its low descriptors.
+# A session renumbers its low descriptors.
 records = fcntl.fcntl(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND), fcntl.F_DUPFD, 200)
-os.register_at_fork(after_in_child=profile.clear)
-os._exit = end_fork
 atexit.register(record, "session" if "planc_runtime.forkserver" in sys.orig_argv else "command")
 sys.addaudithook(audit)
 profile.enable()
 """
-TWO_CPUS = """
-from planc_host.system_calls import resources
-resources.idle_cpus = lambda: 2
-"""
 MOST_OWN_MODULES = {"before the session": 19, "command": 228, "session": 678}
 """Import a new feature where it is used, instead of raising these."""
-MOST_OWN_CALLS = {"command": 33_000, "session": 790_000}
+MOST_OWN_CALLS = {"command": 17_000, "session": 180_000}
 """The calls of planc's functions. tests/benchmarks/edit_loop.py measures the time."""
 UNUSED = {"aiohttp", "coverage", "docker", "httpx", "hypothesis", "lark", "numpy", "yaml"}
 
@@ -67,17 +57,12 @@ def test_the_demo_imports_and_calls_only_what_it_needs(tmp_path: Path) -> None:
     assert main(["compile", str(demo / "plans")]) == 0
     (tmp_path / "sitecustomize.py").write_text(RECORDER)
     variables = {"PYTHONPATH": str(tmp_path), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
-    (tmp_path / "two_cpus.py").write_text(TWO_CPUS)
-    variables["PYTEST_ADDOPTS"] = "-p planc_runtime.pytest_plugin -p two_cpus"
+    variables["PYTEST_ADDOPTS"] = "-p planc_runtime.pytest_plugin"
     command = [sys.executable, "-m", "planc", "run"]
     subprocess.run(command, cwd=demo, env=os.environ | variables, check=True)
 
     rows = [*map(json.loads, (tmp_path / "records").read_text().splitlines())]
-    records = {each["moment"]: each for each in rows if each["moment"] != "lane"}
-    lanes, session = [each for each in rows if each["moment"] == "lane"], records["session"]
-    assert lanes
-    session["calls"] += sum(each["calls"] for each in lanes)
-    session["modules"] = {name for each in (session, *lanes) for name in each["modules"]}
+    records = {each["moment"]: each for each in rows}
     modules = {moment: record["modules"] for moment, record in records.items()}
     counts = {each: sum(n.startswith("planc") for n in names) for each, names in modules.items()}
     calls = {each: records[each]["calls"] for each in MOST_OWN_CALLS}

@@ -8,10 +8,9 @@ from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from planc.cli.console import rich_console, text_width
+from planc.cli.console import print_wrapped, rich_console, text_width
 from planc.cli.output.terms import explain_terms
 from planc.cli.output.verdicts import STYLE, seeds_by_cause, show_failure, show_verdict
-from planc.cli.output.wrapping import print_wrapped
 from planc.execution.runner.flake_rates import by_scenario
 from planc.execution.runner.result import RunProgress
 from planc_runtime.results.progress_messages import CheckFailed, ScenarioResult

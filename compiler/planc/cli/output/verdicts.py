@@ -7,7 +7,7 @@ from itertools import groupby
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from planc.cli.output.wrapping import print_wrapped
+from planc.cli.console import print_wrapped
 from planc.execution.runner.flake_rates import by_scenario, flake_rates
 from planc_host.system_calls.paths import relative_path
 from planc_host.text_sanitizer import sanitize

@@ -9,7 +9,7 @@ from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.engine.suites.junit import Report
 from planc_runtime.engine.suites.traffic import Traffic
 from planc_runtime.history.verdict import Result, Verdict
-from planc_runtime.results.story_builder import EVIDENCE_LINES
+from planc_runtime.results.story import EVIDENCE_LINES
 from planc_vocabulary.result_kinds import ResultKind
 
 COMMAND = ""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from planc_runtime.plan.excerpts import redacted
-from planc_runtime.results.story_builder import EVIDENCE_LINES
+from planc_runtime.results.story import EVIDENCE_LINES
 
 _MAX_LOG = 4 << 20
 
