@@ -58,7 +58,7 @@ _CUT_SECOND = _block("when count(dependencies) > 0", "wait 1ms", "cut connection
 VANISH_AFTER_EACH = AimedIncident(
     "vanish_after_each_write",
     "services, dependencies, patience",
-    "the same, however soon the save follows. The delay keeps it on its way until the reset",
+    "the same if the save outruns the crash. The delay keeps it on its way until the reset",
     _for_each_write(
         "write_held",
         "slow links services -> dependencies by 25ms",
