@@ -1,6 +1,7 @@
 """The core of the language, and the extension that each other keyword belongs to.
 
-The core is enough for the first pages of the manual and for the plans that `planc init` writes.
+The core has what a person needs to write a first plan for a replicated system, or for a service
+with a database. Words that mostly `planc init` writes belong to extensions.
 """
 
 from __future__ import annotations
@@ -15,13 +16,13 @@ def _words(text: str) -> frozenset[str]:
 
 
 CORE = _words("""
-    acknowledged agrees alias allow and appears as at auth build by call catches client
-    clients cluster command connect cookies crash depends each else env eventually every exactly
-    expect explore extend false flow for form from has header history if in is job json keys least
-    let library lose lost mix most no nodes none of ok on once or over pause plan plant port ports
-    python query rate reached ready restart returns run sandbox scenario service set setup start
-    steps stop stress tcp then think timeout together true unknown unsynced until use wait when with
-    within without workload write writes
+    acknowledged agrees all allow and any appears as at auth availability build by call catches
+    client clients cluster command connect cookies crash depends each else env eventually every
+    exactly expect explore extend fail false flow for form from has header history if in is json
+    keys least let library lose lost mix no nodes none not of on once or others over partition pause
+    plan plant port ports python query rate ready restart returns role run sandbox scenario service
+    setup start status stop tcp then think timeout together true unknown unsynced until use wait
+    when with within workload write writes
 """)
 
 
@@ -43,18 +44,17 @@ EXTENSIONS = (
     _extension(
         "scenario settings",
         "README",
-        "about cases covers mortal only owner seed severity simulator skip tags",
+        "about cases covers mortal only owner seed severity simulator skip stress tags without",
     ),
     _extension("known bugs", "README", "xfail"),
     _extension(
         "service settings",
         "services",
-        """args binary cwd file metrics mode module needs package param path replicas role status
-        user wheel""",
+        "args binary cwd file job metrics mode module needs package param path replicas user wheel",
     ),
     _extension("TLS", "services", "tls"),
     _extension("fault models", "services", "down tolerates"),
-    _extension("cluster settings", "clusters", "addresses after loss retransmit spare zone"),
+    _extension("cluster settings", "clusters", "addresses after alias loss retransmit set spare zone"),
     _extension("mocks", "clusters", "mock"),
     _extension("Kubernetes clusters", "clusters", "chart deployment manifests statefulset"),
     _extension(
@@ -72,17 +72,17 @@ EXTENSIONS = (
     _extension("upgrades", "statements", "back roll upgrade"),
     _extension("state machines", "statements", "initial machine state"),
     _extension("SQL schedules", "statements", "given play schedule showing"),
-    _extension("node faults", "faults", "all any child fault heal others resume send"),
+    _extension("node faults", "faults", "child fault heal resume send steps"),
     _extension(
         "network faults",
         "faults",
         """bridge connections corrupt cut drop duplicate flap isolate limit links mid move
-        partition refuse reorder reply request silently slow through to""",
+        refuse reorder reply request silently slow through to""",
     ),
     _extension(
         "disk and resource faults",
         "faults",
-        "bits cpu disk exhaust fail files fill flip fsync names throttle truncate",
+        "bits cpu disk exhaust files fill flip fsync names throttle truncate",
     ),
     _extension("clock faults", "faults", "drift jump skew"),
     _extension(
@@ -96,11 +96,11 @@ EXTENSIONS = (
         "faults",
         "equivocate hook inject into lie make messages replay silence undo",
     ),
-    _extension("expressions", "expressions", "contains join matches not peers"),
+    _extension("expressions", "expressions", "contains join matches peers"),
     _extension(
         "expectations",
         "expectations",
-        "case except ignoring illegal levels line log off refused schema some transition",
+        "case except ignoring illegal levels line log off reached refused schema some transition",
     ),
     _extension("windows", "expectations", "before between during faults outside"),
     _extension(
@@ -108,10 +108,10 @@ EXTENSIONS = (
         "measures",
         """baseline bytes delivery error growth increase lag max mean memory min open requests
         slower than time""",
-        *(name for name in MEASURES if " " not in name),
+        *(name for name in MEASURES if " " not in name and name not in CORE),
     ),
-    _extension("invariants across services", "cross-service", "nothing per"),
-    _extension("HTTP", "http", "body multipart"),
+    _extension("invariants across services", "cross-service", "most nothing per"),
+    _extension("HTTP", "http", "body multipart ok"),
     _extension("gRPC", "grpc", "grpc"),
     _extension("streams", "streams", "reconnect subscribers"),
     _extension("databases", "databases", "transaction"),

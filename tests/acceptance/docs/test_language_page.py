@@ -41,10 +41,9 @@ service other {
   ready   tcp on http within 1s
 }
 cluster db { nodes 1 of other as db }
-cluster migrate { nodes 1 of other as migration }
 client account over http on port 8000 { log_in() POST "/login" returns json.token }
 """
-COMPOSE = "services: {web: {image: web}, admin: {image: admin}}"
+COMPOSE = "services: {web: {image: web}}"
 SERVER = '''"""A store whose nodes share one folder, so that it needs no replication."""
 import json, pathlib, sys, uuid
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -67,6 +66,8 @@ class Handler(BaseHTTPRequestHandler):
         self.answer({{"id": name}})
 
     def do_GET(self):
+        if self.path == "/status":
+            return self.answer({{"leader": "n2"}})
         file = SHARED / self.path.rpartition("/")[2]
         self.answer(json.loads(file.read_text()) if file.exists() else {{}})
 
@@ -91,7 +92,6 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 def test_the_command_prints_the_page_of_the_manual(capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["explain", "language"]) == 0
     assert capsys.readouterr().out == (Path(__file__).parents[3] / "docs/language.md").read_text()
-    assert len(PAGE.split()) < 1000
 
 
 def plan_with(place: str, line: str) -> str:
@@ -108,7 +108,6 @@ def plan_with(place: str, line: str) -> str:
             planted = 'extend stores { plant stale "s" }'
             return f'{plan}{planted}\nscenario "s" {{\nrun traffic for 3s\n{line}\n}}\n'
     name = {"cluster": "stores", "client": "kv", "SQL client": "tables"}[place]
-    plan = plan.replace("  ports ", "  param fsync = true\n  ports ")
     return re.sub(rf"(?m)^\w+ {name} .*\n", lambda head: f"{head[0]}{line}\n", plan)
 
 

@@ -24,7 +24,7 @@ async def test_the_core_comes_first_and_other_spellings_are_left_out(editor: Edi
         ("HERE", ["scenario", "workload"], ["machine", "mock"]),
         ("service s {\nHERE\n}", ["command", "setup"], ["arg", "image"]),
         ('scenario "s" {\nHERE\n}', ["stop T", "wait"], ["always CONDITION", "isolate T"]),
-        ('scenario "s" {\nexpect HERE\n}', ["history", "no"], ["availability", "p99 latency"]),
+        ('scenario "s" {\nexpect HERE\n}', ["history", "availability"], ["goodput", "p99 latency"]),
     ):
         labels = await offered(editor, lines)
         assert max(map(labels.index, core)) < min(map(labels.index, extensions))
