@@ -4,7 +4,7 @@ from pathlib import Path
 
 from planc_vocabulary.recovery_exemptions import EXEMPTIONS, Checked
 
-PAGE = Path(__file__).parents[3] / "docs/reference/verdicts.md"
+PAGE = Path(__file__).parents[3] / "docs/reference/recovery.md"
 NAMES = {
     Checked.LOAD: "loads",
     Checked.TAGGED_LOAD: "tagged loads",

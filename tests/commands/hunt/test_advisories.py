@@ -358,8 +358,8 @@ def test_lint_knows_the_names(planc):
 
 
 def test_the_reference_lists_every_name():
-    page = (Path(__file__).parents[3] / "docs/reference/verdicts.md").read_text("utf-8")
-    section = page.split("\n### Advisories\n")[1].split("\n## ")[0]
+    page = (Path(__file__).parents[3] / "docs/reference/hunt-results.md").read_text("utf-8")
+    section = page.split("\n## Advisories\n")[1].split("\n## ")[0]
     assert re.findall(r"(?m)^\| `(.*?)`", section) == list(AdvisoryKind)
 
 
