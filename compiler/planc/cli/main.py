@@ -52,7 +52,7 @@ example:
 
 exit status:
   0  success
-  1  findings: errors in plans, failed scenarios or failed gates
+  1  problems: errors in plans, failed scenarios or failed gates
   2  the command could not run
   3  nothing failed, but a result was inconclusive (run, hunt, mutate --controls)
   4  every scenario was skipped (run, mutate --controls)

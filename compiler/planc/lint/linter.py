@@ -130,5 +130,5 @@ def _missing_reason(suppression: Suppression) -> Finding:
     return Finding(
         suppression.span,
         f"`allow {suppression.rule}` gives no reason",
-        help="explain to the next reader why the finding is acceptable",
+        help="explain to the next reader why the warning is acceptable",
     )

@@ -25,7 +25,7 @@ anything that a plan names. Warnings make the exit status 1, but notes do not.
 This page is an index. `planc explain RULE` prints why a rule exists, a plan that it reports, and
 the corrected plan.
 
-To accept a finding, add an `allow` with a reason to the scenario or to the top of the file. An
+To accept a warning, add an `allow` with a reason to the scenario or to the top of the file. An
 `allow` that suppresses nothing is itself reported.
 
     scenario "the vote that was cast twice" {
@@ -57,7 +57,7 @@ def check(plan):
         yield Finding(plan.file.tree.header.span, "this plan has no owner", help="add `owner`")
 ```
 
-A finding can carry a `fix`. `--fix` applies it, so it must keep the plan's meaning.
+A `Finding` can carry a `fix`. `--fix` applies it, so it must keep the plan's meaning.
 """
 
 

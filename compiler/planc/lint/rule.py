@@ -68,7 +68,7 @@ class Rule:
         bad, good = (indent(each, "    ") for each in (self.bad, self.good))
         text = f"{self.why}\n\nReported:\n\n{bad}\n\nNot reported:\n\n{good}\n"
         if self.scope != "allow":
-            text += f'\nTo accept a finding, write `allow {self.name} "reason"`.\n'
+            text += f'\nTo accept a warning, write `allow {self.name} "reason"`.\n'
         selected = "" if self.is_default else f" --select {self.name}"
         return text + (f"\n`planc lint{selected} --fix` fixes it.\n" if self.fixable else "")
 

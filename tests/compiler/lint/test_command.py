@@ -135,7 +135,7 @@ def test_fixing(project: Path, call: Call) -> None:
     path.chmod(0o640)
     status, out, _ = call("--fix", "--ignore", "unused-library")
 
-    assert out.startswith("3 findings fixed")
+    assert out.startswith("3 problems fixed")
     assert status == 0
     assert "patience" not in path.read_text()
     assert "registers" not in path.read_text()

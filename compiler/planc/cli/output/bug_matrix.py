@@ -35,7 +35,7 @@ def show(console: Console, matrix: Matrix) -> None:
     for remark in matrix.remarks:
         console.print(f"note: {remark}", style="bright_black", soft_wrap=True)
     for finding in matrix.findings:
-        console.print(f"finding: {finding}", style="bold red", soft_wrap=True)
+        console.print(f"problem: {finding}", style="bold red", soft_wrap=True)
     show_rows(console, matrix)
     if untried := matrix.untried:
         console.print(f"not tried, because their scenarios were skipped: {', '.join(untried)}")

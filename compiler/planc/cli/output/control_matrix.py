@@ -32,13 +32,13 @@ def show(console: Console, results: Results) -> None:
         _print(console, f"note: {note}", "bright_black")
     for scenario in results.scenarios:
         if scenario.finding:
-            _print(console, f"finding: {scenario.finding}", "bold red")
+            _print(console, f"problem: {scenario.finding}", "bold red")
             _print(console, f"  replay: {scenario.replay}")
         for pair in scenario.pairs:
             if pair.is_finding:
                 _show_finding(console, pair)
     if results.missed_gate:
-        _print(console, f"finding: {results.missed_gate}", "bold red")
+        _print(console, f"problem: {results.missed_gate}", "bold red")
     success_style = "yellow" if results.nothing_applied else "green"
     _print(console, results.totals, "bold red" if results.findings else success_style)
 
@@ -62,7 +62,7 @@ def _show_scenario(console: Console, scenario: ScenarioControls, width: int) -> 
 
 
 def _show_finding(console: Console, pair: Pair) -> None:
-    _print(console, f"finding: {pair.finding}", "bold red")
+    _print(console, f"problem: {pair.finding}", "bold red")
     _print(console, f"  measured: {pair.detail}")
     _print(console, f"  to strengthen it: {pair.advice}")
     if pair.replay:

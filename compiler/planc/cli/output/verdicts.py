@@ -195,7 +195,7 @@ def show_missed(bug: str, outcomes: Sequence[ScenarioResult]) -> None:
         verdicts.setdefault((each.plan, each.function), []).append(each)
     for runs in verdicts.values():
         if {each.verdict for each in runs} == {"passed"}:
-            print(f"finding: {runs[0].line}  `{runs[0].title}` claims to catch `{bug}`,")
+            print(f"problem: {runs[0].line}  `{runs[0].title}` claims to catch `{bug}`,")
             print("  and passes although it is planted, so it does not detect that bug")
 
 

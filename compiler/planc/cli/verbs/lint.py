@@ -104,7 +104,7 @@ def _show(linted: LintResult, files: int, output_format: str) -> None:
     diagnostics = Diagnostics([*linted.errors, *linted.found])
     plain = output_format == "full"
     if linted.fixed and plain:
-        print(f"{linted.fixed} finding{'' if linted.fixed == 1 else 's'} fixed")
+        print(f"{linted.fixed} problem{'' if linted.fixed == 1 else 's'} fixed")
     if diagnostics or output_format in DOCUMENT_FORMATS:
         text = render(
             diagnostics, linted.sources, output_format, color=colored(sys.stdout), verb="lint"

@@ -32,7 +32,7 @@ def write_matrix(
 
 def findings_and_notes(findings: Iterable[str], notes: Iterable[str]) -> Iterator[str]:
     """Yield the closing sections of matrix.md. The items must already be escaped."""
-    for title, items in (("Findings", findings), ("Notes", notes)):
+    for title, items in (("Problems", findings), ("Notes", notes)):
         if bullets := [f"- {item}" for item in items]:
             yield from ("", f"## {title}", *bullets)
 

@@ -52,7 +52,7 @@ def render() -> str:
 
 
 def _entry(code: Code) -> str:
-    return f'- <a id="{code.code.lower()}"></a>{code.code} `{code.name}`: {code.title}\n'
+    return f'- <a id="{code.code.lower()}"></a>{code.code} `{code.name}`\n'
 
 
 def main(folder: Path) -> None:
