@@ -1,4 +1,4 @@
-"""A service for private notes, with accounts. It does not use planc."""
+"""A service for private notes, with accounts. It does not use planc, and `like_note` has a race."""
 
 import hashlib
 import os
@@ -59,9 +59,16 @@ def log_in(account: Account) -> Row:
 
 @app.post("/notes", status_code=201)
 def create_note(note: Note, name: Annotated[str, Depends(owner)]) -> Row:
-    return one("insert into notes (owner, text) values (%s, %s) returning id", name, note.text)
+    query = "insert into notes (owner, text, likes) values (%s, %s, 0) returning id"
+    return one(query, name, note.text)
+
+
+@app.post("/notes/{number}/like")
+def like_note(number: int, name: Annotated[str, Depends(owner)]) -> Row:
+    note = one("select likes from notes where id = %s and owner = %s", number, name)
+    return one("update notes set likes = %s where id = %s returning id", note["likes"] + 1, number)
 
 
 @app.get("/notes/{number}")
 def read_note(number: int, name: Annotated[str, Depends(owner)]) -> Row:
-    return one("select id, text from notes where id = %s and owner = %s", number, name)
+    return one("select id, text, likes from notes where id = %s and owner = %s", number, name)
