@@ -54,7 +54,9 @@ EXTENSIONS = (
     ),
     _extension("TLS", "services", "tls"),
     _extension("fault models", "services", "down tolerates"),
-    _extension("cluster settings", "clusters", "addresses after alias loss retransmit set spare zone"),
+    _extension(
+        "cluster settings", "clusters", "addresses after alias loss retransmit set spare zone"
+    ),
     _extension("mocks", "clusters", "mock"),
     _extension("Kubernetes clusters", "clusters", "chart deployment manifests statefulset"),
     _extension(
