@@ -450,7 +450,8 @@ class FaultInjector:
         else:
             applying = apply_fault(fault, targets, self._topology, rng)
         nodes = _recorded_targets(fault, targets)
-        leaders = [e.display_name for e in nodes if not e.is_mock and e.role == "leader"]
+        leading = (each for each in nodes if not each.is_mock and each.role == "leader")
+        leaders = [e.display_name for e in leading if self._topology.nodes_of(e.cluster)[1:]]
         divide = division_of(fault, targets, self._topology, rng)
         is_of_pod = fault.kind in POD_FAULTS and isinstance(self._topology.world, ManagesPods)
         if is_of_pod or fault.kind == "crash_child":

@@ -24,6 +24,8 @@ _BRIEF = 48
 """The longest statement or result that is quoted for a check without a story of its own."""
 _MIN_REPEAT = 6
 """A shorter text may occur in another one by coincidence."""
+_ACCEPT = "accept"
+"""The label of the rows that users copy into a plan."""
 _SUFFIXES = {Result.INCONCLUSIVE: " [inconclusive]", Result.XFAILED: " [known bug]"}
 
 Role = Literal["heading", "detail", "command"]
@@ -135,6 +137,9 @@ def evidence_rows(story: Story) -> list[Row]:
         first, last = witness.span
         rows.append(Row("found", f"likewise for the others sent from {first:.3f} to {last:.3f} s"))
     rows += (Row("log", each) for each in story.logs)
+    if story.xfails:
+        rows.append(Row(_ACCEPT, "to make it a known bug, add to `explore together`:"))
+        rows += (Row(_ACCEPT, f"  {each}") for each in story.xfails)
     return _readable(rows)
 
 
@@ -310,7 +315,8 @@ class _Page:
     def rows(self, rows: Iterable[Row]) -> None:
         previous = ""
         for label, text in rows:
-            self.add(f"    {'' if label == previous else label + ':':<10}", text)
+            role: Role = "command" if label == _ACCEPT else "detail"
+            self.add(f"    {'' if label == previous else label + ':':<10}", text, role)
             previous = label
 
     def add(self, label: str, text: str, role: Role = "detail") -> None:
@@ -321,7 +327,8 @@ class _Page:
         for place, part in enumerate(sanitize(text).split("\n")):
             line = (indent if place else self.margin + label) + part
             if self.width is not None and role != "command":
-                line = wrapped(line, self.width, len(indent) + (0 if label else 4))
+                hanging = 4 if part.startswith(" ") or not label else 0
+                line = wrapped(line, self.width, len(indent) + hanging)
             self.lines += (Line(each, role) for each in sanitize(line).split("\n"))
 
 

@@ -54,6 +54,8 @@ class Story(Record):
     found: list[str] = Field(default_factory=list)
     logs: list[str] = Field(default_factory=list)
     notes: list[str] = Field(default_factory=list)
+    xfails: list[str] = Field(default_factory=list)
+    """The lines that would make a race a known bug."""
     replay: str = ""
     """The command that repeats this failure alone, if there is one."""
 

@@ -61,6 +61,8 @@ def _faults(
         return story_faults.touching(witness, faults)
     if period := period_of(failure):
         return story_faults.at_onset(faults, *period)
+    if failure.kind is ResultKind.UNEXPECTED_EXIT and failure.at is not None:
+        return story_faults.at_moment(faults, failure.at)
     return story_faults.preceding(faults, inf if failure.at is None else failure.at)
 
 
@@ -193,5 +195,6 @@ def _race(failure: ExpectationSummary) -> Story:
             if text
         ],
         found=failure.data["rows"],
+        xfails=failure.data.get("xfails", []),
         replay=failure.data["replay"],
     )

@@ -74,6 +74,11 @@ def at_onset(faults: Faults, start: float, end: float) -> list[FaultSummary]:
     return overlapping(faults, start, end)[:_SHOWN] or preceding(faults, end)
 
 
+def at_moment(faults: Faults, moment: float) -> list[FaultSummary]:
+    """Return the faults around an event whose time is known. The service survived earlier ones."""
+    return overlapping(faults, moment - _NEAR, moment)[-_SHOWN:] or preceding(faults, moment)
+
+
 def preceding(faults: Faults, moment: float) -> list[FaultSummary]:
     """Return the faults that are active at a time, and the last incident or faults before it."""
     earlier = [each for each in faults if each.start <= moment]

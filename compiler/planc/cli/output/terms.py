@@ -17,6 +17,9 @@ _MEANINGS = {
     "final read": "a read that planc adds after the load, to see what was kept",
     "trial": "one attempt of a search, such as one way to overlap two requests",
     "advisory": "a possible weakness, which does not fail the run",
+    "incident": "faults that are usual in production, such as a restart under load",
+    "schedule": "one run of a hunt, with the faults that it chose",
+    "failure point": "a write or message of a node, at which a hunt injects a fault",
     "neighbouring step": "a write or message of a node next to the one that the fault names",
 }
 _TERM = re.compile(rf"`[^`]*`|(?<![\w./-])({'|'.join(_MEANINGS)})s?\b(?![./-]\w)")

@@ -22,6 +22,7 @@ if TYPE_CHECKING:
 
 _VERDICT_WAIT = 3.0
 """The seconds for which a failed check waits for its scenario's verdict, which says more."""
+_TOGETHER = 1.0
 _MAX_ANNOUNCED = 3
 """The most checks that are announced for one scenario. One outage can fail dozens."""
 
@@ -49,6 +50,8 @@ class Transcript:
                 announced = self._announced[scenario.id]
                 if (check.line, check.text) in announced or len(announced) == _MAX_ANNOUNCED:
                     continue
+                # Checks that fail together mostly see one loss, which the verdict tells once.
+                scenario.failures[:] = [e for e in scenario.failures if e[0] - at > _TOGETHER]
                 announced[check.line, check.text] = check
                 heading = f"{scenario.line}  {scenario.title} (after {at - scenario.since:.0f} s)"
                 self._print(f"failing {heading}", 8, STYLE["failed"])

@@ -23,6 +23,7 @@ def main(arguments: Sequence[str]) -> int:
     # These imports take a noticeable part of a short time limit, so they must count towards it.
     from planc.cli.output.diagnostics import compile_plans
     from planc.cli.output.hunt_progress import HuntProgress
+    from planc.cli.output.terms import explain_terms
     from planc.commands.hunt.campaign import Hunt, HuntRequest, unused_seed
     from planc.commands.hunt.corpus import Corpus
     from planc.commands.hunt.exit_rule import exit_status
@@ -90,7 +91,8 @@ def main(arguments: Sequence[str]) -> int:
         unit = "h simulated" if result.stats.is_simulated else "h in scenarios"
         totals = f"{corpus.runs} runs, {corpus.simulated_seconds / 3600:.1f} {unit}"
         print(f"{plural(corpus.hunts, 'hunt')} in {display_path(options.corpus)}: {totals}")
-    print(*terminal_summary(result.stats, hunt.bases), sep="\n")
+    summary = list(terminal_summary(result.stats, hunt.bases))
+    print(*explain_terms(summary), *summary, sep="\n")
     if result.unresolved is not None:
         print(f"schedules that did not pass: {os.path.relpath(result.unresolved)}")
     if result.points is not None:

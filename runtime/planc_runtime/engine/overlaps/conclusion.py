@@ -84,8 +84,7 @@ class Conclusion:
     def _verdict(self, alarm: Alarm, known: KnownHarm | None) -> Verdict:
         telling = finding_text.side_by_side(alarm, is_whole=False)
         rows = list(finding_text.rows(alarm))
-        if known is None:
-            rows += ["to accept it, add to the block:", *(f"  {e}" for e in self._xfails(alarm))]
+        xfails = [] if known else list(self._xfails(alarm))
         data = {
             "calls": alarm.calls,
             "tables": alarm.tables,
@@ -93,11 +92,12 @@ class Conclusion:
             "side_by_side": finding_text.side_by_side(alarm, is_whole=True),
             "telling": telling,
             "rows": rows,
+            "xfails": xfails,
         }
         return Verdict(
             Result.FAILED,
             finding_text.headline(alarm),
-            evidence=[*finding_text.in_order(telling), *rows],
+            evidence=[*finding_text.in_order(telling), *rows, *xfails],
             data=data,
             kind=ResultKind.RACE,
             symptom=str(alarm.kind),

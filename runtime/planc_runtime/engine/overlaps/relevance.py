@@ -35,7 +35,8 @@ class Relevance:
 
     @property
     def random_columns(self) -> list[str]:
-        return sorted({f"{each.table}.{each.column}" for each in self._random if each.column})
+        places = (each for each in self._random if each.column and not self._omission(each))
+        return sorted({f"{each.table}.{each.column}" for each in places})
 
     def of(self, change: Change) -> Facts:
         facts: dict[Place, Hashable] = {}

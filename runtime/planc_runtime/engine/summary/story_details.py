@@ -97,7 +97,7 @@ class StoryDetails:
 
     def _end_of_log(self, exited: ExpectationSummary) -> list[str]:
         """Return the end of a log without old lines, and without a traceback's outer frames."""
-        heading, *lines = exited.evidence
+        lines = exited.evidence[1:]
         since, is_old = (exited.at or 0.0) - _RECENT, {}
         for log in (each for each in self.logs if each.node == exited.data[NODE]):
             with suppress(OSError):
@@ -106,7 +106,7 @@ class StoryDetails:
         lines = [each for each in lines if not is_old.get(each)]
         if lines and lines[-1].strip() in exited.measured:
             lines = lines[-_INNERMOST:]
-        return [heading, *lines] if lines else []
+        return [f"the log of {exited.data[NODE]} ends with:", *lines] if lines else []
 
     def _role_of(self, name: str | None) -> list[str]:
         """Without a fault, a read from a follower is the usual cause of an old value."""
