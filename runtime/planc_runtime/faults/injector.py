@@ -451,7 +451,8 @@ class FaultInjector:
             applying = apply_fault(fault, targets, self._topology, rng)
         nodes = _recorded_targets(fault, targets)
         leading = (each for each in nodes if not each.is_mock and each.role == "leader")
-        leaders = [e.display_name for e in leading if self._topology.nodes_of(e.cluster)[1:]]
+        clusters = [each.cluster for each in self._topology.nodes()]
+        leaders = [each.display_name for each in leading if clusters.count(each.cluster) > 1]
         divide = division_of(fault, targets, self._topology, rng)
         is_of_pod = fault.kind in POD_FAULTS and isinstance(self._topology.world, ManagesPods)
         if is_of_pod or fault.kind == "crash_child":
