@@ -6,6 +6,7 @@ from itertools import pairwise
 
 import pytest
 
+from planc_runtime.backends.sim.node import SimNode
 from planc_runtime.report.plain_text import describe
 
 from .conftest import Project, service
@@ -57,6 +58,21 @@ def test_a_fault_holds_a_node_down(project: Project, fault: str, at: str) -> Non
         "expect n1.running and n1.restarts == 0",
     )
     assert summary.verdict == "passed", summary.because
+
+
+def test_an_exit_that_overtakes_a_crash_is_held_down_too(project: Project, monkeypatch) -> None:
+    async def late_kill(node, kill=SimNode.kill):
+        monkeypatch.setattr(SimNode, "kill", kill)
+        await node.wait_exit()
+        return await kill(node)
+
+    monkeypatch.setattr(SimNode, "kill", late_kill)
+    summary = project.run(
+        service("app", "restart always", EXITS=1) + ONE, "crash n1 for 3s; expect n1.running"
+    )
+    assert summary.verdict == "passed", summary.because
+    assert "restart is cancelled" in summary.faults[0].proof
+    assert len(summary.exits) == 1
 
 
 @pytest.mark.parametrize("probed", [True, False], ids=["probed", "unprobed"])

@@ -217,7 +217,10 @@ class ClusterNode:
     @property
     def restarting(self) -> bool:
         """True if it has exited by itself, and its restart policy will start it again."""
-        if self.state is not NodeState.CRASHED or self.killed or self.held_down or self.external:
+        return not self.killed and self._has_exit_to_restart()
+
+    def _has_exit_to_restart(self) -> bool:
+        if self.state is not NodeState.CRASHED or self.held_down or self.external:
             return False
         return self.restarts.applies(self.service.restart, self.node.exit_status)
 
@@ -478,16 +481,19 @@ class ClusterNode:
     async def _end(self, end: Callable[[], Awaitable[Evidence]]) -> Evidence:
         """End the incarnation. The restart policy does not undo this."""
         await self.restarts.interrupt()
+        if not self.restarting:
+            was_killed, self.killed = self.killed, True
+            self._ends += 1
+            evidence = await end()
+            if evidence.hold is InjectionStatus.SKIPPED and not was_killed:
+                # It may have exited by itself while the signal was on its way.
+                self.killed = not self._has_exit_to_restart()
         if self.restarting:
             self._listener.before_start(self)
             self.killed = True
             evidence = installed(
                 f"{self.display_name} had exited, and its automatic restart is cancelled"
             )
-        else:
-            self.killed = True
-            self._ends += 1
-            evidence = await end()
         self.emit_state(evidence.proof)
         return evidence
 
