@@ -14,7 +14,7 @@ _TLS_FIXES = {
     "does not know the authority": "configure the server to trust {tls.ca}",
     "this version of TLS": "enable the version in the server, or remove it from the client's `tls`",
 }
-_LOGIN_FIX = "check the name and the password in the client's `auth call`"
+_LOGIN_FIX = "the account of the client's `auth call` is gone, or its name or password is wrong"
 
 
 def suggest_fix(message: str | None) -> str:

@@ -53,6 +53,8 @@ class ReportedStory:
 
     @property
     def heading(self) -> str:
+        if self.rounds[0].kind is ResultKind.KNOWN_SYMPTOM:
+            return f"{self.story.promise}  (again)"
         count = f"  ({len(self.rounds):,} times)" if self.rounds[1:] else ""
         return self.story.promise + _SUFFIXES.get(self.rounds[0].result, "") + count
 

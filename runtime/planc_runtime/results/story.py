@@ -60,8 +60,12 @@ class Story(Record):
     """The command that repeats this failure alone, if there is one."""
 
     def has_cause_of(self, other: Story) -> bool:
-        """Return whether both concern one operation, or are losses to the same faults."""
+        """Return whether both concern one operation, or the same faults did the same to both."""
         own, others = self.witness, other.witness
+        if own is None and others is None and self.faults and self.exchanges:
+            responses = [[each.response for each in story.exchanges] for story in (self, other)]
+            is_alike = (self.faults, self.measured) == (other.faults, other.measured)
+            return is_alike and responses[0] == responses[1]
         if own is None or others is None:
             return False
         if own.sent in others.affected or others.sent in own.affected:

@@ -24,6 +24,8 @@ from planc_vocabulary.result_kinds import LOST, PERIOD, ResultKind
 
 _OUTCOMES = {"ok": "acknowledged", "fail": "refused", "unknown": "outcome unknown"}
 _ROLLBACKS = 3
+_LONG = 80
+"""A line of evidence that repeats so many characters of the response adds nothing to it."""
 
 _Operation = Mapping[str, Any]
 
@@ -114,6 +116,10 @@ def _exchanges(failure: ExpectationSummary, errors: Sequence[Exchange]) -> list[
 def _evidence(failure: ExpectationSummary) -> list[str]:
     further = set(failure.further)
     lines = [line for at, line in enumerate(failure.evidence) if at not in further]
+    endings = tuple(e.response[-_LONG:] for e in failure.examples[:1] if len(e.response) > _LONG)
+    lines = [line for line in lines if not line.endswith(endings)]
+    if failure.result is Result.INCONCLUSIVE:
+        lines = list(dict.fromkeys(lines))
     if (omitted := len(lines) - EVIDENCE_LINES) > 1:
         lines = [*lines[:EVIDENCE_LINES], f"... {omitted:,} more lines are in the report"]
     return [line for line in lines if not failure.measured.endswith(line.strip())]

@@ -15,7 +15,7 @@ def describe_expected_exits(exits: Sequence[NodeExit], shown: str) -> Iterator[s
     """Yield one entry for the exits that have the same cause and symptom, with the last of them.
 
     An entry quotes the end of the log, unless `shown` or an earlier entry has those lines. An exit
-    that a restart policy covers is quoted only if it is the latest of all exits.
+    that a restart policy covers is quoted only if it is the latest, and has no last message.
     """
     groups = defaultdict(list)
     for each in exits:
@@ -24,7 +24,7 @@ def describe_expected_exits(exits: Sequence[NodeExit], shown: str) -> Iterator[s
     for group in groups.values():
         last, nodes = group[-1], ", ".join(dict.fromkeys(each.node for each in group))
         is_new = any(line not in shown for line in last.last)
-        is_quoted = is_new and (last is exits[-1] or not last.restarted)
+        is_quoted = is_new and (not last.restarted or (last is exits[-1] and not last.reason))
         count = f"{nodes} exited {len(group):,} times; the last: " if len(group) > 1 else ""
         text = f"{count}{last if is_quoted or not last.last else last.headline}"
         shown += text
