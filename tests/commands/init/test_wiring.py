@@ -117,6 +117,14 @@ def test_other_sources_name_the_variable(wired: Wire, files: dict[str, str], exp
     assert not any("no setting" in each for each in found.notes)
 
 
+def test_a_url_is_introduced_only_if_the_code_reads_no_configured_login(wired: Wire):
+    files = {".env.example": "DATABASE=shop\nDATABASE_USER=u", "db.js": "process.env.DATABASE_URL;"}
+    assert wired(files, "postgres").notes == ["to reach PostgreSQL, the plan sets DATABASE_URL"]
+
+    files["db.js"] += "process.env.DATABASE; process.env.DATABASE_USER"
+    assert lines(wired(files, "postgres")) == "DATABASE=app DATABASE_USER=u"
+
+
 def test_a_second_way_to_connect_stays_unset(wired: Wire):
     files = {".env.example": "DB_HOST=a", "db.js": "process.env.DATABASE_URL; process.env.DB_PORT"}
     assert lines(wired(files, "postgres")) == "DB_HOST=postgres.test DB_PORT=5432"

@@ -98,7 +98,9 @@ def init_service(folder: Path, options: StartOptions, given: Namespace) -> int:
     if project.plan.gaps and (more := _other_options(root, options)):
         print(f"note: {more}")
     is_default = project.config.backend == BACKEND
-    suggest_runs(folder, "" if is_default else f" {shlex.quote(project.plan_path)} --on {BACKEND}")
+    suggest_runs(
+        folder, project, "" if is_default else f" {shlex.quote(project.plan_path)} --on {BACKEND}"
+    )
     return FINDINGS if project.has_broken_lines else CLEAN
 
 

@@ -80,7 +80,7 @@ def init_stack(folder: Path, compose_files: Sequence[str], again: str, given: Na
     for remedy in remedies:
         print(f"before the first run: {remedy}")
     on = "" if project.config.backend == "docker" else " --on docker"
-    suggest_runs(folder, on + f" {engine_options.OPT_IN}" * given.allow_remote_engine)
+    suggest_runs(folder, project, on + f" {engine_options.OPT_IN}" * given.allow_remote_engine)
     if offer:
         print(f"\n{offer}; to test your service without containers:")
         print(f"  {command_route.command_line(folder, proposal, given)}")

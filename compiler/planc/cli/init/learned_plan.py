@@ -11,7 +11,7 @@ from planc.cli.init.new_files import advise_on_gitignore, next_steps, write_all
 from planc.cli.init.secret_notices import keep_secrets
 from planc.commands.init.printable_text import printable
 from planc.commands.init.printing.plan_files import PlanFiles
-from planc.commands.init.printing.plan_summary import plan_notes, summary_lines
+from planc.commands.init.printing.plan_summary import is_unlearned, plan_notes, summary_lines
 from planc.commands.init.project_files import StackProject
 from planc.errors import UsageError
 
@@ -47,7 +47,15 @@ def _rewrite(path: Path, text: str) -> None:
         ) from error
 
 
-def suggest_runs(folder: Path, options: str) -> None:
+def _checks_nothing(project: StackProject) -> bool:
+    is_new = project.plan_path in project.files
+    return is_new and project.plan is not None and is_unlearned(project.plan)
+
+
+def suggest_runs(folder: Path, project: StackProject, options: str) -> None:
+    if _checks_nothing(project):
+        print("\nthe plan checks no write, so a run of it cannot pass")
+        return
     next_steps(
         folder,
         {
@@ -71,6 +79,7 @@ def describe(folder: Path, project: StackProject) -> None:
     keep_secrets(Path(os.path.abspath(folder)), project)
     for line in project.report:
         print(printable(line))
-    if names := [str(folder / each) for each in (*project.files, *project.replaced)]:
+    names = [str(folder / each) for each in (*project.files, *project.replaced)]
+    if names and not _checks_nothing(project):
         generated = folder / project.config.generated
         print(f"commit {', '.join(names)}, and after the first run {generated}/")

@@ -57,6 +57,8 @@ class AccountFinder:
         )
         is_return = is_known and step.method == "POST" and len(passwords) == 1
         is_return &= not (has_new_text and step.session in script.logins)
+        carried = (e.recorded for one in script.steps if one.carries_login for e in one.body_slots)
+        is_return |= len(passwords) == 1 and not is_inside and not passwords.isdisjoint(carried)
         if LOGIN.search(step.label) or (first.index in script.logins if first else is_return):
             script.logins.add(step.index)
         elif not passwords or (is_inside and not first and not (is_reused and has_new_text)):

@@ -109,9 +109,10 @@ def _signs(step: Step, bodies: Sequence[Any], place: Place) -> Iterator[State]:
     records = [_fields(each) for each in bodies]
     columns = {key: [each.get(key) for each in records] for key in records[0]}
     columns = {key: values for key, values in columns.items() if None not in values}
-    is_record = any(
-        isinstance(e, str) and re.search(r"\D\d{7}(?![\w.+-])", e) for e in records[0].values()
-    )
+    # An envelope may quote the record inside it, as in a message.
+    is_envelope = not (place or any(ID.fullmatch(str(e)) for e in columns if e != "code"))
+    is_envelope &= any(map(_has_own_text, records[0].values()))
+    is_record = _has_own_text(bodies[0]) and not is_envelope
     if not (place or is_record):
         # A failure repeats a field of the request too, such as the `id` of JSON-RPC.
         columns = {key: values for key, values in columns.items() if key not in _fields(step.body)}
@@ -136,6 +137,11 @@ def _signs(step: Step, bodies: Sequence[Any], place: Place) -> Iterator[State]:
         # An empty message beside a code adds nothing to it.
         others = [e for e in columns if e not in codes and not (codes and same.get(e) == "")]
         yield from (State((*place, each), None) for each in (varying or others)[:1])
+
+
+def _has_own_text(body: Any) -> bool:
+    texts = (each for each in _fields(body).values() if isinstance(each, str))
+    return any(re.search(r"\D\d{7}(?![\w.+-])", each) for each in texts)
 
 
 def _phrase(script: Script, pages: Sequence[Page]) -> str:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from base64 import b64decode, b64encode
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from typing import Any
@@ -57,7 +57,7 @@ from planc.commands.init.learning.steps import (
     slots_of,
 )
 from planc.commands.init.recording.exchanges import GRPC, Exchange, SentRequest, header
-from planc.commands.init.recording.survey.request_templates import EFFORT, INTEGER, leaves
+from planc.commands.init.recording.survey.request_templates import EFFORT, INTEGER, LOGIN, leaves
 from planc.commands.init.recording.traffic_filter import is_write
 from planc_runtime.clients.http_encoder import request_target
 from planc_runtime.interfaces.percent_encoding import ANYWHERE, percent_encode
@@ -83,19 +83,33 @@ def script_of(
     notes: list[str],
     credentials: Credentials,
     shared: Lesson | None = None,
+    carriers: Collection[str] = (),
 ) -> Script:
-    """With the lesson of the `shared` session, each flow gets users of its own."""
+    """With the lesson of the `shared` session, each flow gets users of its own.
+
+    `carriers` are the paths at which a user and a password only authorize a request.
+    """
     usable = [
         e for e in exchanges if 200 <= e.answer.status < 400 and e.answer.status not in _REPEATED
     ]
     notes += _refused_writes(exchanges, usable)
     if usable[_MAX_STEPS:]:
         notes.append(f"only the first {_MAX_STEPS} of {len(usable)} recorded requests are used")
-    binder = _Binder(usable := usable[:_MAX_STEPS], credentials)
+    binder = _Binder(usable := usable[:_MAX_STEPS], credentials, carriers)
     for each in usable:
         if not binder.add(each):
             notes.append(f"{_label(each)} is left out, because its body is too large")
     return binder.finish(shared)
+
+
+def login_carriers(exchanges: Sequence[Exchange]) -> set[str]:
+    """Return the paths of the requests that share a user and a password, and get no session."""
+    found: dict[object, list[str]] = {}
+    for each in exchanges:
+        page, login = Page(each.answer), _login(each.request)
+        if login and page.is_ok and not (page.cookies or page.tokens()):
+            found.setdefault(login, []).append(_label(each))
+    return {e for labels in found.values() if labels[1:] for e in labels if not LOGIN.search(e)}
 
 
 def _label(exchange: Exchange) -> str:
@@ -112,13 +126,19 @@ def _refused_writes(exchanges: Sequence[Exchange], usable: Sequence[Exchange]) -
 
 
 class _Binder:
-    def __init__(self, exchanges: Sequence[Exchange], credentials: Credentials) -> None:
+    def __init__(
+        self, exchanges: Sequence[Exchange], credentials: Credentials, carriers: Collection[str]
+    ) -> None:
         self._script, self._earlier = Script(), EarlierSteps()
         self._set_cookies = {k: v for e in exchanges for k, v in Page(e.answer).cookies.items()}
         cookies = [value for each in exchanges for _, value in _cookies(each.request)]
         self._credentials = credentials
         credentials.cookies.update(cookies, self._set_cookies.values())
-        self._passwords = [(_passwords(each.request), each) for each in exchanges]
+        self._carriers = carriers
+        self._passwords = [
+            (set() if _label(each) in carriers else _passwords(each.request), each)
+            for each in exchanges
+        ]
         self._headers = Counter(pair for each in exchanges for pair in each.request.headers)
         logins = (_basic_login(value) for name, value in self._headers if name == "authorization")
         self._basic_passwords = {password for _, password in logins}
@@ -157,6 +177,10 @@ class _Binder:
         step.headers = dict(self._header_slots(request, step))
         step.differences = [*filter(None, [body.difference]), *_differences(request)]
         script.steps.append(step)
+        if _label(exchange) in self._carriers:
+            step.carries_login = True
+            for slot in (e for e in step.body_slots if (e.name, e.recorded) in _login(request)):
+                slot.options = [self._as_recorded(slot.name, slot.recorded)]
         self._settle_texts(step)
         is_reused = bool(passwords) and self._is_reused(exchange, passwords)
         self._accounts.add(step, _cookies(request), passwords, is_reused=is_reused)
@@ -377,7 +401,12 @@ class _Binder:
         """Keep the texts that a change leaves as they were. Without a text, vary a number."""
         needed = (self._script.steps[each] for each in self._script.closure(step.needs))
         same = [each for each in needed if each.noun == step.noun]
+        typed = [each for each in step.body_slots if isinstance(each.options[0], Unique)]
         earlier = {slot for each in same for slot in each.slots}
+        if step.action and len(typed) == 1:
+            # The only text of an action may be the key that another action has chosen.
+            others = (e for e in self._script.steps if e.action not in ("", step.action))
+            earlier |= {slot for each in others for slot in each.body_slots}
         for slot in step.body_slots:
             for each in slot.options:
                 if isinstance(each, Repeat) and each.slot in earlier:
@@ -405,6 +434,9 @@ class _Binder:
             if name == "accept":
                 if (first := value.partition(",")[0].strip()) not in ("*/*", "text/html"):
                     yield name, [first]
+            elif name == "host" and value.endswith(site := f".{step.door.host}"):
+                tenant = self._field("subdomain", value.removesuffix(site), is_typed=False)
+                yield name, [tenant, site]
             elif name == "x-requested-with":
                 yield name, [value]
             elif name == "authorization":
@@ -487,11 +519,24 @@ def _operation(exchange: Exchange) -> object:
     ]
 
 
+def _login(request: SentRequest) -> tuple[tuple[str, str], ...]:
+    """Return the fields with the first user and the first password of a body, if it has both."""
+    fields = _texts(request)
+    passwords = [each for each in fields if PASSWORD.search(each[0])]
+    users = [each for each in fields if USER.search(each[0]) and each not in passwords]
+    users.sort(key=lambda each: "user" not in each[0].lower())
+    return (users[0], passwords[0]) if users and passwords else ()
+
+
 def _passwords(request: SentRequest) -> set[str]:
+    return {value for name, value in _texts(request) if PASSWORD.search(name)}
+
+
+def _texts(request: SentRequest) -> list[tuple[str, str]]:
     fields: list[Embedded] = []
     for place, value in leaves((decoded(request) or (None, None))[1]):
         if isinstance(value, str) and value:
             name = str(place[-1]) if place else ""
             pieces = split_document(value, name, is_body=not place)
             fields += [Embedded(name, value), *(e for e in pieces if isinstance(e, Embedded))]
-    return {value for name, value, _ in fields if isinstance(value, str) and PASSWORD.search(name)}
+    return [(name, value) for name, value, _ in fields if isinstance(value, str)]

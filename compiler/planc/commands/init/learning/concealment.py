@@ -12,7 +12,7 @@ from urllib.parse import unquote
 from planc.commands.init.learning.bodies import MADE_UP_BYTES
 from planc.commands.init.learning.credentials import LONG, Credentials, occurs_in
 from planc.commands.init.learning.made_up_values import MadeUpValues
-from planc.commands.init.learning.nouns import path_noun
+from planc.commands.init.learning.nouns import MadeUpPart, path_noun
 from planc.commands.init.learning.replay import numbered
 from planc.commands.init.learning.shapes import is_plain, is_trivial
 from planc.commands.init.learning.steps import (
@@ -100,7 +100,7 @@ class Concealment:
             for at, part in enumerate(path):
                 if isinstance(part, str) and (slot := _slot_for(part)).recorded in names:
                     step.recorded_path = step.recorded_path or path
-                    step.path[at] = slot.spelled(self.like(slot.recorded))
+                    step.path[at] = MadeUpPart(slot.spelled(self.like(slot.recorded)))
         self._forget_in_paths(names)
 
     def make_secret(self, slot: Slot, *, is_refused: bool = False) -> None:

@@ -155,6 +155,8 @@ class Fitter:
 
     def _changes_account(self, step: Step) -> bool:
         script = self._script
+        if step.carries_login:
+            return False
         if any(each.origin in script.account_credentials for each in step.body_slots):
             return True
         # With another address or name, the user could no longer log in.
@@ -252,6 +254,9 @@ class Fitter:
             for slot, option in fixed:
                 is_tried = len(fixed) == 1 and replayer.denials == denials
                 self._vary_again(step, slot, [] if is_tried else [option], attempt)
+            kept = [each for each in typed if not isinstance(each.origin, Unique)]
+            if kept and all(each.is_choice for each in kept):
+                replayer.denials = denials  # The denial of a word leads to no lockout.
             for slot in ids:
                 self._prefer_new_id(slot, attempt)
             if self._effects and step.answer.status != 202 and step.index not in script.logins:
@@ -391,6 +396,10 @@ class Fitter:
                 if (refusal := attempt()) is None:
                     undo.pop_all()
                     return
+            if refusal.reveals(slot):
+                for each in self._script.slots:
+                    each.is_choice |= (each.name, each.recorded) == (slot.name, slot.recorded)
+                return
             if _is_locked(refusal):
                 if self._concealment and slot.origin == Fixed(slot.recorded):
                     self._concealment.make_secret(slot, is_refused=True)
@@ -559,7 +568,7 @@ def _keep_first(variants: Iterable[Sequence[_Change]], works: Callable[[], objec
 
 def _passwords(step: Step) -> list[Credential]:
     origins = (each.origin for each in step.body_slots if PASSWORD.search(each.name))
-    return [each for each in origins if isinstance(each, Credential)]
+    return [each for each in origins if isinstance(each, Credential) and not step.carries_login]
 
 
 def _is_disruptive(step: Step) -> bool:

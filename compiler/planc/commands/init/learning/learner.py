@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from functools import partial
 
-from planc.commands.init.learning.binding import script_of
+from planc.commands.init.learning.binding import login_carriers, script_of
 from planc.commands.init.learning.concealment import Concealment
 from planc.commands.init.learning.credentials import Credentials, occurs_in
 from planc.commands.init.learning.effects import Effects
@@ -87,10 +87,11 @@ class Learner:
         self._left_out: dict[int, str] = {}
 
         def fitted(
-            notes: list[str], *, is_own: bool
+            notes: list[str], *, is_own: bool, carriers: Collection[str] = ()
         ) -> tuple[Replayer, Fitter, Concealment | None]:
             credentials = Credentials(variables)
-            script = script_of(exchanges, notes, credentials, shared.lesson if shared else None)
+            known = shared.lesson if shared else None
+            script = script_of(exchanges, notes, credentials, known, carriers)
             replayer = Replayer(script, send)
             concealment = None if is_guessed else Concealment(replayer.script, credentials)
             effects = Effects(replayer, stores) if stores and not is_guessed else None
@@ -110,8 +111,10 @@ class Learner:
         has_failed = (is_own and not self._fitter.writes) or (
             is_renamed and self._fitter.was_denied
         )
-        if has_failed and not shared:
-            replayer, fitter, concealment = fitted([], is_own=False)
+        # If no made-up account was accepted, what looked like a sign-up may be an ordinary write.
+        carriers = () if is_own else login_carriers(exchanges)
+        if (has_failed or carriers) and not shared:
+            replayer, fitter, concealment = fitted([], is_own=False, carriers=carriers)
             if len(fitter.writes) > len(self._fitter.writes):
                 self._replayer, self._fitter, self._concealment = replayer, fitter, concealment
         self._script = self._replayer.script
@@ -173,17 +176,17 @@ class Learner:
 
     def prepare(self, stores: SystemStores, *, has_worker: bool) -> None:
         self._stores, self._has_worker = stores, has_worker
-        if self.lesson.is_recorded and not self._shared:
-            self._find_writing_links()
+        if self._concealment and not self._shared:
+            self._find_writing_links(self._concealment)
         self._trials = WriteTrials(
             self._replayer, self._fitter.writes, stores, has_worker=has_worker
         )
         self._trials.prepare()
 
-    def _find_writing_links(self) -> None:
+    def _find_writing_links(self, concealment: Concealment) -> None:
         self._stores.snapshot(self._replayer.used)  # The first write may have created the database.
         links = WritingLinks(
-            self._replayer, Effects(self._replayer, self._stores), self._fitter.writes
+            self._replayer, Effects(self._replayer, self._stores), concealment, self._fitter.writes
         )
         for step in links.find():
             self._fitter.fit_link(step)

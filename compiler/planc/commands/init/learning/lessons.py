@@ -98,6 +98,8 @@ class Write:
     listing: Listing | None = None
     reaches: frozenset[str] = frozenset()
     """The services that received packets when it was sent."""
+    blind_reads: list[Step] = field(default_factory=list)
+    """The reads that show it, but cannot show that an unacknowledged one is absent."""
     failed: dict[str, str] = field(default_factory=dict)
     """The claims of the checks that failed without faults, each with what was measured."""
 

@@ -28,6 +28,10 @@ VERBS = {
 _ID_SUFFIX = re.compile(r"_?(id|pk|uuid|key|slug)s?$")
 
 
+class MadeUpPart(str):
+    """A part of a path that replaces a user's value, and so is no word of the application."""
+
+
 def snake_case(text: str) -> str:
     words = re.sub(r"([a-z0-9])([A-Z])", r"\1_\2", text).lower()
     return "_".join(re.findall("[a-z][a-z0-9]*", words))
@@ -46,7 +50,7 @@ def field_noun(name: str) -> str:
 
 def path_words(segments: Sequence[object]) -> list[str]:
     """Return the words of a path, without values, versions and file extensions."""
-    names = (each.partition(".")[0] for each in segments if isinstance(each, str))
+    names = (each.partition(".")[0] for each in segments if type(each) is str)
     words = (snake_case(each) for each in names if is_plain(each.partition("?")[0]))
     return [each for each in words if each and not re.fullmatch(r"api|id|v\d+", each)]
 

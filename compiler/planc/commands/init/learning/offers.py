@@ -40,10 +40,11 @@ _MAX_DISTANCE, _LABEL_DISTANCE = 3000, 60
 _MAX_OCCURRENCES = 20
 _TOKEN = 10
 """The least length of a value that needs no other evidence than its presence in a page."""
-_CONTEXT = re.compile(r"""(/[\w-]+/|[\w-]+["']?\s*[=:(]\s*["']?|["']/)$""")
+_CONTEXT = re.compile(r"""(/[\w-]+/|"\w+":\s*"?|[\w-]+["']?\s*[=:(]\s*["']?|["']/)$""")
 _NAMED_VALUE = re.compile(r"""name=["']?([\w\[\]-]+)["']? value=["']?$""")
 _ASSIGNMENT = re.compile(r"""([=:(]\s*|[=:(,\[]\s*["'`])$""")
 _TOKEN_GROUP = r"([\w.~+/=:|$!*@-]+)"
+_IN_VALUE = """[^"'<>&]*"""
 _ACTION = re.compile(r"""(?i)<form\b[^>]*?\s(action=["']?[^\s"'>?]*.)""")
 _FORM_NAME = re.compile(r"""(?i)\s((?:id|name|class)=["'][^"'>]+.)""")
 _SUFFIX = re.compile(r"/[a-z_]+(?![\w-])")
@@ -197,10 +198,10 @@ class Page:
             return
         if self.json is not None:
             found_in = list(self._json_offers(value, anchors)) or list(self._own_link(value, lead))
-            yield from found_in or self._token_offers(value)
+            yield from found_in or self._token_offers(value, anchors)
         elif self.text:
             yield from self._field_offers(value, name)
-            yield from self._token_offers(value)
+            yield from self._token_offers(value, anchors)
             links = list(self._text_offers(value, anchors, lead)) if lead else []
             yield from (replace(each, is_certain=True) for each in links)
             others = () if links else self._text_offers(value, anchors, field=name)
@@ -232,7 +233,7 @@ class Page:
                     field, each, frozenset({field_noun(each)} if ID.fullmatch(each) else ())
                 )
 
-    def _token_offers(self, value: str) -> Iterator[Offer]:
+    def _token_offers(self, value: str, anchors: Sequence[Anchor]) -> Iterator[Offer]:
         """Yield the shortest pattern that finds a long value in a script or an attribute.
 
         The page is always decoded, because the next token may need escapes that this one does not.
@@ -246,7 +247,8 @@ class Page:
             for start in () if window.endswith("/") else reversed(starts):
                 source = TextPart(_loose(window[start:]) + _TOKEN_GROUP, is_escaped=True)
                 if _ASSIGNMENT.search(window) and self.read(source, {}) == value:
-                    yield Offer(source, "", depth=11)
+                    own = _after_text(source, anchors)
+                    yield Offer(own or source, "", depth=8 if own else 11)
                     return
 
     @cached_property
@@ -302,6 +304,9 @@ class Page:
             # A link is known from before an update, but a box may be in this list alone.
             for anchor in (each for each in anchors if box or not each.is_update):
                 for distance, source in self._anchored(at, before, pattern, anchor):
+                    # Each link of a row may have a token of its own.
+                    if len(value) >= _TOKEN and not self._finds(source, anchor, value):
+                        continue
                     is_label = "value" in before and distance < _LABEL_DISTANCE
                     is_label |= box is not None and box[1] == field
                     offer = Offer(source, name, frozenset({noun, anchor.noun}), True, 9, is_label)
@@ -310,6 +315,10 @@ class Page:
         latest = max((anchor for _, anchor, _ in found), key=lambda e: e.step, default=None)
         found.sort(key=lambda e: (not e[2].is_certain, e[1].noun != (latest and latest.noun), e[0]))
         yield from (replace(e[2], depth=9 + at) for at, e in enumerate(found[:2]))
+
+    def _finds(self, source: TextPart, anchor: Anchor, value: str) -> bool:
+        pattern = source.pattern.replace(NUMBER, re.escape(anchor.text))
+        return self.read(replace(source, pattern=pattern), {}) in (value, None)
 
     def _anchored(
         self, at: int, before: str, pattern: str, anchor: Anchor
@@ -331,6 +340,17 @@ class Page:
         else:
             whole = f"(?s){pattern}(?:(?!{_escaped(before)}).){{0,{limit}}}?{NUMBER}"
         yield distance, TextPart(whole, anchor.step, is_last)
+
+
+def _after_text(source: TextPart, anchors: Sequence[Anchor]) -> TextPart | None:
+    """If a pattern has a typed text as a whole value, return the one for the text of a replay."""
+    for anchor in reversed(anchors):
+        whole = rf"""(?<![^="'>]){re.escape(_loose(anchor.text))}(?=["'<&])"""
+        if found := re.search(whole, source.pattern):
+            before, after = source.pattern[: found.start()], source.pattern[found.end() :]
+            pattern = f"{before and before + _IN_VALUE}{NUMBER}{_IN_VALUE}{after}"
+            return replace(source, pattern=pattern, anchor=anchor.step)
+    return None
 
 
 def _occurrences(value: str, text: str) -> list[int]:

@@ -24,6 +24,12 @@ _NO_VERDICT = (0, 401, 429, 502, 503, 504)
 """Statuses that say nothing about a record. A 401 would also make the client log in again."""
 
 
+def may_lose_session(script: Script, read: Step) -> bool:
+    """The session of a flow's own user may end early. Only a token that no login renews lasts."""
+    has_session = read.session is not None or bool(script.logins and script.author(read))
+    return script.has_own_accounts and has_session
+
+
 def keyed_reads(script: Script, write: Step) -> list[Step]:
     """Return the recorded reads that name a record of a write's flow, with the likeliest first."""
     flow = {*script.prerequisites(write), write.index}
@@ -31,10 +37,7 @@ def keyed_reads(script: Script, write: Step) -> list[Step]:
     for step in (e for e in script.steps if e.is_read and e.door == write.door):
         needs = set(script.prerequisites(step))
         has_key = any(not script.steps[each].is_read for each in needs)
-        # The session of a flow's own user may be lost before the final checks. Only a token
-        # that no login renews has to last.
-        may_be_lost = step.session is not None or (script.logins and script.author(step))
-        has_key &= not (script.has_own_accounts and may_be_lost)
+        has_key &= not may_lose_session(script, step)
         if has_key and needs <= flow and not DISRUPTIVE.search(step.route):
             found.setdefault((step.label, step.graphql, *(e.origin for e in step.slots)), step)
     own, noun = {write.index, script.subject(write)}, write.noun
@@ -56,6 +59,8 @@ class ReadTrial:
     """The replays so far."""
     before: list[Page] = field(default_factory=list)
     early: list[Page] = field(default_factory=list)
+    hides_absence: bool = False
+    """Whether a record that was never written gets a response like that of an outage."""
 
     def _as_check(self, visit: Visit) -> Page:
         """Read a replay's record with the cookies of another replay.
@@ -98,6 +103,7 @@ class ReadTrial:
         is_stale = was_shown and all(shown(after, subject)) and self._replaces()
         is_own = all(own) or (subject is not None and any(own)) or is_stale
         number, unwritten = self._unwritten(visits[0])
+        self.hides_absence = unwritten.status in _NO_VERDICT
         # A search page shows any text that it is asked for.
         if is_own and not _shows(unwritten, number):
             late = self._late_states(visits, after)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from dataclasses import replace
 
 from planc.commands.init.learning.steps import (
@@ -46,7 +47,7 @@ def fold_repetitions(script: Script) -> None:
         elif script.has_own_accounts and step.index in script.sign_ups | script.logins:
             continue
         first = (pages if step.is_read else firsts).setdefault(signature, step)
-        if fields := _other_fields(step, first, names_record=bool(writes)):
+        if fields := _other_fields(step, first, writes):
             first = firsts.setdefault((signature, fields), step)
         if first is not step:
             script.repeats.add(step.index)
@@ -61,12 +62,17 @@ def fold_repetitions(script: Script) -> None:
     script.sign_ups -= script.repeats
 
 
-def _other_fields(step: Step, first: Step, *, names_record: bool) -> tuple[object, ...]:
+def _other_fields(step: Step, first: Step, needed: Collection[int]) -> tuple[object, ...]:
     """Return the fields for which a form is used again, as to close a task after renaming it."""
     if step.is_read:
         return ()
     pairs = list(zip(leaves(step.body), (each for _, each in leaves(first.body)), strict=True))
     changed = [(at, new, old) for (at, new), old in pairs if _recorded(new) != _recorded(old)]
+    names_record = bool(needed)
+    # One form may create a record without an id, and change it with one.
+    ids = tuple(at for at, new, old in changed if _is_given(new) and _is_constant(old))
+    if ids and first.index in needed:
+        return ids
     if typed := [(at, old) for at, new, old in changed if _is_typed(new)]:
         is_other = all(
             _recorded(old) == "" or (names_record and not _is_typed(old)) for _, old in typed
@@ -85,6 +91,10 @@ def _recorded(value: object) -> object:
 
 def _is_typed(value: object) -> bool:
     return any(isinstance(each.options[0], Unique) for each in slots_of([value]))
+
+
+def _is_given(value: object) -> bool:
+    return isinstance(value, Slot) and isinstance(value.origin, Given)
 
 
 def _is_constant(value: object) -> bool:

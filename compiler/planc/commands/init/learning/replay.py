@@ -10,12 +10,13 @@ from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from typing import Any
-from urllib.parse import quote
+from urllib.parse import quote, urlsplit
 
 from planc.commands.init.learning.acknowledgements import is_accepted, new_texts
 from planc.commands.init.learning.bodies import CONTENT_TYPES
 from planc.commands.init.learning.credentials import MADE_UP, pattern_of
 from planc.commands.init.learning.long_lists import list_queries
+from planc.commands.init.learning.nouns import USER
 from planc.commands.init.learning.offers import Page
 from planc.commands.init.learning.shapes import is_trivial
 from planc.commands.init.learning.steps import (
@@ -42,6 +43,7 @@ from planc.commands.init.recording.survey.request_templates import (
     INTEGER,
     LOGIN,
     NUMBER,
+    leaves,
 )
 from planc_runtime.clients.http_cookies import CookieJar
 from planc_runtime.clients.http_encoder import body_of
@@ -114,6 +116,15 @@ class Refusal:
         place = self.step.route_of(self.page.location)
         return self.page.status in (401, 403, 407, 419, 423, 429) or bool(LOGIN.search(place))
 
+    def reveals(self, slot: Slot) -> bool:
+        """Return whether it names the recorded word in reply to another, which no key's would."""
+        word = str(slot.recorded)
+        if not (self.page and self.page.json and word.isalpha()) or USER.search(slot.name):
+            return False
+        is_echo = any(word in str(each.recorded) for each in self.step.slots if each is not slot)
+        texts = (str(each) for _, each in leaves(self.page.json))
+        return not is_echo and any(word in re.findall(r"\w+", each) for each in texts)
+
     def __str__(self) -> str:
         return self.described()
 
@@ -129,6 +140,8 @@ class Refusal:
             text += ", but not the recorded result"
         if place := self.step.route_of(self.page.location):
             text += f", to {place}"
+            if urlsplit(self.page.location).netloc not in ("", self.step.door.host):
+                text += f" on another host than {self.step.door.host}"
         text += remark
         if self.limited:
             text += f"; further attempts got {self.limited}, so raise the rate limit if it has one"
@@ -177,7 +190,14 @@ class Replayer:
                 self.denials += refusal.is_denial
                 return refusal
             self.accepted[step.index] += 1
+            self._forget_differences(step)
         return None
+
+    def _forget_differences(self, step: Step) -> None:
+        """What a route has accepted does not explain its refusals."""
+        if accepted := step.differences:
+            for other in (each for each in self.script.steps if each.route == step.route):
+                other.differences = [each for each in other.differences if each not in accepted]
 
     def _find_in_list(self, visit: Visit, given: Given) -> None:
         """If a list has outgrown its first page, change its query so that it has an id again."""

@@ -28,6 +28,8 @@ def sign_up(
         return False
     others = [each for each in script.steps if each.index not in script.account]
     shared = undecided(e for one in others for each in one.headers.values() for e in slots_of(each))
+    # An administrator may create the account.
+    shared |= undecided(slots_of(step.headers.get("authorization", ())))
     earlier = undecided(e for i in script.account if i < step.index for e in script.steps[i].slots)
     own = undecided([*slots_of(step.path), *step.body_slots])
     slots = undecided(step.slots)

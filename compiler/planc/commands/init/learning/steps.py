@@ -10,7 +10,7 @@ from enum import Enum, auto
 from typing import Any
 from urllib.parse import parse_qsl, quote, urlsplit
 
-from planc.commands.init.learning.nouns import path_noun, snake_case
+from planc.commands.init.learning.nouns import MadeUpPart, path_noun, snake_case
 from planc.commands.init.recording.exchanges import GRPC, Answer, Door
 from planc.commands.init.recording.survey.request_templates import GRPC_READ, Place, leaves
 
@@ -18,7 +18,7 @@ _GRAPHQL_READ = re.compile(r"(?s)\s*(query\b|fragment\b|\{)(?!.*\}\s*mutation\b)
 _GRAPHQL_FIELD = re.compile(
     r"(?:\b(?:query|mutation)\b[^{(]*(?:\([^)]*\))?|^)\s*\{\s*(?:\w+\s*:\s*)?(\w+)"
 )
-_XML_METHOD = re.compile(r"<methodName>\s*([\w.]+)|:Body\b[^>]*>\s*<(?:\w+:)?(\w+)")
+_XML_METHOD = re.compile(r"<methodName>\s*([\w.]+)|:Body\b[^>]*>\s*<(?:\w+:)?(\w+)(?![\w:]|></)")
 _RESERVED_ESCAPE = re.compile("(?i)%(2[14-9abcf]|3[abdf]|40)")
 
 
@@ -227,6 +227,10 @@ class Step:
     """Whether it is a `GET` that was seen to change data."""
     record: int | None = None
     """The write whose record it was seen to change, if it names several."""
+    carries_login: bool = False
+    """Whether its user and its password only authorize it."""
+    table: str = ""
+    """Where its record was found."""
 
     @property
     def form(self) -> object:
@@ -319,8 +323,15 @@ class Step:
 
     @property
     def label(self) -> str:
-        operation = "" if "trpc" in self.path else self.operation
+        operation = "" if "trpc" in self.path else self.operation or self.action
         return f"{self.method} {self.route} {operation}".rstrip()
+
+    @property
+    def action(self) -> str:
+        """What a field outside the route selects, as in a form with `action=expand`."""
+        fields = self.body if self.encoding is Encoding.FORM and isinstance(self.body, dict) else {}
+        query = {each.name: each for _, each in self.query if each.name not in self.routing}
+        return _word_of((query | fields).get("action"))
 
     @property
     def noun(self) -> str:
@@ -466,5 +477,6 @@ def anchor_of(origin: Origin | Repeat) -> int | None:
 def as_constant(part: str | Slot) -> str | Slot:
     """Return a part of a URL as a percent-encoded string, unless it varies."""
     if isinstance(part, Slot) and isinstance(part.origin, Fixed):
-        return part.spelled(part.origin.value)
+        text = part.spelled(part.origin.value)
+        return MadeUpPart(text) if isinstance(part.origin, MadeUp) else text
     return part

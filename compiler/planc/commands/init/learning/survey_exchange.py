@@ -50,7 +50,7 @@ class _Unpickler(pickle.Unpickler):
         is_own = module.startswith(("planc.commands.init.", "planc_formats.", "planc_vocabulary."))
         found = getattr(import_module(module) if is_own else sys.modules.get(module), name, None)
         is_record = isinstance(found, type) and (
-            dataclasses.is_dataclass(found) or issubclass(found, (enum.Enum, tuple))
+            dataclasses.is_dataclass(found) or issubclass(found, (enum.Enum, tuple, str))
         )
         if is_own and is_record and found.__module__ == module:
             return found

@@ -115,11 +115,16 @@ class WriteTrials:
                 tuple(each.numbers[subject] for each in trial.done if subject is not None),
                 is_private,
                 step.constants,
+                frozenset() if subject is None else self._script.steps[subject].constants,
             )
             pages = [each.pages[step.index] for each in trial.done]
             write = Write(step, acknowledgement_of(self._script, step, pages))
             write.footprint = self._stores.footprint(replays, self._before, trial.early, settled)
+            step.table = next((each.table for each in write.footprint.marks), "")
             found = [each for read in trial.reads for each in read.results()]
+            blind = [e.read for e in trial.reads if e.hides_absence and write.footprint.marks]
+            write.blind_reads = [each.step for each in found if each.step in blind]
+            found = [each for each in found if each.step not in blind]
             # An update may move its record to another key.
             found.sort(key=lambda each: each.is_removed and step.has_number)
             write.reads = found[:1]

@@ -160,6 +160,8 @@ class CheckPrinter:
         shown, number = self._read(read)
         stored = self._readers.call(mark.has_row, self._name, number)
         condition = f"{shown} agrees with {stored} for each {self._operation}"
+        if read.is_removed:
+            return self._check(condition, f"removes it from {read.step.label} too")
         return self._check(condition, f"is shown by {read.step.label} as it is stored")
 
     def _lookup(self, read: ReadBack) -> Check:

@@ -188,6 +188,7 @@ class FlowValues:
             e for e in self.repeated if e is not step and operation_name(self.script, e) == name
         ]
         qualifiers = differences(step, [e for e in rivals if e.index < step.index] or rivals)
+        qualifiers = [each for each in qualifiers if each not in name.split("_")]
         qualifiers += (f"for_{self._proposals[each]}" for each in values)
         returns = self.returned(values)
         return client.request(name, parameters, action, qualifiers, returns=returns, **clauses)

@@ -29,7 +29,10 @@ def noun_of(step: Step) -> str:
         return singular(own.rpartition("_")[2])
     if selected := path_words(step.selectors)[:-1]:
         return singular(selected[-1])
-    return path_noun(step.path) or next((e.name for e in slots_of(step.path)), "") or "record"
+    table = singular(snake_case(step.table))[:_MAX_LENGTH]
+    # The path of an action is only that of a dispatcher.
+    nouns = (step.action and table, path_noun(step.path), table)
+    return next(filter(None, (*nouns, *(each.name for each in slots_of(step.path)))), "record")
 
 
 def operation_name(script: Script, step: Step) -> str:
@@ -38,7 +41,8 @@ def operation_name(script: Script, step: Step) -> str:
         is_first = script.has_own_accounts or step.index == min(script.sign_ups)
         return "sign_up" if is_first else "sign_up_another"
     if step.index in script.logins and not step.is_read:
-        return "log_in"
+        earlier = (script.steps[each] for each in script.account if each < step.index)
+        return "log_in_another" if any(e.form == step.form for e in earlier) else "log_in"
     if step.index in script.account and not step.is_read:
         is_login = LOGIN.search(step.route) or step.index == script.account[-1]
         return "log_in" if is_login else f"post_{noun_of(step)}"
@@ -51,6 +55,8 @@ def operation_name(script: Script, step: Step) -> str:
     # A form cannot send another method.
     overrides = (e.recorded.upper() for e in step.body_slots if e.name == "_method" and e.is_choice)
     method = next(overrides, step.method)
+    if action := snake_case(step.action):
+        return action if "_" in action else f"{action}_{noun}"
     if step.selectors and not step.is_read:
         return f"{last}_{noun}"
     if step.is_read:
@@ -58,17 +64,20 @@ def operation_name(script: Script, step: Step) -> str:
             return f"search_{last or noun}"
         if VERBS.get(last, "open" if step.selectors[1:] else "get") != "get":
             return f"{last}_{noun}_page"
-        return (
-            f"get_{last if last not in VERBS and not _ends_with_id(step) else noun}"
-            if last
-            else f"get_{noun if _ends_with_id(step) else 'home'}"
-        )
+        if words[1:] and VERBS.get(words[-2], "get") != "get":
+            return f"{words[-2]}_{noun}_page"
+        is_one = _ends_with_id(step) or step.route.rstrip("/").rpartition("/")[2].isdigit()
+        return f"get_{noun if is_one or last in VERBS else last or 'home'}"
+    subject = None if (index := script.subject(step)) is None else script.steps[index]
+    if subject and subject.form == step.form and any(e.name == "id" for e in step.body_slots):
+        return f"update_{noun}"
     if verb := VERBS.get(last):
         return f"{verb}_{noun}"
-    has_subject, is_singular = script.subject(step) is not None, singular(last) == last
+    has_subject, is_singular = subject is not None, singular(last) == last
+    names_record = any(slots_of(step.path)) or (has_subject and not step.has_number)
     if method == "POST" and has_subject and _ends_with_id(step):
         return f"update_{noun}"
-    if method in ("POST", "GET") and is_singular and any(slots_of(step.path)) and words[1:]:
+    if method in ("POST", "GET") and is_singular and names_record and words[1:]:
         return f"{last}_{singular(words[-2])}"
     is_new_key = method == "PUT" and (not has_subject or not _ends_with_id(step))
     return f"{'set' if is_new_key else _METHODS.get(method, 'send')}_{noun}"

@@ -6,12 +6,15 @@ import json
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator
 
+from planc.commands.init.learning.lessons import Lesson, Write
+from planc.commands.init.learning.read_back import may_lose_session
 from planc.commands.init.learning.steps import Base64, Credential, Fixed, Slot, Step, slots_of
 from planc.commands.init.printable_text import printable
 from planc.commands.init.printing.draft import Moment
 from planc.commands.init.printing.stack_plan import StackPlan
 from planc.commands.init.recording.survey.entries import NEEDS_LOGIN, Entry
 from planc.commands.init.starting.stack_facts import has_containers
+from planc.commands.init.trying.verdict_gaps import NO_WRITE
 from planc_formats.compose.stack import plan_name
 
 _MAX_LISTED = 6
@@ -48,13 +51,19 @@ def _checked(plan: StackPlan, moments: Collection[Moment]) -> Iterator[str]:
             and each.moment in moments
             and not (each.moment is Moment.WAIT and write.footprint.marks)
         ]
-        earlier = plan.facts.writes[: plan.facts.writes.index(write)]
-        is_twin = any(
-            e.step.label == write.step.label and e.step.index in write.step.needs for e in earlier
-        )
         if claims:
-            yield f"{write.step.label}, for an existing record" if is_twin else write.step.label
+            yield _title(write.step, [each.step for each in plan.facts.writes])
         yield from (f"  {each}" for each in claims)
+
+
+def _title(step: Step, writes: Iterable[Step]) -> str:
+    """Return the label of a write, with what tells it from the others that have this label."""
+    twins = [each for each in writes if each.label == step.label and each is not step]
+    if any(each.index in step.needs for each in twins):
+        return f"{step.label}, for an existing record"
+    shared = {slot.name for each in twins for slot in each.body_slots}
+    own = [each.name for each in step.body_slots if each.name not in shared]
+    return f"{step.label}, with {_some(own)}" if twins and own else step.label
 
 
 def _exercised(plan: StackPlan) -> Iterator[str]:
@@ -93,10 +102,7 @@ def _unchecked(plan: StackPlan) -> Iterator[str]:
         label, marks, listing = write.step.label, write.footprint.marks, write.listing
         yield from (f"{label}: {each}" for each in write.footprint.left_out)
         if marks and not write.reads:
-            reason = "no recorded read names its record"
-            if lesson.has_cookies:
-                reason += " and works for any client"
-            yield f"whether the API shows {label} as stored: {reason}"
+            yield f"whether the API shows {label} as stored: {_why_unread(lesson, write)}"
         if write.overwrites:
             yield f"whether {label} outlasts an incident: each one overwrites the previous one"
         elif (
@@ -118,6 +124,27 @@ def _unchecked(plan: StackPlan) -> Iterator[str]:
         yield f"requests that need {_services(idle)}: none was seen to reach that far"
 
 
+def _why_unread(lesson: Lesson, write: Write) -> str:
+    if write.blind_reads:
+        return f"{write.blind_reads[0].label} does not tell a missing record from a failure"
+    script = lesson.script
+    later = [each for each in script.steps[write.step.index :] if each.is_read]
+    if any(may_lose_session(script, each) for each in later):
+        return "a read would need the session of each new user, which an incident may end"
+    flow = script.closure([write.step.index, *script.once])
+    for read in (each for each in later if script.subject(each) == write.step.index):
+        if others := read.needs.difference(flow):
+            return f"{read.label} needs a value that only {script.steps[min(others)].label} gives"
+    whom = " to another client" * lesson.has_cookies
+    return f"no recorded read of one record shows its text or its status{whom}"
+
+
+def is_unlearned(plan: StackPlan) -> bool:
+    """Return whether a recording had writes, of which the plan checks none."""
+    facts = plan.facts
+    return not (plan.draft.checks or facts.entries) and any(e.left_out for e in facts.lessons)
+
+
 def _remaining(plan: StackPlan) -> Iterator[str]:
     """Yield each value once, after the first request that sends it."""
     seen: set[str] = set()
@@ -126,7 +153,7 @@ def _remaining(plan: StackPlan) -> Iterator[str]:
         fields = (
             f"{e.name} {json.dumps(e.recorded, ensure_ascii=False)}"
             for e in slots
-            if e.recorded != "" and e.name not in step.routing
+            if e.recorded not in ("", step.action) and e.name not in step.routing
         )
         if new := [each for each in dict.fromkeys(fields) if each not in seen]:
             seen.update(new)
@@ -145,16 +172,19 @@ def _rejected(entry: Entry) -> Iterator[str]:
 
 
 def _gaps(plan: StackPlan) -> Iterator[str]:
+    if is_unlearned(plan):
+        yield "a checked write: each recorded one was left out, for the reasons above"
+        yield "  after removing those obstacles, record again:"
+        yield from (f"  {each}" for each in _HOW_TO_RECORD[:-1])
+        yield from (each for each in plan.gaps if each != NO_WRITE)
+        return
     yield from plan.gaps
     for each in plan.draft.checks:
         if each.failure:
             yield f"  {each.write.step.label} {each.claim}: {each.failure}"
-    was_recorded = not plan.facts.entries and any(e.left_out for e in plan.facts.lessons)
     if any(each.failure for each in plan.draft.checks):
         yield "  these checks failed without any fault, and are comments in the plan"
         yield "  either the application has a bug, or the check does not fit it"
-    if not plan.draft.checks and was_recorded:
-        yield "  the recorded writes could not be replayed, for the reasons above"
     if not plan.draft.checks:
         yield from (f"  {each}" for each in _HOW_TO_RECORD)
     elif plan.gaps:

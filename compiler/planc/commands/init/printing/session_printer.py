@@ -22,6 +22,7 @@ _MIN_TIMEOUT, _MAX_TIMEOUT = STALL.faults[0].length // 1000 + 2, 15
 """A client that gives up during a stall would keep a proxy from timing out and retrying."""
 _AFTER_JOB, _PAUSE = "1s", "200ms"
 """The pause before a flow's write, so that its prerequisites can precede a fault that it meets."""
+_OWN_HEADERS = ("content-type", "host")
 
 
 class SessionPrinter(FlowValues):
@@ -59,7 +60,7 @@ class SessionPrinter(FlowValues):
             for step in (e for e in steps if name in e.headers or not e.is_read):
                 origins = [each.origin for each in slots_of(step.headers.get(name, ()))]
                 is_own = any(isinstance(e, Unique) or e in self.parameters(step) for e in origins)
-                is_shared = step.headers.get(name) and not is_own and name != "content-type"
+                is_shared = step.headers.get(name) and not is_own and name not in _OWN_HEADERS
                 text = self.printer(step).text(step.headers[name]) if is_shared else None
                 found.setdefault(name, set()).add(text)
         return {k: text for k, texts in found.items() if len(texts) == 1 and (text := texts.pop())}
@@ -71,6 +72,8 @@ class SessionPrinter(FlowValues):
         """Declare the operation for a step, and return its name."""
         if step not in self._operations:
             write = self._checked_like(step) or self.writes.get(step.index)
+            if step.index in self.script.logins:
+                write = next((e for e in self.writes.values() if e.step.form == step.form), None)
             unknown = doubt(step, write.acknowledgement) if write else None
             client, action = self.client(step.door), self.action(step)
             self._operations[step] = self.declare(client, step, action, unknown_when=unknown)

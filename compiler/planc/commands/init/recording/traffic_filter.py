@@ -175,7 +175,9 @@ class TrafficFilter:
 def exchange_of(seen: Captured, door: Door, hosts: dict[Origin, str]) -> Exchange:
     """Return an exchange as if it had gone to its door. `hosts` has each origin's Host header."""
     dropped = _FRAMING if seen.is_write else _FRAMING.union(CONDITIONS)
-    sent = [("host", door.host)]
+    # A subdomain may select a tenant.
+    tenant, site, rest = seen.origin.host.rpartition("." + door.host.partition(":")[0])
+    sent = [("host", f"{tenant}.{door.host}" if site and not rest else door.host)]
     for name, value in seen.request.headers:
         # A check against CSRF compares these with the Host header.
         if name in ("origin", "referer") and (origin := origin_of(value)) and origin in hosts:

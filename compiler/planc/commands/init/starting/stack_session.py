@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import copy
 import shutil
+import time
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, field
@@ -14,15 +15,18 @@ from planc.config import Config
 from planc.emit.module_renderer import emit
 from planc.execution.runner.executor import Executor
 from planc.execution.runner.purposes import LEARN
-from planc.execution.runner.pytest_supervisor import RunObserver, on_stop_signal
+from planc.execution.runner.pytest_supervisor import RunObserver, SilentObserver, on_stop_signal
 from planc.execution.runner.report_dir import LOG, scratch_dir
 from planc.execution.runner.request import RunRequest
+from planc.execution.runner.result import RunProgress
 from planc.pipeline.build import Build
 from planc.pipeline.lint_driver import EditedInputs
 from planc.syntax.printer import literal
 from planc_formats.compose.stack import Stack, plan_name
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.products import PRODUCTS
+
+_SILENT_SECONDS = 30
 
 
 class NotObserved(Exception):
@@ -53,6 +57,20 @@ class SessionResult:
     def error(self, stack: Stack) -> NotObserved:
         exits = dict(exits_of(self.summary, stack)) if self.summary else {}
         return NotObserved(self.reason, exits)
+
+
+class _SignsOfLife(SilentObserver):
+    """Adds a notice now and then, because the replays of a slow application take minutes."""
+
+    def __init__(self, display: RunObserver) -> None:
+        self._display = display
+        self._began = self._shown = time.monotonic()
+
+    def tick(self, progress: RunProgress) -> None:
+        if (now := time.monotonic()) - self._shown >= _SILENT_SECONDS:
+            self._shown = now
+            progress.notices.append(f"  still running after {now - self._began:.0f} s")
+        self._display.tick(progress)
 
 
 @dataclass(frozen=True)
@@ -96,7 +114,7 @@ class StackSessions:
             )
             executor = Executor(LEARN, root)
             with on_stop_signal(executor.stop):
-                result = executor.run(request, self.observer)
+                result = executor.run(request, _SignsOfLife(self.observer))
             if result.interrupted:
                 raise KeyboardInterrupt
             data = exchange.read_bytes()

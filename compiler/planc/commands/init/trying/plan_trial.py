@@ -114,7 +114,8 @@ def measured(found: ExpectationSummary) -> str:
 
 
 def _leave_out(lesson: Lesson, index: int, reason: str) -> None:
-    lesson.reads.pop(index, None)
+    if lesson.reads.pop(index, None) is not None and lesson.is_recorded:
+        lesson.left_out.append((lesson.script.steps[index].label, reason))
     for write in [e for e in lesson.writes if e.step.index == index]:
         lesson.writes.remove(write)
         lesson.left_out.append((write.step.label, reason))

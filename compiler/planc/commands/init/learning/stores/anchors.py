@@ -19,7 +19,7 @@ from planc_libraries.record_queries import text_of
 _MAX_TEMPLATE = 80
 _UUID = re.compile(rf"[0-9a-f]{{8}}(-?[0-9a-f]{{4}}){{3}}-?\d{{5}}{NUMBER}", re.IGNORECASE)
 _BEFORE, _AFTER = re.compile(r"[A-Za-z_-]{0,12}[0-9]{0,5}\Z"), re.compile(r"[A-Za-z@]?")
-_NAMING = {"name", "title", "item"}
+_NAMING = {"name", "username", "title", "item"}
 _DERIVED = {"slug", "search", "normalized", "lower", "hash", "html", "preview", "last", "previou"}
 
 
@@ -57,6 +57,7 @@ def _rank(anchor: Anchor, count: int) -> tuple[int, ...]:
         len(anchor.place),
         not words & _NAMING,
         -len(anchor.template) if anchor.is_part else len(anchor.template),
+        "username" not in words,
     )
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
+from planc.commands.init.learning.shapes import is_trivial
 from planc.commands.init.learning.stores import passing_rows, row_states
 from planc.commands.init.learning.stores.anchors import anchors_of
 from planc.commands.init.learning.stores.footprints import Footprint, Mark, Replays
@@ -68,7 +69,9 @@ class FootprintSearch:
             marks += (replace(each, is_of_subject=True) for each in found)
         # Late marks have precedence, because they show a lost job.
         marks[1:] = sorted(marks[1:], key=lambda each: not each.is_late)
-        beyond = [f"{e.description} (beyond the first {MAX_MARKS})" for e in marks[MAX_MARKS:]]
+        beyond = [
+            f"{e.description} (beyond the first {MAX_MARKS} queries)" for e in marks[MAX_MARKS:]
+        ]
         left_out = (each for each, table in self._left_out.items() if table not in self._checked)
         return Footprint(marks[:MAX_MARKS], [*left_out, *beyond])
 
@@ -162,6 +165,9 @@ class FootprintSearch:
         self, selection: Selection, before: list[Row], settled: list[Row]
     ) -> Iterator[_Finding]:
         states = self._public(row_states.changes(before, settled, self._replays.constants), before)
+        if self._is_only_effect and not states:
+            sent = [each for each in self._replays.initial if not is_trivial(each)]
+            states = self._public(row_states.departures(before, settled, sent), before)
         for state in [e for e in states if (selection.table, e) not in self._job_states][:1]:
             if row_states.is_unfinished(state):
                 self._leave_out(selection.table, "its job had not ended", "the status of ")
@@ -298,6 +304,7 @@ class FootprintSearch:
                 printable(f"{rows} in {selection.table.name}{where}"),
                 is_removed=finding.is_removed,
                 is_late=finding.is_job or self._is_late(selection, numbers),
+                table=selection.table.name,
             )
             found.append(mark)
             self._checked.add(selection.table)

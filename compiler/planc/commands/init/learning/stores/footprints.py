@@ -18,6 +18,8 @@ class Replays:
     """Returns whether a text has a recorded value that no query may spell out."""
     constants: frozenset[str] = frozenset()
     """The values that all of them sent."""
+    initial: frozenset[str] = frozenset()
+    """The values with which all of their records were created."""
 
 
 @dataclass(frozen=True)
@@ -68,6 +70,7 @@ class Mark:
     """Whether the write takes the row away."""
     is_late: bool = False
     """Whether it was seen to come after the response, as the result of a job does."""
+    table: str = ""
 
 
 @dataclass

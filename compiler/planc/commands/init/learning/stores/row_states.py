@@ -62,15 +62,29 @@ def changes(
     return [each for each in states if not any(map(each.holds, before))]
 
 
+def departures(
+    before: Sequence[Row], settled: Sequence[Row], sent: Collection[str]
+) -> list[Condition]:
+    """Return the sent values that no row has kept. A computed one may differ on another day."""
+    states = (Condition(*e) for e in before[0].cells.items() if _is_sent(before[0], e[0], sent))
+    held = (each for each in states if all(map(each.holds, before)))
+    return [each.negated() for each in held if not any(map(each.holds, settled))]
+
+
+def _is_sent(row: Row, place: Place, sent: Collection[str]) -> bool:
+    value, column = row.at(place), row.table.columns.get(str(place[0]))
+    # A query cannot compare a float exactly, or a date of MongoDB with a text.
+    is_text = type(value) is str and column and not column.type.lower().startswith("float")
+    is_equal = any(re.fullmatch(re.escape(e) + "[0 :.+TZ]*", str(value)) for e in sent)
+    return is_equal and bool(is_text or type(value) is int)
+
+
 def _chosen_values(rows: Sequence[Row], sent: Collection[str]) -> Iterator[Condition]:
     """Yield the values that a request has sent, such as a date, and ids such as `status_id`."""
     for place, value in rows[0].cells.items():
-        words, column = words_of(name_of(place)), rows[0].table.columns.get(str(place[0]))
-        # A query cannot compare a float exactly, or a date of MongoDB with a text.
-        is_text = type(value) is str and column and not column.type.lower().startswith("float")
-        is_sent = any(re.fullmatch(re.escape(e) + "[0 :.+TZ]*", str(value)) for e in sent)
-        is_chosen = is_sent or (type(value) is int and words[-1:] == ["id"])
-        if is_chosen and (is_text or type(value) is int) and _BOOKKEEPING.isdisjoint(words):
+        words = words_of(name_of(place))
+        is_id = type(value) is int and words[-1:] == ["id"]
+        if (is_id or _is_sent(rows[0], place, sent)) and _BOOKKEEPING.isdisjoint(words):
             state = Condition(place, value)
             yield from [state] if all(map(state.holds, rows)) else ()
 

@@ -69,6 +69,8 @@ class Condition:
         if isinstance(self.value, str) and self.value[:1].isalpha():
             return "not_" * self.is_negated + self.value
         name = re.sub(r"^is_|^is(?=[A-Z])|_at$|_on$|(?<=[a-z])At$", "", name_of(self.place))
+        if self.is_negated and self.value not in (None, 0, 1):
+            return f"changed_{name}"
         return "not_" * (bool(self.value) == self.is_negated) + name
 
 

@@ -34,11 +34,14 @@ class DatabaseVariables:
         settings = (_with_scheme(each, wanted) for each in project.settings)
         own = [each for each in settings if server_for(each, project, wanted) is product]
         self._built_in = [each for each in project.code.connections if each.product is product]
+        self._has_parts = _has_parts(own)
+        if self._has_parts:
+            own = [e for e in own if _part(e) is not Part.URL or e.is_active or e.connection]
         self._settings = _chosen(own)
         self.guessed: Sequence[str] = ()
         """The conventional names, which are used if the project names no variable for the host."""
         if not any(_part(each) in LOCATORS for each in self._settings):
-            self.guessed = self._conventional_names()
+            self.guessed = () if self._has_parts else self._conventional_names()
             self.host = next(filter(None, (each.peer for each in self._built_in)), host)
         needs_login = any(each.name == _DATA_SOURCE[0] for each in self._settings)
         added = _DATA_SOURCE if needs_login else self.guessed
@@ -59,6 +62,11 @@ class DatabaseVariables:
         decisive = (e for e in self._settings if e.is_active and _part(e) in (Part.URL, Part.KIND))
         other = (e for e in decisive if self._project.product_of(e) not in (None, self._product))
         return list(dict.fromkeys(each.name for each in other if not each.is_blank))
+
+    def introduced(self) -> list[str]:
+        """Return the addresses that the service would not get without the plan."""
+        known = {*self.guessed, *(each.name for each in self._settings if each.is_active)}
+        return sorted({each.name for each in self._settings if _part(each) in LOCATORS} - known)
 
     def _conventional_names(self) -> Sequence[str]:
         product = self._product
@@ -119,9 +127,9 @@ class DatabaseVariables:
         if named is product:
             return None if setting.is_active else setting.value
         is_needed = named is not None or (setting.is_active and setting.is_blank)
-        if not product.is_sql or not is_needed:
+        if not product.is_sql or not (is_needed or (self._has_parts and _is_name(setting))):
             return None
-        if named is None and setting.name.upper() in ("DB", "DATABASE"):
+        if named is None and _is_name(setting):
             return self.login.database
         if setting.value.startswith("django."):
             return f"django.db.backends.{product.scheme}"
@@ -192,6 +200,20 @@ def _with_scheme(setting: Setting, wanted: Sequence[Product]) -> Setting:
         if re.fullmatch(product.url_variables, setting.name):
             return replace(setting, value=f"{product.scheme}://localhost/{DATABASE}")
     return setting
+
+
+def _has_parts(settings: Sequence[Setting]) -> bool:
+    """Return whether the code reads a configured user and database, and so needs no URL.
+
+    Without a host it connects to localhost, where the server is too.
+    """
+    read = {each.name for each in settings if each.origin is Origin.CODE}
+    used = [each for each in settings if each.is_active and each.name in read]
+    return Part.USER in map(_part, used) and any(map(_is_name, used))
+
+
+def _is_name(setting: Setting) -> bool:
+    return _part(setting) is Part.DATABASE or setting.name.upper() in ("DB", "DATABASE")
 
 
 def _chosen(settings: Sequence[Setting]) -> list[Setting]:

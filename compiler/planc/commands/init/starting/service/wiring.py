@@ -68,6 +68,8 @@ def wire(root: Path, names: Sequence[str]) -> Wiring:
                 f"no setting names the host of {product.title}, so the plan sets {own.guessed[0]}; "
                 f"the server is {address}"
             )
+        if introduced := own.introduced():
+            wiring.notes.append(f"to reach {product.title}, the plan sets {', '.join(introduced)}")
         if converted := own.converted():
             wiring.notes.append(f"the plan switches {', '.join(converted)} to {product.title}")
     if project.spring.profile:

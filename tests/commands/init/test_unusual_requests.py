@@ -1,0 +1,176 @@
+"""Logins in each form, tenants in the host, ids in lists, and values that a server computes."""
+
+from __future__ import annotations
+
+import json
+from base64 import b64decode, b64encode
+from urllib.parse import parse_qsl, urlsplit
+
+from tests.commands.init.task_board import Board
+from tests.commands.init.test_complete_learning import OpenDatabase, project
+from tests.commands.init.test_learning import DOOR, Person, sender
+from tests.commands.init.test_routes_and_ids import FORM, bound
+
+from planc.commands.init.learning.learner import Learner
+from planc.commands.init.learning.offers import Page
+from planc.commands.init.learning.stores.system_stores import SystemStores
+from planc.commands.init.printing.plan_summary import summary_lines
+from planc.commands.init.printing.stack_plan import StackPlan
+from planc.commands.init.recording.exchanges import Answer
+from planc.commands.init.starting.stack_facts import StackFacts
+from planc_formats.compose.loader import load_stack
+
+__all__ = ["project"]
+PASSWORD = "Garden-path-41"
+
+
+class Forms(Board):
+    def answer(self, method, path, headers, body):
+        url = urlsplit(path)
+        result = self.result(url.path, dict(parse_qsl(f"{url.query}&{body}")), headers)
+        status, result = result if isinstance(result, tuple) else (200, result)
+        return status, [], json.dumps(result)
+
+
+def learned(kind: type[Forms], *requests: tuple[str, str, dict[str, str]]) -> tuple[int, str]:
+    """Return the number of checked writes, and the plan with its summary."""
+    person, board, stores, lessons = Person(), kind(), SystemStores({}), []
+    person.send = sender(kind())
+    for path, body, headers in requests:
+        person("POST" if body else "GET", path, body, content_type=FORM, **headers)
+    stores._add("board", OpenDatabase(board.database), None, None)
+    learner = Learner(person.exchanges, sender(board), lambda: frozenset, [], stores=stores)
+    while learner:
+        learner.prepare(stores, has_worker=False)
+        learner.send(is_held=False)
+        learner.conclude()
+        lessons.append(learner.lesson)
+        learner = learner.with_own_accounts()
+    plan = StackPlan(load_stack(".", ["compose.yaml"]), StackFacts(True, lessons))
+    lines = [plan.text('use "compose.yaml"'), *summary_lines(plan)]
+    return len(plan.facts.writes), "\n".join(lines)
+
+
+class Dispatcher(Forms):
+    def result(self, path, fields, headers):
+        if path == "/ajax":
+            return {"saved": bool(self.change(fields["id"], "title = ?", fields["title"]))}
+        if (fields["user"], fields["password"]) != ("alice", PASSWORD):
+            return 403, {}
+        title = fields["title"]
+        key = self.add_list(title) if fields["action"] == "plan" else self.add_card(None, title)
+        return {
+            "status": "success",
+            "message": f"{title} added",
+            "row": {"id": key, "title": title},
+        }
+
+
+def test_forms_with_a_login_and_a_query_with_a_text_are_checked() -> None:
+    login = f"user=alice&password={PASSWORD}"
+    count, text = learned(
+        Dispatcher,
+        ("/do", f"{login}&action=plan&title=My+garden", {}),
+        ("/do", f"{login}&action=pin&title=Dig+it", {}),
+        ("/ajax?action=edit_save&id=1&title=Rake+it", "", {}),
+    )
+
+    assert count == 3, text
+    assert "POST /do pin\n" in text
+    assert '(json.status or none) != "success"' in text
+    assert not any(each in text for each in ("alice", PASSWORD, "Rake"))
+
+
+class Subscriptions(Forms):
+    def result(self, path, fields, headers):
+        if path == "/cards/renew":
+            return {"ok": bool(self.change(fields["id"], "clicks = date(clicks, '+1 month')"))}
+        if fields["environment"] != "Production":
+            return 403, {"message": "The environment is not one of Production, Development"}
+        card = int(fields.get("id") or self.add_card(None, ""))
+        self.change(card, "title = ?, clicks = ?", fields["title"], fields["due"])
+        return {"id": card}
+
+
+def test_an_update_by_the_form_of_the_creation_and_a_computed_date_are_checked() -> None:
+    rest = "environment=Production&due=2020-06-15"
+    count, text = learned(
+        Subscriptions,
+        ("/cards/add", f"id=&title=Dig+it&{rest}", {}),
+        ("/cards/add", f"id=1&title=Rake+it&{rest}", {}),
+        ("/cards/renew", "id=1", {}),
+    )
+
+    assert count == 3, text
+    assert all(each in text for each in ("update_card(", "renew_card(", "is not '2015-01-01'"))
+    assert 'environment: "Production"' in text
+    assert "env." not in text
+
+
+class Tenants(Forms):
+    def result(self, path, fields, headers):
+        user = b64decode(headers["authorization"][6:]).decode().partition(":")[0]
+        if path == "/users":
+            return {"ok": bool(self.add_list(fields["username"]))} if user == "root" else (401, {})
+        if not self.one("select id from lists where title = ?", user):
+            return 401, {}
+        if path == "/me":
+            return {"name": user}
+        if (path, headers.get("host")) != (f"/{user}/add", f"{user}.{DOOR.host}"):
+            return 404, {}
+        return {"id": self.add_card(None, fields["title"])}
+
+
+def test_a_tenant_that_an_administrator_creates_is_made_up_everywhere() -> None:
+    root, alice = (
+        {"authorization": f"Basic {b64encode(each.encode()).decode()}"}
+        for each in ("root:Trial-only-19", f"alice:{PASSWORD}")
+    )
+    count, text = learned(
+        Tenants,
+        ("/users", f"username=alice&password={PASSWORD}", root),
+        ("/me", "", alice),
+        ("/alice/add", "title=Dig+it", {**alice, "host": f"alice.{DOOR.host}"}),
+    )
+
+    assert count == 2, text
+    assert "create_card(" in text
+    assert "GET /me does not tell a missing record from a failure" in text
+    assert not any(each in text for each in ("alice", "username: env.", "shows_me"))
+
+
+def test_a_recording_without_a_checked_write_refers_to_the_reasons() -> None:
+    class Forgetful(Forms):
+        def result(self, path, fields, headers):
+            return {}
+
+    _, text = learned(Forgetful, ("/cards", "title=Dig+it", {}))
+
+    assert "a checked write: each recorded one was left out" in text
+
+
+def test_an_id_in_a_json_list_is_found_by_the_text_of_its_row() -> None:
+    row = '{{"id":{},"user_id":2,"title":"{}"}}'.format
+    script = bound(
+        ("POST /import", '{"title": "Dig it"}', "{}"),
+        ("GET /feeds", "", f"[{row(1, 'Dig it')}]"),
+        ("DELETE /feeds/1", "", "{}"),
+    )
+    page = Page(Answer(200, (), f"[{row(1, 'Old')},{row(8, 'New7000001')}]"))
+
+    assert page.read(script.steps[2].slots[0].origin.source, {0: 7000001}) == "8"
+
+
+def test_each_link_of_a_row_has_its_own_token() -> None:
+    row = '<a href="/?do=edit&key={0}&nonce=26845d852{1}">'
+    row += '<a href="/?do=drop&key={0}&nonce=e719d76b0{1}">'
+    script = bound(
+        ("POST /links", '{"key": "seeds"}', "{}"),
+        ("GET /links", "", row.format("seeds", 1)),
+        ("GET /?do=edit&key=seeds&nonce=26845d8521", "", "{}"),
+        ("GET /?do=drop&key=seeds&nonce=e719d76b01", "", "{}"),
+    )
+    page = Page(Answer(200, (), row.format("old", 2) + row.format("new7000001", 3)))
+
+    found = [page.read(each.slots[-1].origin.source, {0: 7000001}) for each in script.steps[2:]]
+    assert found == ["26845d8523", "e719d76b03"]
