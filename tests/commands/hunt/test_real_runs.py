@@ -118,15 +118,15 @@ def test_each_way_to_fail_is_a_violation_and_nothing_else_passes(write) -> None:
                 assert result.faults[1].targets == ["back.db"]
 
 
-def test_a_finding_shows_the_log_lines_near_its_violation(write, planc: Planc) -> None:
+def test_a_finding_names_its_fault_and_its_report_has_the_log(write, planc: Planc) -> None:
     write('invariant expect db.status.fresh or db.name == "started"')
     done = planc("hunt", "--runs", "3", "--seed", "1", "-n", "1", "--first")
     assert done.status == 1, done.out
     [path] = findings()
     for text in (done.out, path.read_text().partition("\nplan ")[0]):
-        heading, _, lines = text.partition("nearest to the violation that mention started:")
-        assert "restart db" in heading
-        assert "db:2  started" in lines
+        assert "fault:    restart back.db" in text
+    pages = Path("reports/hunted", path.stem).rglob("index.html")
+    assert any("db:2  started" in each.read_text() for each in pages)
 
 
 @pytest.mark.parametrize(
