@@ -174,3 +174,13 @@ def test_each_link_of_a_row_has_its_own_token() -> None:
 
     found = [page.read(each.slots[-1].origin.source, {0: 7000001}) for each in script.steps[2:]]
     assert found == ["26845d8523", "e719d76b03"]
+
+
+def test_a_slug_that_an_edit_keeps_comes_from_its_form() -> None:
+    script = bound(
+        ("POST /posts", '{"title": "First frost"}', '{"id": 7}'),
+        ("GET /posts/7", "", '<input name="slug" value="first-frost">'),
+        ("PUT /posts/7", '{"slug": "first-frost", "body": "Dig it"}', "{}"),
+    )
+
+    assert script.steps[2].needs == {0, 1}

@@ -129,7 +129,7 @@ class EarlierSteps:
         is_key = use.is_distinctive or bool(is_word and use.lead and _is_slug(use.value, anchors))
         for offer in offers:
             is_field = isinstance(offer.source, FormField) and offer.name == use.name
-            if is_field and not use.is_id:
+            if is_field and (not use.is_id or (is_word and _is_slug(use.value, anchors))):
                 yield offer
             elif is_key:
                 yield from [offer] if not sent or isinstance(offer.source, JarCookie) else ()
