@@ -179,7 +179,11 @@ def _scenario(
         stories=stories_of(summary),
         reason=reason_rows(summary),
         background=[] if summary.verdict is ScenarioVerdict.PASSED else background_rows(summary),
-        proofs=[_counterexample(each, summary) for each in summary.expectations if each.evidence],
+        proofs=[
+            _counterexample(each, summary)
+            for each in summary.expectations
+            if each.evidence or each.log_lines
+        ],
         charts=metric_chart.charts(summary.expectations, summary.faults, scenario_events.length),
         faults=[_fault_row(fault, scenario_events) for fault in summary.faults],
         source=_excerpt(folder, summary, states),

@@ -37,7 +37,7 @@ def check(
     cases = junit_results(repository.root / "reports/up/junit.xml")
     assert cases == [(title, JUNIT[verdict]) for title, verdict in expected]
     if command.startswith("planc"):
-        table = re.findall(r"^(\w+) +[\d.]+ s +up +(s\d+)", done.stdout, re.MULTILINE)
+        table = set(re.findall(r"(\w+) +up\.plan:\d+  (s\d+) \(\d+\.\d s\)", done.stdout))
         assert sorted(row[::-1] for row in table) == [e for e in expected if e[1] != "did not run"]
         for verdict, count in Counter(row[2] for row in rows).items():
             assert re.search(rf"\b{count} {verdict}.* on sim", done.stdout), done.stdout
