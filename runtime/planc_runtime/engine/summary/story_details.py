@@ -133,10 +133,13 @@ class StoryDetails:
         self, moment: float | None, end: float | None = None
     ) -> tuple[Client, Operation] | None:
         """Return the operation that began at a time, unless several different ones did."""
+        # The history's record of a `call` has no client, and encloses the records that have one.
+        calls = [e for e in self.oplog.history if e.invoked == moment and not e.workload]
         found = [
             (client, each)
             for client, each in self._operations()
-            if each.invoked == moment and end in (None, each.completed)
+            if (each.invoked == moment and end in (None, each.completed))
+            or any(_is_recorded_as(each, call) for call in calls)
         ]
         found = [each for each in found if kind_of(each[1]) == FLOW] or found
         return found[0] if len({(o.f, repr(o.args)) for _, o in found}) == 1 else None
@@ -170,3 +173,8 @@ class StoryDetails:
         # A request that an injected fault has interrupted says nothing about the exit.
         since = max((each.start for each in self.faults if each.start <= at), default=0.0)
         return next((o for o in failed if o.outcome is Outcome.UNKNOWN and o.invoked > since), None)
+
+
+def _is_recorded_as(operation: Operation, call: Operation) -> bool:
+    is_same = (operation.f, operation.args) == (call.f, call.args)
+    return is_same and call.invoked <= operation.invoked <= (call.completed or inf)
