@@ -98,7 +98,7 @@ def open_page(page: Any, path: Path) -> Any:
 def test_the_verdict_comes_first_and_the_counterexample_is_drawn(page: Any, found: Path) -> None:
     open_page(page, found)
     first = page.locator("details[open]").first
-    words = first.locator("dl.sentences").inner_text()
+    words = first.locator("dl.sentences").first.inner_text()
     assert "Expected" in words
     assert "Measured" in words
     assert "Fault" in words
