@@ -129,8 +129,6 @@ def test_lanes_give_way_to_the_session_before_a_shared_write(tmp_path: Path) -> 
 
 def test_a_violation_of_safety_stays_in_its_lane(tmp_path: Path) -> None:
     assert main(["init", str(tmp_path)]) == 0
-    plan = tmp_path / "plans/first.plan"
-    plan.write_text(plan.read_text().replace("for 3s", "for 10s"))  # A short load gets no lane.
     (tmp_path / "cpus.py").write_text(CPUS + NO_RUN_IN_THE_SESSION)
     output = run(tmp_path, 2, "--plant", "stale_read", "--repeat", "2")
     assert "2 failed" in output
