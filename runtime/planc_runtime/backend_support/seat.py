@@ -213,6 +213,7 @@ def _write(file: Path, text: str) -> None:
 
 
 def _text(file: Path) -> str | None:
-    with suppress(FileNotFoundError):
+    # The seat of a simulation in a lane is below the null device.
+    with suppress(FileNotFoundError, NotADirectoryError):
         return os.fsdecode(file.read_bytes())
     return None

@@ -4,6 +4,7 @@ import errno
 import os
 from typing import Any
 
+import psutil
 import pytest
 from tests.runtime.linux.host_faults.conftest import Run, Stage
 
@@ -43,12 +44,13 @@ def test_every_missing_capability_was_refused_by_the_host() -> None:
 
 
 def test_the_probe_leaves_nothing_behind() -> None:
+    # The fixtures of earlier tests may still have children.
+    children = set(psutil.Process().children())
     before = os.listdir("/proc/self/fd")
     feature_probe.probe()
 
     assert os.listdir("/proc/self/fd") == before
-    with pytest.raises(ChildProcessError):
-        os.waitpid(-1, os.WNOHANG)
+    assert set(psutil.Process().children()) <= children
 
 
 def test_an_unknown_architecture_lacks_the_capabilities_that_depend_on_it(
