@@ -178,7 +178,7 @@ def test_progress_is_written_line_by_line(pytest_in: Run, tmp_path: Path) -> Non
     pytest_in("--planc-progress", "progress.jsonl", "-k", "good or bad", code=1)
     lines = [json.loads(line) for line in (tmp_path / "progress.jsonl").open()]
     kinds = [line["kind"] for line in lines if line["kind"] != "phase"]
-    assert kinds == ["session", "begin", "end", "begin", "end", "finished"]
+    assert kinds == ["session", "begin", "end", "begin", "failing", "end", "finished"]
     session, end = lines[0], next(line for line in lines if line["kind"] == "end")
     assert (session["scenarios"], session["backend"]) == (2, "sim")
     assert (end["plan"], end["verdict"], end["line"]) == ("demo/tiny", "passed", "tiny.plan:10")
