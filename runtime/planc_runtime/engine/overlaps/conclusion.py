@@ -140,7 +140,8 @@ class Conclusion:
         """Yield the reasons why a pass would claim more than the trials have shown."""
         tally, session = self.search.tally, self.search.runner.session
         for alarm, known in findings_among(tally.unconfirmed, self.block.known):
-            if known is None and not any(map(alarm.has_cause_of, self._harms())):
+            alike = (each for each in self._harms() if each.kind is alarm.kind)
+            if known is None and not any(map(alarm.has_cause_of, alike)):
                 yield (
                     f"a trial went wrong once and could not be repeated: {alarm.kind} by "
                     f"{alarm.culprit.call.name}; try `{self._replay(alarm)}`"
