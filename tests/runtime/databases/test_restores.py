@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shutil
 import socket
 import sqlite3
@@ -60,9 +61,10 @@ def check(project: Path, system: str, *scenarios: list[str], backend="local", ui
     project.chmod(0o755)
     command = [sys.executable, "checks.py", backend]
     done = subprocess.run(command, cwd=project, capture_output=True, **as_user(uid, project))
-    if "] skipped " in done.stdout:
+    verdicts = re.findall(r"(?m)^verdict: (\w+)", done.stdout)
+    if "skipped" in verdicts:
         pytest.skip(done.stdout)
-    if done.stdout.count("] passed ") != len(scenarios):
+    if verdicts != ["passed"] * len(scenarios):
         pytest.fail(done.stdout + done.stderr)
 
 
