@@ -1,9 +1,11 @@
 """An `xfail` line of `explore together` accepts one kind of harm."""
 
+from collections import Counter
 from types import SimpleNamespace
 
 from planc_runtime.engine.overlaps.changes import Aspect, Place
-from planc_runtime.engine.overlaps.trials import Alarm, Method, Trial, findings_among
+from planc_runtime.engine.overlaps.conclusion import Conclusion
+from planc_runtime.engine.overlaps.trials import Alarm, Method, Tally, Trial, findings_among
 from planc_vocabulary.overlaps import Harm
 
 VOTE = SimpleNamespace(call=SimpleNamespace(name="api.vote"), statements=[])
@@ -21,3 +23,17 @@ def test_a_known_harm_hides_no_other_kind_in_its_table():
     line = SimpleNamespace(harm=Harm.DUPLICATE, call="api.vote", table="votes")
 
     assert findings_among([TWICE, LOST], [line]) == [(LOST, None), (TWICE, line)]
+
+
+def test_a_known_harm_excuses_no_unconfirmed_one_of_another_kind(monkeypatch):
+    monkeypatch.setattr(Conclusion, "_replay", lambda *_: "")
+    line = SimpleNamespace(harm=Harm.DUPLICATE, call="api.vote", table="votes")
+    search = SimpleNamespace(
+        alarms=[TWICE],
+        tally=Tally(done=Counter([Method.HOLD]), unconfirmed=[TWICE, LOST]),
+        runner=SimpleNamespace(session=SimpleNamespace(writes=[VOTE])),
+    )
+
+    [doubt] = Conclusion(None, None, SimpleNamespace(known=[line]), search)._doubts()
+
+    assert "lost-update by api.vote" in doubt
