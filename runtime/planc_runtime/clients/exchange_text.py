@@ -14,9 +14,12 @@ from planc_runtime.errors import PlancError
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.exchange import Exchange
 from planc_runtime.interfaces.text_conversion import bytes_text
-from planc_runtime.plan.excerpts import EXAMINED, WIDTH, excerpt, long_excerpt
+from planc_runtime.plan.excerpts import EXAMINED, WIDTH, excerpt, long_excerpt, redacted
 from planc_runtime.plan.undecodable_body import Undecodable
 
+SHORTEST_CREDENTIAL = 8
+_UNBUILDABLE = (PlancError, LookupError, TypeError, ValueError, ArithmeticError)
+"""The arguments may be the reason why a request failed."""
 _CONTENT = ("text", "details", "reply", "rows", "message")
 """The fields that hold the content of a response. The first one that is set is quoted."""
 _PAGE = re.compile(r"\s*<(!doctype html|html)", re.I)
@@ -96,9 +99,22 @@ def operation_text(operation: spec.OperationSpec, scope: spec.Scope, at: spec.En
     return text or f"{operation.name}({', '.join(arguments)})"
 
 
+def credentials_among(operation: spec.OperationSpec, arguments: spec.Scope) -> list[str]:
+    """Return the arguments that the name of a parameter, a header or a field marks as secret."""
+    lines = [f"{name}={_json(arguments.get(name))}" for name in operation.parameters]
+    with suppress(*_UNBUILDABLE):
+        request = operation.build(arguments) if operation.build else None
+        if isinstance(request, spec.HttpRequest):
+            lines += [request_text(request), *map(": ".join, request.headers.items())]
+    text = "\n".join(lines)
+    shown = redacted(text)
+    texts = (each for each in arguments.values() if isinstance(each, str))
+    # A short value can be a part of a credential by chance.
+    return [e for e in texts if len(e) >= SHORTEST_CREDENTIAL and shown.count(e) < text.count(e)]
+
+
 def built_text(operation: spec.OperationSpec, scope: spec.Scope) -> str:
-    # The arguments may be the reason why the request failed.
-    with suppress(PlancError, LookupError, TypeError, ValueError, ArithmeticError):
+    with suppress(*_UNBUILDABLE):
         request = operation.build(scope) if operation.build else None
         if isinstance(request, spec.Queries):
             return "; ".join(request_text(each(scope)) for each in request.statements)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 from itertools import takewhile
@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from planc_host.bundled_libraries import BUNDLED_FOLDER, STALE_REPLICAS, STAND_INS
 from planc_runtime.clients import spec as clients
-from planc_runtime.clients.exchange_text import built_text
+from planc_runtime.clients.exchange_text import built_text, credentials_among
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.clients.prepared_requests import (
@@ -150,6 +150,15 @@ class ClientFactory:
         spec = _operation(declared, self.context.scope())
         arguments = dict(zip(spec.parameters, args, strict=False))
         return excerpt(built_text(spec, arguments), is_request=True)
+
+    def credentials(self, client: Client, name: str, calls: Iterable[Sequence[Any]]) -> set[str]:
+        """Return the credentials among the arguments of past calls of one operation."""
+        declared = client.operations.get(name)
+        if declared is None or client.over == "python":
+            return set()
+        spec = _operation(declared, self.context.scope())
+        named = (dict(zip(spec.parameters, args, strict=False)) for args in calls)
+        return {each for arguments in named for each in credentials_among(spec, arguments)}
 
     def _hang_ups_of(self, client: Client) -> HangUps | None:
         if "hang_up" not in self.config.declaration.facts.faults:

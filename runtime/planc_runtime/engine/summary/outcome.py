@@ -182,6 +182,7 @@ class ScenarioOutcome:
             first.story = details.story(first)
             has_operation = first.story.witness or first.story.exchanges
             periods.append(details.period(first, first.story) if has_operation else (0.0, inf))
+        details.mask_credentials(failed or failures_of(summary))
         self._mention_expected_exits(periods or [(0.0, inf)])
         if failed and all(each.kind is ResultKind.RACE for each in failed):
             return  # The errors in the logs are those of all the other trials.

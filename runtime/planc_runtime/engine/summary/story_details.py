@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from itertools import takewhile
 from math import inf
+from typing import Any
 
 from planc_runtime.checkers.log_patterns import WINDOW_MARGIN, Log, lines_of
 from planc_runtime.checkers.witnesses import witness_of
+from planc_runtime.clients.exchange_text import SHORTEST_CREDENTIAL
 from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.engine.nodes.cluster_links import linked_clusters
 from planc_runtime.engine.nodes.topology import Topology
@@ -24,12 +27,14 @@ from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.interfaces.exchange import Exchange
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.requests import Http
+from planc_runtime.results.redaction import Redactor
 from planc_runtime.results.story import Story
 from planc_runtime.results.story_builder import period_of, story_of
 from planc_runtime.results.summary import ExpectationSummary, FaultSummary
 from planc_vocabulary.result_kinds import NODE, OPERATION, PERIOD, ResultKind
 
 _LOG_LINES, _INNERMOST = 2, 3
+_QUOTING_FIELDS = {"evidence", "data", "witness", "story"}
 _RECENT = 5.0
 """The seconds before a failed step or an exit in which its cause is sought."""
 _EXITS = (ResultKind.UNEXPECTED_EXIT, ResultKind.CRASH_LOOP)
@@ -79,6 +84,25 @@ class StoryDetails:
             new = [each for each in logged if each.partition(": ")[2] not in said]
             story.logs = [*new[:1], *story.logs, *new[1:]][:_LOG_LINES]
         return story
+
+    def mask_credentials(self, failures: Sequence[ExpectationSummary]) -> None:
+        """Checkers quote arguments and results without their names, which `excerpt` needs."""
+        fields = [each.model_dump(include=_QUOTING_FIELDS) for each in failures]
+        text = str(fields)
+        # A quotation may be cut short, so the start of a value stands for it.
+        starts = {text[at : at + SHORTEST_CREDENTIAL] for at in range(len(text))}
+        quoted: dict[tuple[Client, str], dict[str, Sequence[Any]]] = defaultdict(dict)
+        for client, operation in self._operations():
+            for value in operation.args:
+                if isinstance(value, str) and value[:SHORTEST_CREDENTIAL] in starts:
+                    quoted[client, operation.f][value] = operation.args
+        redactor = Redactor()
+        for (client, name), calls in quoted.items():
+            redactor.add(self.clients.credentials(client, name, calls.values()))
+        for failure, own in zip(failures, fields, strict=True) if redactor else ():
+            masked = ExpectationSummary.model_validate(dict(failure) | redactor.data(own))
+            for name in own:
+                setattr(failure, name, getattr(masked, name))
 
     def period(self, failure: ExpectationSummary, story: Story) -> Period:
         """Return the time in which a log line or an exit may concern a failure."""

@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
+from planc_runtime.clients.exchange_text import credentials_among
+from planc_runtime.clients.spec import HttpRequest
 from planc_runtime.report.plain_text import describe
 from planc_runtime.results.failure_text import failure_lines, failure_text, stories_of
 from planc_runtime.results.summary import ScenarioVerdict
@@ -93,13 +96,17 @@ CASES = {
 }
 
 
-@pytest.mark.parametrize("case", CASES)
-def test_one_story(case: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    mix, checks, quoted = CASES[case]
+@pytest.fixture(autouse=True)
+def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / "plans").mkdir()
     (tmp_path / "plans/node.py").write_text(NODE)
     (tmp_path / "planc.yaml").touch()
     monkeypatch.chdir(tmp_path)
+
+
+@pytest.mark.parametrize("case", CASES)
+def test_one_story(case: str, tmp_path: Path) -> None:
+    mix, checks, quoted = CASES[case]
 
     [summary] = ran(tmp_path, PLAN.replace("MIX", mix).replace("CHECKS", checks), "sim")
 
@@ -114,3 +121,31 @@ def test_one_story(case: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -
 
     summary.verdict, summary.because, summary.expectations = ScenarioVerdict.INTERRUPTED, "^C", []
     assert failure_text(summary) == "interrupted: ^C"
+
+
+def test_a_story_masks_a_token_among_the_arguments(tmp_path: Path) -> None:
+    operations = f"""send(id, token) line "set {{id}} {{id}}" fails when reply == "error"
+      order(value) flow {{
+        call send(value, "{"s3ss10n" * 20}{{value}}")
+      }}
+      pay()"""
+    check = (
+        "expect every acknowledged kv.send by id appears exactly once in call kv.rows(id) within 1s"
+    )
+    plan = PLAN.replace("pay()", operations).replace("MIX", "order 100%")
+
+    [summary] = ran(tmp_path, plan.replace("CHECKS", check), "sim")
+
+    assert "send(1000" in failure_text(summary)
+    assert "s3ss10n" not in summary.model_dump_json()
+
+
+def test_a_header_marks_an_argument_as_a_credential() -> None:
+    def build(scope):
+        headers = {"Authorization": f"Bearer {scope['who']}", "Idempotency-Key": scope["order"]}
+        return HttpRequest("POST", "/orders", headers)
+
+    arguments = {"who": "a1b2c3d4e5", "order": "order-00017", "size": "a"}
+    operation = SimpleNamespace(parameters=list(arguments), build=build)
+
+    assert credentials_among(operation, arguments) == ["a1b2c3d4e5"]
