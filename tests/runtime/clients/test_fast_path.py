@@ -6,7 +6,6 @@ import asyncio
 import contextlib
 import itertools
 import random
-import time
 from collections.abc import Sequence
 from contextvars import copy_context
 from dataclasses import replace
@@ -22,6 +21,7 @@ from planc_runtime.plan.entities import Operation
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.scope import Scope
 from planc_runtime.workloads import KeySpace, LoadSpec, OperationShape, drive
+from support import loop_clock
 
 HANG_UP = b""
 NEVER = None
@@ -121,6 +121,7 @@ async def seen(
                 once = "/there" in head or (b" 421 " in (answers[0] or b"") and not len(asked) % 2)
                 for piece in answer("200 OK") if once else answers:
                     if piece is NEVER:
+                        loop_clock.advance(spec.timeout)
                         await over.wait()
                     if not piece:
                         return
@@ -136,7 +137,7 @@ async def seen(
     bound = factory._operation(operation, Scope()) if compiled else by_tree(operation)
     assert compiled == (bound.template is not None)
     spec = ClientSpec(
-        "kv", "http", {operation.name: bound}, timeout=0.3, headers={"X-All": "1"},
+        "kv", "http", {operation.name: bound}, timeout=30.0, headers={"X-All": "1"},
         fail_on=frozenset({"418"}), unknown_on=frozenset({"299"}),
     )  # fmt: skip
     shape = OperationShape(operation.name, operation.parameters)
@@ -144,10 +145,10 @@ async def seen(
         "w", {operation.name: shape}, {operation.name: 1.0}, keys=KeySpace(2), limit=3
     )
     nodes = [Endpoint("n1", "127.0.0.1", port)]
-    connection = connect(spec, nodes, clock=time.monotonic, rng=random.Random(1))
+    connection = connect(spec, nodes, clock=loop_clock.now, rng=random.Random(1))
     history = History()
     await drive(
-        wanted, [connection], [copy_context()], history=history, clock=time.monotonic,
+        wanted, [connection], [copy_context()], history=history, clock=loop_clock.now,
         rng=random.Random(2), values=itertools.count(1), processes=itertools.count(), seconds=None,
     )  # fmt: skip
     await connection.close()
@@ -202,10 +203,10 @@ async def mixed(
     shapes = {each.name: OperationShape(each.name, each.parameters) for each in operations}
     wanted = LoadSpec("w", shapes, dict.fromkeys(shapes, 1.0), keys=KeySpace(5), limit=len(answers))
     nodes = [Endpoint("n1", "127.0.0.1", server.sockets[0].getsockname()[1])]
-    connection = connect(spec, nodes, clock=time.monotonic, rng=random.Random(1))
+    connection = connect(spec, nodes, clock=loop_clock.now, rng=random.Random(1))
     history = History()
     done = await drive(
-        wanted, [connection], [copy_context()], history=history, clock=time.monotonic,
+        wanted, [connection], [copy_context()], history=history, clock=loop_clock.now,
         rng=random.Random(2), values=itertools.count(1), processes=itertools.count(), seconds=None,
     )  # fmt: skip
     await connection.close()

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import random
-import time
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
 from dataclasses import replace
@@ -18,10 +17,12 @@ from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.scope import Scope
+from support import loop_clock
 
 pytestmark = pytest.mark.realtime
 
 Answer = Callable[[bytes], bytes | None]
+TIMEOUT = 30.0
 
 
 def answer(status: str, body: str) -> bytes:
@@ -55,7 +56,7 @@ async def server(respond: Answer) -> AsyncIterator[int]:
         listening.close()
 
 
-def spec(timeout: float = 2.0, **more: object) -> ClientSpec:
+def spec(**more: object) -> ClientSpec:
     read = OperationSpec(
         "read",
         ("k",),
@@ -63,13 +64,13 @@ def spec(timeout: float = 2.0, **more: object) -> ClientSpec:
         returns=lambda scope: scope["json"]["value"],
         fails_when=lambda scope: scope["json"].get("refused", False),
     )
-    return ClientSpec("kv", "http", {"read": read}, timeout=timeout, **more)  # type: ignore[arg-type]
+    return ClientSpec("kv", "http", {"read": read}, timeout=TIMEOUT, **more)  # type: ignore[arg-type]
 
 
 def ask(client: ClientSpec, *ports: int) -> Awaitable[Reply]:
     async def once() -> Reply:
         endpoints = [Endpoint(f"n{i}", "127.0.0.1", port) for i, port in enumerate(ports, 1)]
-        connection = connect(client, endpoints, clock=time.monotonic, rng=random.Random(1))
+        connection = connect(client, endpoints, clock=loop_clock.now, rng=random.Random(1))
         try:
             return await connection.invoke("read", ("x",))
         finally:
@@ -162,7 +163,11 @@ def test_a_connection_lost_after_the_request_is_unknown() -> None:
 
 
 def test_a_time_out_after_the_request_is_unknown() -> None:
-    reply = asyncio.run(asked(lambda _: b"", spec(timeout=0.2)))
+    def stall(request: bytes) -> bytes:
+        loop_clock.advance(TIMEOUT)
+        return b""
+
+    reply = asyncio.run(asked(stall))
     assert (reply.outcome, reply.error) == (Outcome.UNKNOWN, "timeout")
 
 

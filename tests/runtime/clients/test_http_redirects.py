@@ -67,7 +67,7 @@ def write(*answers: Answer, route: str = "sticky", **more: object) -> tuple[Repl
         operation = OperationSpec(
             "write", ("k", "v"), lambda s: HttpRequest("POST", f"/kv/{s['k']}", body=s["v"])
         )
-        spec = ClientSpec("kv", "http", {"write": operation}, timeout=2.0, route=route, **more)  # type: ignore[arg-type]
+        spec = ClientSpec("kv", "http", {"write": operation}, timeout=30.0, route=route, **more)  # type: ignore[arg-type]
         async with AsyncExitStack() as stack:
             for each in answers:
                 await stack.enter_async_context(node(each, ports, log))
@@ -128,7 +128,7 @@ def test_a_redirect_outside_the_cluster_is_not_followed() -> None:
     async def run() -> Reply:
         ports: list[int] = []
         operation = OperationSpec("write", (), lambda _: HttpRequest("POST", "/x"))
-        spec = ClientSpec("kv", "http", {"write": operation}, timeout=1.0)
+        spec = ClientSpec("kv", "http", {"write": operation}, timeout=30.0)
         async with AsyncExitStack() as stack:
             await stack.enter_async_context(
                 node(lambda _, ports: (303, f"http://127.0.0.1:{ports[1]}/", ""), ports, log)
@@ -178,7 +178,7 @@ def test_a_redis_redirect_moves_to_another_node(refusal: bytes) -> None:
             for i, each in enumerate(servers, 1)
         ]
         operation = OperationSpec("write", (), lambda _: RedisCommand(("SET", "k", "v")))
-        spec = ClientSpec("kv", "redis", {"write": operation}, timeout=2.0)
+        spec = ClientSpec("kv", "redis", {"write": operation}, timeout=30.0)
         connection = connect(spec, nodes, clock=time.monotonic, rng=random.Random(1))
         try:
             return await connection.invoke("write", ())

@@ -8,6 +8,7 @@ import pytest
 
 from planc_runtime.clients.http_step_client import send
 from planc_runtime.clients.spec import HttpRequest
+from support import loop_clock
 
 
 def test_a_trickling_response_times_out() -> None:
@@ -24,6 +25,7 @@ def test_a_trickling_response_times_out() -> None:
                 writer.write(b"x")
                 await writer.drain()
                 sent.append(1)
+                loop_clock.advance(3.0)
                 await asyncio.sleep(0.02)
         except ConnectionError:
             pass
@@ -33,7 +35,7 @@ def test_a_trickling_response_times_out() -> None:
         port = server.sockets[0].getsockname()[1]
         try:
             with pytest.raises(TimeoutError):
-                await send(HttpRequest("GET", f"http://127.0.0.1:{port}/"), 0.3)
+                await send(HttpRequest("GET", f"http://127.0.0.1:{port}/"), 30.0)
         finally:
             server.close()
 

@@ -23,6 +23,7 @@ from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
+from support import loop_clock
 from support.running import ran
 
 pytestmark = [pytest.mark.process, pytest.mark.realtime]
@@ -48,8 +49,12 @@ def replies(
     operation: str = "read",
     program: str = sys.executable,
     nodes: int = 1,
+    expiring: str = "",
 ) -> list[Reply]:
-    """Send each script as one operation to a program that executes it."""
+    """Send each script as one operation to a program that executes it.
+
+    The timeout of the script `expiring` passes as soon as a running program has been sent it.
+    """
 
     def command(node: Endpoint) -> tuple[str, ...]:
         return (program, "-S", "-c", PROGRAM, node.node, start)
@@ -57,10 +62,16 @@ def replies(
     async def invoke_all() -> list[Reply]:
         transport = partial(ProgramTransport, command=command, folder=folder, log=folder / "log")
         endpoints = [Endpoint(f"n{number + 1}", "127.0.0.1", 1) for number in range(nodes)]
-        clock, rng = asyncio.get_running_loop().time, random.Random(0)
+        clock, rng = loop_clock.now, random.Random(0)
         connection = connect(replace(spec, transport=transport), endpoints, clock=clock, rng=rng)
+
+        async def invoke(script: Any) -> Reply:
+            if expiring and script == expiring:
+                asyncio.get_running_loop().call_soon(loop_clock.advance, spec.timeout)
+            return await connection.invoke(operation, [script])
+
         try:
-            return [await connection.invoke(operation, [script]) for script in scripts]
+            return [await invoke(script) for script in scripts]
         finally:
             await connection.close()
 
@@ -97,9 +108,7 @@ def test_an_exit_is_unknown_and_the_next_operation_works(tmp_path: Path, script:
 def test_a_late_answer_is_not_taken_for_any_operation(tmp_path: Path) -> None:
     # The program answers only when the next request arrives.
     late = "sys.stdin.readline(); say(outcome='ok', value='late')"
-    first, timed_out, *later = replies(
-        tmp_path, PID, late, *[PID] * 10, spec=replace(SPEC, timeout=1.0)
-    )
+    first, timed_out, *later = replies(tmp_path, PID, late, *[PID] * 10, expiring=late)
     assert (timed_out.outcome, timed_out.reply_class) == (Outcome.UNKNOWN, ReplyClass.TIMEOUT)
     assert later[-1].outcome is Outcome.OK
     assert not {first.value, "late"} & {each.value for each in later}

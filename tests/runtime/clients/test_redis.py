@@ -8,7 +8,6 @@ import random
 import signal
 import socket
 import subprocess
-import time
 from collections.abc import Iterator
 from importlib.metadata import files
 from pathlib import Path
@@ -19,6 +18,7 @@ import pytest
 from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, RedisCommand, connect
 from planc_runtime.interfaces.client import Connection
 from planc_runtime.interfaces.operation_outcome import Outcome
+from support import loop_clock
 
 pytestmark = pytest.mark.system
 
@@ -34,7 +34,7 @@ SPEC = ClientSpec(
         ),
         "wrong": OperationSpec("wrong", ("k",), lambda s: RedisCommand(("LPUSH", s["k"], "x"))),
     },
-    timeout=0.5,
+    timeout=30.0,
 )
 
 
@@ -68,7 +68,7 @@ def server(tmp_path: Path) -> Iterator[tuple[subprocess.Popen[bytes], int]]:
 
 def client(port: int) -> Connection:
     endpoint = Endpoint("n1", HOST, port)
-    return connect(SPEC, [endpoint], clock=time.monotonic, rng=random.Random(1))
+    return connect(SPEC, [endpoint], clock=loop_clock.now, rng=random.Random(1))
 
 
 def test_commands_and_refusals(server: Any) -> None:
@@ -90,6 +90,9 @@ def test_a_paused_server_leaves_a_write_unknown_and_a_dead_one_refuses(server: A
         connection = client(port)
         outcomes = [(await connection.invoke("write", ("x", "1"))).outcome]
         process.send_signal(signal.SIGSTOP)
+        await asyncio.to_thread(os.waitpid, process.pid, os.WUNTRACED)
+        # The connection is open, so the request is sent before the loop runs this callback.
+        asyncio.get_running_loop().call_soon(loop_clock.advance, SPEC.timeout)
         outcomes.append((await connection.invoke("write", ("x", "2"))).outcome)
         process.kill()
         process.wait()

@@ -112,7 +112,7 @@ def asked(replies: list[bytes], *, compiled: bool) -> tuple[list[bytes], list[An
     async def run() -> History:
         server = await asyncio.start_server(serve, "127.0.0.1", 0)
         nodes = [Endpoint("n1", "127.0.0.1", server.sockets[0].getsockname()[1])]
-        spec = ClientSpec("kv", "redis", {"write": bound}, timeout=1.0)
+        spec = ClientSpec("kv", "redis", {"write": bound}, timeout=30.0)
         connection = connect(spec, nodes, clock=time.monotonic, rng=random.Random(1))
         history = History()
         shapes = {"write": OperationShape("write", ("k", "v"))}

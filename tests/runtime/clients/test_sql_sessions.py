@@ -24,9 +24,12 @@ def file(tmp_path: Path) -> str:
 
 
 def take(
-    file: str, *steps: tuple[str, str], seconds: float = 60, patience: float = 0.1
+    file: str, *steps: tuple[str, str], seconds: float = 60, patience: float = 0.1, ahead: int = 0
 ) -> list[SessionStep]:
-    """Execute steps. A session waits `seconds` for a lock, and is blocked after `patience`."""
+    """Execute steps. A session waits `seconds` for a lock, and is blocked after `patience`.
+
+    The first `ahead` steps, whose sessions take no later step, end before the others begin.
+    """
     given = {"database": file, "timeout": seconds}
     spec = ClientSpec("db", "sql", {}, driver="sqlite3", connect=lambda names: given)
     turns = [SessionStep(session, Statement((text,))) for session, text in steps]
@@ -34,7 +37,8 @@ def take(
     async def all_of_them() -> None:
         sessions = Sessions(Endpoint("n1", "127.0.0.1", 1), lambda: SqlTransport(spec), 10.0)
         try:
-            await sessions.take(turns, patience=patience)
+            await sessions.take(turns[:ahead], patience=30.0)
+            await sessions.take(turns[ahead:], patience=patience)
         finally:
             await sessions.close()
 
@@ -75,8 +79,7 @@ def test_a_session_that_failed_takes_no_more_steps_and_leaves_nothing(file: str)
 
 
 def test_sessions_that_wait_to_the_end_are_ended(file: str) -> None:
-    turns = take(
-        file, ("early", "begin immediate"), ("late", "begin immediate"), seconds=0.3, patience=0.01
-    )
+    steps = ("early", "begin immediate"), ("late", "begin immediate")
+    turns = take(file, *steps, seconds=0.3, patience=0.01, ahead=1)
     assert turns[1].waited
     assert "database is locked" in turns[1].describe()
