@@ -15,6 +15,8 @@ import httpx
 import pytest
 from raft_kv.server import main
 
+from support import loop_clock
+
 pytestmark = [pytest.mark.process, pytest.mark.realtime]
 
 PORT = 8790
@@ -92,6 +94,8 @@ class Store:
 
 @contextlib.asynccontextmanager
 async def serving(folder: Path, count: int = 3, **params: Any) -> AsyncIterator[Store]:
+    # A stall of the host would otherwise start an election, and depose the leader that a test uses.
+    loop_clock.ignore_stalls()
     store = Store(folder, count, **params)
     store.start()
     try:
@@ -115,7 +119,8 @@ def test_writes_survive_a_leader_failure_and_a_full_restart(tmp_path: Path) -> N
             digest = await store.agreed()
             await store.stop()
             store.start()
-            await store.leader()
+            # Until the new leader commits, the nodes may agree on the state of their snapshots.
+            await store.send(await store.leader(), "GET", "/kv/k0")
             assert await store.agreed() == digest
             assert (await store.status(first))["snapshot_index"] >= 20
 
