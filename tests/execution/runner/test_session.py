@@ -99,7 +99,8 @@ def test_hashing_is_fixed_in_the_child(tmp_path: Path) -> None:
 WAIT_AND_TIDY = (
     "try:\n"
     "  say(kind='begin', id='a', title='t')\n"
-    "  signal.pause()\n"
+    # `signal.pause` would miss a signal that comes just before it.
+    "  while True: time.sleep(0.1)\n"
     "except KeyboardInterrupt:\n"
     "  print('tidied'); sys.exit(2)\n"
 )

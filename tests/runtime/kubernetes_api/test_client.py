@@ -16,8 +16,8 @@ from planc_runtime.kubernetes.resources import CONFIG_MAPS, PODS
 from support.fake_kubernetes import Handler, as_usual, refusal, status, with_server
 
 
-def stream(*events: tuple[str, Any], cut: bool = False, then: Any = None) -> Handler:
-    """Return a watch response whose events are split across chunks."""
+def stream(*events: tuple[str, Any], cut: asyncio.Event | None = None, then: Any = None) -> Handler:
+    """Return a watch response whose events are split across chunks, until `cut` is set."""
 
     async def respond(request: web.Request) -> web.StreamResponse:
         response = web.StreamResponse()
@@ -29,7 +29,7 @@ def stream(*events: tuple[str, Any], cut: bool = False, then: Any = None) -> Han
             then()
         if cut:
             await response.write(b'{"type": "ADD')
-            await asyncio.sleep(0.05)
+            await cut.wait()
             request.transport.abort()
         return response
 
@@ -40,11 +40,12 @@ def at(version: str, body: Any = None) -> Any:
     return {"metadata": {**(body or {}).get("metadata", {}), "resourceVersion": version}}
 
 
-async def take(client: Any, count: int) -> list[str]:
+async def take(client: Any, count: int, on_event: Any = lambda _: None) -> list[str]:
     seen: list[str] = []
     async with aclosing(client.watch(PODS)) as events:
         async for event in events:
             seen.append(f"{event.type} {event.object.get('metadata', {}).get('name', '')}".strip())
+            on_event(len(seen))
             if len(seen) == count:
                 break
     return seen
@@ -68,14 +69,16 @@ async def test_a_list_has_every_object_once(server, client, monkeypatch, expires
 
 @with_server
 async def test_a_watch_resumes_from_its_last_event_or_bookmark(server, client):
+    cut = asyncio.Event()
     pod = server.put(PODS, "a")
     server.script = [
         as_usual,
         stream(("MODIFIED", at("70", pod)), ("BOOKMARK", at("80"))),
-        stream(("MODIFIED", at("90", pod)), cut=True),
+        stream(("MODIFIED", at("90", pod)), cut=cut),
         stream(("DELETED", at("95", pod))),
     ]
-    assert await take(client, 5) == ["ADDED a", "SYNCED", "MODIFIED a", "MODIFIED a", "DELETED a"]
+    seen = await take(client, 5, lambda number: number == 4 and cut.set())
+    assert seen == ["ADDED a", "SYNCED", "MODIFIED a", "MODIFIED a", "DELETED a"]
     assert [query.get("resourceVersion") for *_, query in server.requests] == [
         None,
         "2",

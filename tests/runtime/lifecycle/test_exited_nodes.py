@@ -58,6 +58,7 @@ fault recovers { eventually within 1h ready(web) }
 """
 )
 EARLY = "ended early, because app has exited, and nothing restarts it"
+BEGINS = "sh -c 'touch {project}/begun; exec sleep 3600'"
 
 
 @pytest.fixture
@@ -98,15 +99,17 @@ def test_a_wait_ends_unless_a_statement_beside_it_may_start_the_node(run):
 
 
 @pytest.mark.parametrize(
-    "wait", ['setup "sleep 3600"', 'ready log "never" within 1h'], ids=["set-up", "probe"]
+    "wait", [f'setup "{BEGINS}"', 'ready log "never" within 1h'], ids=["set-up", "probe"]
 )
 def test_a_start_does_not_wait_for_a_dependency_that_has_exited(run, monkeypatch, wait):
     monkeypatch.setattr(start_waiter, "STABLE", 0.2)
     plan = f"""plan "Exits"
-service database {{ command "sh -c 'sleep 0.2; exit 3'" }}
+service database {{
+  command "sh -c 'until test -e {{project}}/begun; do sleep .02; done; exit 3'"
+}}
 service idle {{ command "sleep 3600" }}
 service server {{
-  command "sleep 3600"
+  command "{BEGINS}"
   {wait}
 }}
 cluster db {{ nodes 1 of database as app }}

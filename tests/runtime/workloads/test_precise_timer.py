@@ -38,11 +38,13 @@ def test_it_fires_at_each_time_and_not_before(
 
 def test_it_does_not_fire_after_cancellation() -> None:
     async def wait() -> list[float]:
-        alarm, fired = PreciseTimer(time.monotonic), list[float]()
+        now = 0.0
+        alarm, fired = PreciseTimer(lambda: now), list[float]()
         try:
             with pytest.raises(TimeoutError):
                 async with asyncio.timeout(0):
-                    await alarm.each(iter([time.monotonic() + 0.002]), fired.append)
+                    await alarm.each(iter([0.002]), fired.append)
+            now = 1.0  # The time comes only after the cancellation, however slow the host is.
             later = PreciseTimer(time.monotonic)
             await later.each(iter([time.monotonic() + 0.004]), lambda when: None)
             later.close()

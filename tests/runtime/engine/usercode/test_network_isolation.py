@@ -81,9 +81,9 @@ def test_user_code_cannot_leave_the_test_network(user_code: Any, outside: int) -
 CUT = """
 import socket
 
-def reaches(address):
+def reaches(address, within):
     try:
-        socket.create_connection((address, 8000), timeout=0.5).close()
+        socket.create_connection((address, 8000), timeout=within).close()
     except TimeoutError:
         return False
     return True
@@ -113,10 +113,10 @@ def test_clients_have_addresses_of_their_own_and_steps_are_cut_off_like_them(
         """
         async with s.run(load, seconds=1.0): pass
         await s.expect(planc.python("own:addresses", planc.history()) == 4)
-        before = await s.python("own:reaches", planc.node(store, "n1")["ip"])
+        before = await s.python("own:reaches", planc.node(store, "n1")["ip"], 30)
         await s.expect(before == True)
         await s.do(planc.isolate(planc.node(store, "n1")))
-        after = await s.python("own:reaches", planc.node(store, "n1")["ip"])
+        after = await s.python("own:reaches", planc.node(store, "n1")["ip"], 0.5)
         await s.expect(after == False)
         """,
     )
