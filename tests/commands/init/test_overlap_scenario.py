@@ -57,7 +57,7 @@ def test_a_token_that_works_once_is_fetched_for_each_attempt() -> None:
         "get_notes()",
         "let note_n = unique_number()",
         "create_note_from_page(note_n)",
-        "let note_id = get_notes_for_note_id(note_n)",
+        "let note_id = look_up_note(note_n)",
         "edit_note_page(note_id)",
         "update_note_from_page(note_id, unique_number())",
         "delete_note_from_page(note_id)",

@@ -59,12 +59,15 @@ class FlowValues:
         for slot in step.slots:
             given = slot.origin
             if isinstance(given, Given) and given in _givens_of(step) and given not in self._names:
-                giver = self.script.steps[given.step]
-                name = value_name(slot, giver, is_in_path=slot in slots_of(step.path))
+                # A value that is found beside a record's text belongs to that record.
+                anchor = anchor_of(given)
+                owner = self.script.steps[given.step if anchor is None else anchor]
+                name = value_name(slot, owner, is_in_path=slot in slots_of(step.path))
                 self._proposals[given] = name
                 related = set(self.script.once).union(*(e for e in flows if given.step in e))
                 taken = {text for each, text in self._names.items() if each.step in related}
-                owned = [f"{noun_of(giver)}_{name}"] * (noun_of(giver) not in name)
+                owned = [f"{noun_of(owner)}_{name}"] * (noun_of(owner) not in name)
+                owned.append(f"{name}_to_{operation_name(self.script, step)}")
                 counted = (_ordinal(each + 1) + name for each in range(len(taken)))
                 self._names[given] = next(e for e in (name, *owned, *counted) if e not in taken)
 
@@ -166,9 +169,20 @@ class FlowValues:
         if not (gives := self.gives(step))[1:]:
             return self._names[gives[0]]
         steps = (*self.once, *self.repeated)
-        names = {e: operation_name(self.script, e) for e in steps if self.gives(e)[1:]}
+        names = {each: self._answer_name(each) for each in steps if self.gives(each)[1:]}
         twins = [e for e, name in names.items() if name == names[step] and e.index < step.index]
-        return f"{_ordinal(len(twins))}{names[step].removeprefix('get_')}_answer"
+        return _ordinal(len(twins)) + names[step]
+
+    def _answer_name(self, step: Step) -> str:
+        if sought := self._sought(step):
+            return f"listed_{sought}"
+        return f"{operation_name(self.script, step).removeprefix('get_')}_answer"
+
+    def _sought(self, step: Step) -> str:
+        """Return the noun of the record that a step finds in a list, or else nothing."""
+        is_list = step.is_read and not _givens_of(step)
+        anchors = [each for each in map(anchor_of, self.gives(step)) if each is not None]
+        return noun_of(self.script.steps[max(anchors)]) if is_list and anchors else ""
 
     def call_step(self, step: Step, operation: str, last: Step, *, keeps: bool = True) -> str:
         """Return the step of a flow that calls an operation, and that names its result."""
@@ -191,6 +205,8 @@ class FlowValues:
         qualifiers = [each for each in qualifiers if each not in name.split("_")]
         qualifiers += (f"for_{self._proposals[each]}" for each in values)
         returns = self.returned(values)
+        if sought := self._sought(step):
+            name = f"look_up_{sought}"
         return client.request(name, parameters, action, qualifiers, returns=returns, **clauses)
 
     def printer(self, step: Step, *, is_account: bool = False) -> RequestPrinter:

@@ -104,11 +104,11 @@ def _words(step: Step) -> list[str]:
     return [*path_words(step.path), *map(snake_case, others), *filter(str.isidentifier, numbers)]
 
 
-def value_name(slot: Slot, giver: Step, *, is_in_path: bool) -> str:
+def value_name(slot: Slot, owner: Step, *, is_in_path: bool) -> str:
     """Return a name of at least two words, which cannot hide a keyword or a response's field."""
     name = snake_case(slot.name)[:_MAX_LENGTH].rstrip("_")
     if is_in_path or not name or (ID.fullmatch(name) and "_" not in name):
-        return f"{(is_in_path and name) or noun_of(giver)}_id"
+        return f"{(is_in_path and name) or noun_of(owner)}_id"
     return name if "_" in name else f"{name}_value"
 
 
