@@ -1,23 +1,35 @@
-"""The plans that `planc init` of release 0.7.0 (bd560315) learned keep their verdicts.
+"""The plans that `planc init` of releases 0.7.0 (bd560315) and 0.8.0 learned keep their verdicts.
 
 `seventh_release/learned` has two projects, each recorded with `--record 'python3 use.py'`. `notes`
 is a JSON API with a build, a setup and a password from the environment, and passes. `guestbook` has
 forms and cookies, and fails because it loses its entries. `stored/verdicts.json` has the verdict of
 that release, and the line and result of each check.
+
+`eighth_release/learned/notes` is the same API, learned again. Its plan has `steps`, aimed
+incidents, `explore together`, a file of requests and a file of checksums. Its `verdicts.json` has
+an entry for each test, and omits the checks of the bundled library, whose lines may move.
 """
 
 import json
+import runpy
 import shutil
 from pathlib import Path
 
 import pytest
 
 from planc.cli.main import main
+from planc.commands.init.printing.merging.plan_index import PlanIndex
+from planc.commands.init.printing.merging.plan_items import Author
+from planc.commands.init.printing.plan_files import PlanFiles
 from planc.project.host_capabilities import HostCapabilities
 
 from .projects import STORED_MODULES, python
 
-LEARNED = Path(__file__).parent / "seventh_release/learned"
+LEARNED = {
+    "notes": "seventh_release/learned/notes",
+    "guestbook": "seventh_release/learned/guestbook",
+    "notes-0.8.0": "eighth_release/learned/notes",
+}
 COMMANDS = {
     "stored": ("pytest", "-q", *STORED_MODULES, "--planc-backend", "local", "generated"),
     "recompiled": ("planc", "run"),
@@ -26,16 +38,42 @@ COMMANDS = {
 
 @pytest.fixture
 def project(name: str, tmp_path: Path) -> Path:
-    return shutil.copytree(LEARNED / name, tmp_path / "project")
+    return shutil.copytree(Path(__file__).parent / LEARNED[name], tmp_path / "project")
 
 
 @pytest.mark.process
-@pytest.mark.parametrize("name", ["notes", "guestbook"])
+@pytest.mark.parametrize("name", LEARNED)
 def test_a_learned_plan_compiles(project: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(project)
     shutil.rmtree("generated")
 
     assert main(["compile"]) == 0
+
+
+@pytest.mark.parametrize("name", ["notes-0.8.0"])
+def test_the_stored_modules_declare_their_scenarios(
+    project: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(project)
+    stored = json.loads((project / "stored/verdicts.json").read_text("utf-8"))
+
+    names = runpy.run_path(str(project / "generated/test_service.py"))
+
+    assert all(names[test].planc_scenario for test in stored)
+
+
+@pytest.mark.parametrize("name", ["notes-0.8.0"])
+def test_the_stored_checksums_tell_an_edit_from_a_learned_line(project: Path) -> None:
+    files = PlanFiles(project, "plans/service.plan")
+    requests = project / files.requests
+    requests.write_text(requests.read_text("utf-8").replace(" 8s", " 9s"), "utf-8")
+    plan = PlanIndex(files.existing())
+
+    files.checksums().attribute(plan.declared())
+
+    # The two lines that connect the files have no checksums.
+    lines = (e for e in plan.items() if not e.words.startswith((files.use, "library ")))
+    assert [each.words for each in lines if each.author is not Author.INIT] == ["timeout 9s"]
 
 
 @pytest.mark.system
@@ -46,6 +84,8 @@ def test_a_learned_plan_compiles(project: Path, monkeypatch: pytest.MonkeyPatch)
         pytest.param("guestbook", "stored", marks=pytest.mark.nightly),
         pytest.param("notes", "stored", marks=pytest.mark.nightly),
         pytest.param("guestbook", "recompiled", marks=pytest.mark.nightly),
+        pytest.param("notes-0.8.0", "stored", marks=pytest.mark.nightly),
+        pytest.param("notes-0.8.0", "recompiled", marks=pytest.mark.nightly),
     ],
 )
 def test_a_learned_plan_keeps_its_verdict(
@@ -54,6 +94,7 @@ def test_a_learned_plan_keeps_its_verdict(
     if reason := HostCapabilities(project).here("local", ["sandbox"]).missing.get("sandbox"):
         pytest.skip(reason)
     stored = json.loads((project / "stored/verdicts.json").read_text("utf-8"))
+    monkeypatch.setenv("RECORDED_USERNAME", "ada")
     monkeypatch.setenv("APP_PASSWORD", "correct-horse-7")
     if module == "recompiled":
         shutil.rmtree(project / "generated")
@@ -61,8 +102,10 @@ def test_a_learned_plan_keeps_its_verdict(
     done = python(project, "-m", *COMMANDS[module])
 
     output = done.stdout + done.stderr
-    paths = project.glob("reports/service/scenarios/*/summary.json")
+    paths = sorted(project.glob("reports/service/scenarios/*/summary.json"))
     summaries = [json.loads(path.read_text("utf-8")) for path in paths]
-    assert [each["verdict"] for each in summaries] == [stored["verdict"]], output
-    checks = {(each["line"], each["result"]) for each in summaries[0]["expectations"]}
-    assert checks >= set(map(tuple, stored["checks"])), output
+    expected = [stored] if "verdict" in stored else [stored[test] for test in sorted(stored)]
+    assert [each["verdict"] for each in summaries] == [each["verdict"] for each in expected], output
+    for summary, earlier in zip(summaries, expected, strict=True):
+        checks = {(each["line"], each["result"]) for each in summary["expectations"]}
+        assert checks >= set(map(tuple, earlier["checks"])), output

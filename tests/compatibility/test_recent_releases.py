@@ -3,6 +3,7 @@
 `third_release/` to `seventh_release/` hold plans, generated modules and stored results as those
 releases wrote them. `stored/kept_reports` is the folder of two runs of `planc run --coverage`,
 without its log and its large pages. Its coverage data names the project's folder `/project`.
+`eighth_release/` (0.8.0) has only what is new in it, so only its finding and corpus are used here.
 Nothing in the folders is ever regenerated or edited.
 """
 
@@ -20,11 +21,12 @@ from .projects import STORED_MODULES, planc, python, recorded_runs, verdicts
 pytestmark = pytest.mark.process
 
 MEASURED_IN = "/project"
+WHOLE_PROJECTS = [f"{each}_release" for each in ("third", "fourth", "fifth", "sixth", "seventh")]
+EIGHTH_RELEASE = pytest.param("eighth_release", marks=pytest.mark.nightly)
+"""In CI, tests/commands/hunt/test_findings.py recognizes its finding without a run."""
 
 
-@pytest.fixture(
-    params=[f"{each}_release" for each in ("third", "fourth", "fifth", "sixth", "seventh")]
-)
+@pytest.fixture(params=WHOLE_PROJECTS)
 def project(request, tmp_path):
     """A copy of a release's project, without the plans that other modules run."""
     release = Path(__file__).parent / request.param
@@ -63,6 +65,7 @@ def test_generated_modules_give_the_same_verdicts_and_lines(project, arguments):
     assert "2 failed, 4 passed" in done.stdout
 
 
+@pytest.mark.parametrize("project", [*WHOLE_PROJECTS, EIGHTH_RELEASE], indirect=True)
 def test_a_saved_finding_still_reproduces(project):
     [finding] = project.glob("plans/found/*.plan")
 
@@ -71,7 +74,7 @@ def test_a_saved_finding_still_reproduces(project):
     assert list(verdicts(project / "reports").values()) == ["failed"], done.stdout + done.stderr
 
 
-@pytest.mark.parametrize("project", ["seventh_release"], indirect=True)
+@pytest.mark.parametrize("project", ["seventh_release", EIGHTH_RELEASE], indirect=True)
 def test_a_hunt_recognizes_a_saved_finding(project):
     [finding] = project.glob("plans/found/*.plan")
     content = finding.read_bytes()

@@ -1,8 +1,11 @@
-"""The scenarios of recovery of releases 0.6.0 and 0.7.0 keep their verdicts, loads and reports.
+"""The scenarios of recovery of releases 0.6.0 to 0.8.0 keep their verdicts, loads and reports.
 
-Their `plans/recovery` has faults, flows, `tags serves-again`, and clusters whose nodes have the
-same name. That of 0.7.0 adds its new forms. `stored/recovery_reports` is the run with seed 5,
-without the pages and the files that only join those of the scenarios.
+In 0.6.0, `plans/recovery` has faults, flows, `tags serves-again`, and clusters whose nodes have the
+same name. Release 0.7.0 adds its new forms. The plan of 0.8.0 has only what is new: `steps`, the
+side probes of simulator 9, and a failure with a story.
+
+`stored/recovery_reports` is the run with seed 5, without the pages and the files that only join
+those of the scenarios. The run of 0.8.0 also omits the trends and the messages between nodes.
 """
 
 import json
@@ -19,7 +22,15 @@ from .projects import STORED_MODULES, digest, planc, python, verdicts
 
 pytestmark = pytest.mark.process
 
-TOTALS = {"sixth_release": "4 failed, 4 passed", "seventh_release": "4 failed, 1 xfailed, 5 passed"}
+TOTALS = {
+    "sixth_release": "4 failed, 4 passed",
+    "seventh_release": "4 failed, 1 xfailed, 5 passed",
+    "eighth_release": "1 failed, 1 passed",
+}
+SIMULATORS = {"sixth_release": "8", "seventh_release": "8", "eighth_release": "9"}
+OUTAGES = ("14 got 500", "still ends with timeout")
+STORY = ("POST /write/traffic-0", "during the request; n1 was the leader")
+FAILURE_TEXTS = {"sixth_release": OUTAGES, "seventh_release": OUTAGES, "eighth_release": STORY}
 REPORTS = Path("stored/recovery_reports")
 SCENARIOS = Path("recovery/stores/scenarios")
 
@@ -39,7 +50,16 @@ def digests(release: Path) -> dict[str, str]:
     return json.loads((release / "stored/digests.json").read_text("utf-8"))
 
 
-@pytest.mark.parametrize("module", ["stored", "recompiled"])
+@pytest.mark.parametrize(
+    ("release", "module"),
+    [
+        *((each, "stored") for each in TOTALS),
+        ("sixth_release", "recompiled"),
+        ("seventh_release", "recompiled"),
+        pytest.param("eighth_release", "recompiled", marks=pytest.mark.nightly),
+    ],
+    indirect=["release"],
+)
 def test_the_scenarios_keep_their_verdicts_and_loads(
     release: Path,
     project: Path,
@@ -50,7 +70,8 @@ def test_the_scenarios_keep_their_verdicts_and_loads(
     monkeypatch.chdir(project)
     if module == "recompiled":
         assert main(["compile"]) == 0
-    options = ("--planc-seed", "5", "--planc-simulator", "8", "generated/recovery")
+    simulator = SIMULATORS[release.name]
+    options = ("--planc-seed", "5", "--planc-simulator", simulator, "generated/recovery")
 
     done = python(project, "-m", "pytest", "-q", *STORED_MODULES, *options)
 
@@ -72,8 +93,7 @@ def test_the_reports_can_be_rebuilt_with_their_failures(
     assert verdicts(reports) == verdicts(release / REPORTS)
     page = (reports / "recovery/stores/index.html").read_text("utf-8")
     assert [test for test in digests if title(reports / SCENARIOS / test) not in page] == []
-    assert "14 got 500" in page
-    assert "still ends with timeout" in page
+    assert [text for text in FAILURE_TEXTS[release.name] if text not in page] == []
 
 
 def title(folder: Path) -> str:
@@ -81,6 +101,7 @@ def title(folder: Path) -> str:
 
 
 @pytest.mark.parametrize(("workload", "status"), [("forgetting", 1), ("browsing", 0)])
+@pytest.mark.parametrize("release", ["sixth_release", "seventh_release"], indirect=True)
 def test_a_history_of_two_clusters_can_be_rechecked(
     project: Path, workload: str, status: int
 ) -> None:

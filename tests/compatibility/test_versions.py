@@ -89,7 +89,9 @@ def test_a_record_of_a_later_release_is_no_result(tmp_path):
     folder = tmp_path / "x"
     folder.mkdir()
     text = made.write(folder).read_text()
-    newer = text.replace(f'"version": {format_versions.SUMMARY}', f'"version": {format_versions.SUMMARY + 1}')
+    newer = text.replace(
+        f'"version": {format_versions.SUMMARY}', f'"version": {format_versions.SUMMARY + 1}'
+    )
     assert newer != text
     (folder / "summary.json").write_text(newer)
     assert "written by a newer planc" in read_scenario("x", folder).because

@@ -345,7 +345,9 @@ def test_a_regression_test_that_passes_explains_no_failure() -> None:
     assert len(files()) == 2
 
 
-@pytest.mark.parametrize("release", ["second", "third", "fourth", "fifth", "sixth", "seventh"])
+@pytest.mark.parametrize(
+    "release", ["second", "third", "fourth", "fifth", "sixth", "seventh", "eighth"]
+)
 def test_the_findings_of_earlier_releases_are_recognized(release: str, monkeypatch) -> None:
     source = Path(__file__).parents[2] / "compatibility" / f"{release}_release"
     shutil.copytree(source / "plans", "old/plans")
