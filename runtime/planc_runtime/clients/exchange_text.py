@@ -109,7 +109,7 @@ def credentials_among(operation: spec.OperationSpec, arguments: spec.Scope) -> l
     text = "\n".join(lines)
     shown = redacted(text)
     texts = (each for each in arguments.values() if isinstance(each, str))
-    # A short value can be a part of a credential by chance.
+    # A short value such as "a" also occurs inside other arguments.
     return [e for e in texts if len(e) >= SHORTEST_CREDENTIAL and shown.count(e) < text.count(e)]
 
 

@@ -120,7 +120,12 @@ _DATABASES = {
         bases.postgres,
         [_ENTRY_POINTS / "postgres"],
         [["cp", "-rL", "/usr/share/zoneinfo", "."]],
-        ["COPY app/zoneinfo /usr/share/zoneinfo", *_entry_point("postgres", "postgres", 5432)],
+        [
+            "COPY app/zoneinfo /usr/share/zoneinfo",
+            # The official image does this too, because SIGTERM waits for all clients to leave.
+            "STOPSIGNAL SIGINT",
+            *_entry_point("postgres", "postgres", 5432),
+        ],
     ),
     "planc.invalid/mariadb:10.11": Recipe(
         bases.mariadb,
