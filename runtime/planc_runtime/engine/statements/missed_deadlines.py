@@ -89,6 +89,8 @@ class MissedDeadlines:
             if f"{before}; " not in summary.because:
                 summary.because = summary.because.replace(before, f"{before}; {miss.outcome}", 1)
             failed.measured += f"; {miss.outcome}"
+            if failed.story:
+                failed.story.found = [*failed.story.found, miss.outcome]
 
     def close(self) -> None:
         for miss in self._misses:
