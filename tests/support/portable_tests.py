@@ -36,6 +36,9 @@ _NEED_LINUX = (
     "[O_TMPFILE]",
     "test_nodes.py::test_many_kills_leave_no_descriptors_behind",
     "test_precise_timer.py::test_it_fires_at_each_time_and_not_before[True]",
+    # Elsewhere, scenarios on `local` have no network of their own, and so always run alone.
+    "test_neighbours.py::test_what_a_declaration_tells",
+    "test_neighbours.py::test_no_run_overtakes_an_evicted_one",
     # macOS reports only the peak of the memory, which earlier tests have raised.
     "test_linearizable.py::test_time_and_memory_can_be_bounded[budget1]",
 )
