@@ -98,7 +98,9 @@ class StoryDetails:
                     quoted[client, operation.f][value] = operation.args
         redactor = Redactor()
         for (client, name), calls in quoted.items():
-            redactor.add(self.clients.credentials(client, name, calls.values()))
+            # All keys of a load begin alike, and building each of their requests would be slow.
+            likely = (e for value, e in calls.items() if value[: 2 * SHORTEST_CREDENTIAL] in text)
+            redactor.add(self.clients.credentials(client, name, likely))
         for failure, own in zip(failures, fields, strict=True) if redactor else ():
             masked = ExpectationSummary.model_validate(dict(failure) | redactor.data(own))
             for name in own:
