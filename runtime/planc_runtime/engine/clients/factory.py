@@ -144,21 +144,24 @@ class ClientFactory:
 
     def request_text(self, client: Client, name: str, args: Sequence[Any]) -> str:
         """Build a past request again. The text is empty if its arguments do not suffice."""
-        declared = client.operations.get(name)
-        if declared is None or client.over == "python":
+        if (spec := self._rebuilt(client, name)) is None:
             return ""
-        spec = _operation(declared, self.context.scope())
         arguments = dict(zip(spec.parameters, args, strict=False))
         return excerpt(built_text(spec, arguments), is_request=True)
 
     def credentials(self, client: Client, name: str, calls: Iterable[Sequence[Any]]) -> set[str]:
         """Return the credentials among the arguments of past calls of one operation."""
-        declared = client.operations.get(name)
-        if declared is None or client.over == "python":
+        if (spec := self._rebuilt(client, name)) is None:
             return set()
-        spec = _operation(declared, self.context.scope())
         named = (dict(zip(spec.parameters, args, strict=False)) for args in calls)
         return {each for arguments in named for each in credentials_among(spec, arguments)}
+
+    def _rebuilt(self, client: Client, name: str) -> clients.OperationSpec | None:
+        """Return an operation whose requests can be built again without running a user's code."""
+        declared = client.operations.get(name)
+        if declared is None or client.over == "python":
+            return None
+        return _operation(declared, self.context.scope())
 
     def _hang_ups_of(self, client: Client) -> HangUps | None:
         if "hang_up" not in self.config.declaration.facts.faults:
