@@ -23,7 +23,7 @@ def advance(seconds: float) -> None:
 
 
 def ignore_stalls() -> None:
-    """Limit the step between two readings of the clock. This suits a loop with frequent timers."""
+    """Limit the step between two readings of the clock, so that a stall hardly counts."""
     loop = asyncio.get_running_loop()
     clock = loop.time
     previous = counted = clock()
@@ -35,4 +35,9 @@ def ignore_stalls() -> None:
         previous = current
         return counted
 
+    def tick() -> None:
+        """Read the clock often, because an idle loop would otherwise look stalled."""
+        loop.call_later(_LONGEST_STEP / 2, tick)
+
     loop.time = time  # type: ignore[method-assign]
+    tick()

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import random
 import sys
-import time
 from typing import Any
 
 import pytest
@@ -15,13 +14,15 @@ from planc_runtime.clients.python import Refused
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
+from support import loop_clock
 
 pytestmark = pytest.mark.realtime
 
 
 async def ask(spec: ClientSpec, *args: Any, port: int = 1) -> Reply:
+    loop_clock.ignore_stalls()
     endpoint = Endpoint("n1", "127.0.0.1", port)
-    connection = connect(spec, [endpoint], clock=time.monotonic, rng=random.Random(1))
+    connection = connect(spec, [endpoint], clock=loop_clock.now, rng=random.Random(1))
     try:
         return await connection.invoke("read", args)
     finally:

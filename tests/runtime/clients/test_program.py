@@ -20,7 +20,7 @@ from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec
 from planc_runtime.clients.connect import connect
 from planc_runtime.clients.program_transport import ProgramTransport
 from planc_runtime.errors import CannotRun
-from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.client import Connection, Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
 from support import loop_clock
@@ -41,6 +41,18 @@ PID = "say(outcome='ok', value=os.getpid())"
 SPEC = ClientSpec("kv", "exec", {n: OperationSpec(n, ("k",)) for n in ("read", "delete")}, 30.0)
 
 
+def client(
+    folder: Path, start: str, spec: ClientSpec = SPEC, program: str = sys.executable, nodes: int = 1
+) -> Connection:
+    def command(node: Endpoint) -> tuple[str, ...]:
+        return (program, "-S", "-c", PROGRAM, node.node, start)
+
+    transport = partial(ProgramTransport, command=command, folder=folder, log=folder / "log")
+    endpoints = [Endpoint(f"n{number + 1}", "127.0.0.1", 1) for number in range(nodes)]
+    clock, rng = loop_clock.now, random.Random(0)
+    return connect(replace(spec, transport=transport), endpoints, clock=clock, rng=rng)
+
+
 def replies(
     folder: Path,
     *scripts: Any,
@@ -56,14 +68,8 @@ def replies(
     The timeout of the script `expiring` passes as soon as a running program has been sent it.
     """
 
-    def command(node: Endpoint) -> tuple[str, ...]:
-        return (program, "-S", "-c", PROGRAM, node.node, start)
-
     async def invoke_all() -> list[Reply]:
-        transport = partial(ProgramTransport, command=command, folder=folder, log=folder / "log")
-        endpoints = [Endpoint(f"n{number + 1}", "127.0.0.1", 1) for number in range(nodes)]
-        clock, rng = loop_clock.now, random.Random(0)
-        connection = connect(replace(spec, transport=transport), endpoints, clock=clock, rng=rng)
+        connection = client(folder, start, spec, program, nodes)
 
         async def invoke(script: Any) -> Reply:
             if expiring and script == expiring:
@@ -115,17 +121,32 @@ def test_a_late_answer_is_not_taken_for_any_operation(tmp_path: Path) -> None:
 
 
 def test_a_start_may_take_longer_than_an_operation(tmp_path: Path) -> None:
-    spec = replace(SPEC, timeout=0.5)
-    found = replies(
-        tmp_path,
-        "say(outcome='ok')",
-        "os._exit(1)",
-        *[PID] * 20,
-        start="time.sleep(0.7)",
-        spec=spec,
-    )
-    assert [each.outcome for each in found[:3]] == [Outcome.OK, Outcome.UNKNOWN, Outcome.FAIL]
-    assert found[-1].outcome is Outcome.OK
+    start = "open('held', 'w').close()\nwhile os.path.exists('held'): time.sleep(0.01)"
+    held = tmp_path / "held"
+
+    async def invoke_all() -> list[Reply]:
+        connection = client(tmp_path, start)
+
+        async def outlasted_by_a_start() -> asyncio.Future[Reply]:
+            reply = asyncio.ensure_future(connection.invoke("read", [PID]))
+            while not (held.exists() or reply.done()):  # noqa: ASYNC110
+                await asyncio.sleep(0.01)
+            loop_clock.advance(SPEC.timeout)
+            return reply
+
+        try:
+            first = await outlasted_by_a_start()
+            held.unlink()
+            found = [await first, await connection.invoke("read", ["os._exit(1)"])]
+            found.append(await (await outlasted_by_a_start()))
+            # Only this start is released, so it must have outlived its operation.
+            held.unlink()
+            return [*found, await connection.invoke("read", [PID])]
+        finally:
+            await connection.close()
+
+    outcomes = [each.outcome for each in asyncio.run(invoke_all())]
+    assert outcomes == [Outcome.OK, Outcome.UNKNOWN, Outcome.FAIL, Outcome.OK]
 
 
 def test_nothing_is_sent_to_a_program_that_is_never_ready(tmp_path: Path) -> None:

@@ -29,6 +29,7 @@ from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.entities import Operation
 from planc_runtime.plan.scope import Scope
 from planc_runtime.workloads import KeySpace, LoadSpec, OperationShape, drive
+from support import loop_clock
 
 pytestmark = [pytest.mark.process, pytest.mark.realtime]
 
@@ -77,7 +78,7 @@ class Cluster:
         named = {each.name: each for each in (ANY, *operations)}
         spec = ClientSpec("kv", "redis", named, **{"timeout": 30.0, **settings})
         nodes = [Endpoint(f"n{n}", HOST, port) for n, port in enumerate(self.ports)]
-        return connect(spec, nodes, clock=time.monotonic, rng=random.Random(1), start=start)
+        return connect(spec, nodes, clock=loop_clock.now, rng=random.Random(1), start=start)
 
     def migration(self, slot: int, source: int, target: int) -> Iterator[None]:
         """Move a slot key by key, and yield after each step."""
@@ -194,6 +195,7 @@ def test_healthy_shards_are_served_while_a_primary_is_silent(
     cluster: Cluster, route: str, fresh: bool
 ) -> None:
     async def run() -> list[tuple[Outcome, str | None]]:
+        loop_clock.ignore_stalls()
         transport = partial(RedisTransport, cluster=fresh)
         client = cluster.client(0 if fresh else 3, timeout=1.0, route=route, transport=transport)
         for tag in () if fresh else reversed(TAGS):

@@ -6,7 +6,6 @@ import asyncio
 import importlib
 import itertools
 import random
-import time
 from collections import Counter
 from collections.abc import AsyncIterator, Iterator, Sequence
 from contextlib import asynccontextmanager, closing
@@ -20,6 +19,7 @@ from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, connect
 from planc_runtime.clients.spec import Queries, Scope, Statement
 from planc_runtime.interfaces.client import Connection, Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
+from support import loop_clock
 
 pytestmark = [pytest.mark.process, pytest.mark.realtime]
 
@@ -162,6 +162,12 @@ class Database:
         cursor.execute(query)
         return list(cursor.fetchall())
 
+    async def wait_for_rows(self, query: str, operation: asyncio.Future[Reply]) -> list[Any]:
+        """Repeat a query until it has rows, or until the operation that it watches has ended."""
+        while not ((rows := self.rows(query)) or operation.done()):  # noqa: ASYNC110
+            await asyncio.sleep(0.005)
+        return rows
+
     def state(self) -> list[Any]:
         return [self.rows(f"select count(*) from {table}") for table in self.workload.tables]
 
@@ -179,7 +185,7 @@ class Database:
             **{"timeout": 30.0, **settings},
         )  # fmt: skip
         where = [Endpoint("n1", "127.0.0.1", 1)]
-        connection = connect(spec, where, clock=time.monotonic, rng=random.Random(1))
+        connection = connect(spec, where, clock=loop_clock.now, rng=random.Random(1))
         await connection.prepare()
         try:
             yield connection
@@ -286,12 +292,20 @@ def test_the_victim_of_a_real_deadlock(
             for number in (second, *itertools.islice(_numbers, 5)):
                 execute(f"insert into t values ({number})")
             queries = [f"insert into t values ({number})" for number in (first, second)]
-            queries = ["set local deadlock_timeout = '1s'"] * (name == "postgres") + queries
+            if name == "postgres":
+                # It checks only once, so the victim is held back until the rival waits for it.
+                database.rows("select pg_advisory_lock(1)")
+                gate = ["select pg_advisory_xact_lock(1)", "set local deadlock_timeout = '10ms'"]
+                queries[1:1] = gate
             async with database.client(unknown_on=frozenset([code] * override)) as client:
                 victim = asyncio.ensure_future(client.invoke("run", (queries,)))
-                while not (database.rows(waiting) or victim.done()):  # noqa: ASYNC110
-                    await asyncio.sleep(0.005)
-                await asyncio.to_thread(execute, f"insert into t values ({first})")
+                await database.wait_for_rows(waiting, victim)
+                insert = asyncio.to_thread(execute, f"insert into t values ({first})")
+                blocked = asyncio.ensure_future(insert)
+                if name == "postgres":
+                    await database.wait_for_rows(f"{waiting} offset 1", victim)
+                    database.rows("select pg_advisory_unlock(1)")
+                await blocked
                 return await victim
 
     before, reply = database.state(), asyncio.run(run())
@@ -339,7 +353,20 @@ def test_an_override_changes_the_outcome(
 @pytest.mark.parametrize("table", ["t", "aria_t"])
 def test_a_timeout_before_commit(mariadb: Database, table: str) -> None:
     before = mariadb.state()
-    reply = mariadb.run(f"insert into {table} values (#)", "select sleep(0.7)", timeout=0.5)
+    queries = [f"insert into {table} values (#)", "select sleep(600)"]
+    sleeping = "select id from information_schema.processlist where info = 'select sleep(600)'"
+
+    async def run() -> Reply:
+        async with mariadb.client(timeout=30.0) as client:
+            operation = asyncio.ensure_future(client.invoke("run", (queries,)))
+            [(session,)] = await mariadb.wait_for_rows(sleeping, operation)
+            loop_clock.advance(30.0)
+            try:
+                return await operation
+            finally:
+                mariadb.rows(f"kill query {session}")
+
+    reply = asyncio.run(run())
     assert reply.error == "timeout"
     assert reply.outcome is (Outcome.FAIL if mariadb.state() == before else Outcome.UNKNOWN)
 
