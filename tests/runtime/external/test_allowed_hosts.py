@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import select
 import socket
+import subprocess
 import sys
 from collections.abc import Iterator
 from pathlib import Path
@@ -14,7 +15,7 @@ from planc.cli.main import main
 from planc_runtime.clients.tls.certificate_authority import CertificateAuthority, key_pem
 from planc_vocabulary.additions import Added
 
-from .conftest import NAMED, UNNAMED, Project
+from .conftest import NAMED, SERVER, UNNAMED, Project
 
 pytestmark = [pytest.mark.process, pytest.mark.realtime]
 
@@ -22,7 +23,7 @@ USER_CODE = """import socket, sys, urllib.request
 
 def follow(url):
     try:
-        urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url, timeout=1)
+        urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url, timeout=30)
     except OSError:
         pass
     return True
@@ -79,16 +80,18 @@ def test_another_host_is_not_reached(
     assert not was_reached(unnamed)
 
 
-def test_a_named_host_is_reached_and_the_test_process_stays_free(
-    project: Project, unnamed: tuple[socket.socket, socket.socket]
-) -> None:
-    other = "{}:{}".format(*unnamed[0].getsockname())
-    project.write(f'expect http GET "http://{other}/" timeout 100ms times out; expect ready(n1)')
+def test_a_named_host_is_reached_and_the_test_process_stays_free(project: Project) -> None:
+    server = project.start(sys.executable, "-S", SERVER, UNNAMED, 0, stdout=subprocess.PIPE)
+    assert server.stdout is not None
+    port = int(server.stdout.readline())
+    other = f"{UNNAMED}:{port}"
+    project.write(
+        f'expect http GET "http://{other}/" timeout 30s has code == 200; expect ready(n1)'
+    )
     summary = project.run([NAMED, other])
     assert summary.verdict == "passed", summary.because
-    assert was_reached(unnamed)
     assert f"--allow-host {NAMED},{other}" in summary.replay
-    socket.create_connection(unnamed[0].getsockname()).close()
+    socket.create_connection((UNNAMED, port)).close()
 
 
 def test_a_client_does_not_follow_a_redirect_out_of_its_cluster(

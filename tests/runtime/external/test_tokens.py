@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from pathlib import Path
 
 import pytest
@@ -61,6 +62,22 @@ def test_a_missing_variable_is_named(
     assert "API_TOKEN=... planc run" in summary.because
 
 
+@pytest.fixture
+def _short_wait_for_success(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Shorten a fault's wait for a successful request, but begin it only after a rejection."""
+    withhold_fault = rejected_load.RejectedLoad.withhold_fault
+
+    async def after_a_rejection(load: rejected_load.RejectedLoad) -> None:
+        async with asyncio.timeout(30):
+            while not any(each.error for each in load.oplog.history):  # noqa: ASYNC110
+                await asyncio.sleep(0.01)
+        await withhold_fault(load)
+
+    monkeypatch.setattr(rejected_load.RejectedLoad, "withhold_fault", after_a_rejection)
+    monkeypatch.setattr(rejected_load, "FIRST_SUCCESS_TIMEOUT", 0.5)
+
+
+@pytest.mark.usefixtures("_short_wait_for_success")
 @pytest.mark.parametrize(
     "body",
     [
@@ -73,7 +90,6 @@ def test_a_rejected_load_is_inconclusive_and_gets_no_fault(
     body: str, project: Project, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("API_TOKEN", "outdated")
-    monkeypatch.setattr(rejected_load, "FIRST_SUCCESS_TIMEOUT", 1.0)
     project.write(f"{body}; expect ready(n1)", private())
     summary = project.run()
     assert summary.verdict == "inconclusive"
@@ -81,12 +97,10 @@ def test_a_rejected_load_is_inconclusive_and_gets_no_fault(
     assert project.server.request()["log"] == []
 
 
-def test_a_load_that_would_get_its_own_processes_is_watched_too(
-    project: Project, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(rejected_load, "FIRST_SUCCESS_TIMEOUT", 1.0)
+@pytest.mark.usefixtures("_short_wait_for_success")
+def test_a_load_that_would_get_its_own_processes_is_watched_too(project: Project) -> None:
     declarations = private("").replace("think 10ms", "think 10ms\n  clients 4\n  processes 2")
-    project.write(f"run readers for 3s {{ {FAULT} }}; expect ready(n1)", declarations)
+    project.write(f"run readers for 60s {{ {FAULT} }}; expect ready(n1)", declarations)
     assert "no fault was injected" in project.run().because
     assert project.server.request()["log"] == []
 
