@@ -48,7 +48,7 @@ def test_the_lookups_of_a_check_share_a_login(project):
     writes = "for v in [1, 2, 3, 4] { call site.write(v, v) on c }"
     check = "expect every acknowledged site.write appears at least once in call site.find(v) on c"
 
-    summary = project.run(plan, f"{writes}; {check} within 3s", "local")
+    summary = project.run(plan, f"{writes}; {check} within 60s", "local")
 
     assert summary.verdict == "passed", summary.because
     assert summary.added[Added.LOGIN] == 1

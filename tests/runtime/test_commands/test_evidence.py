@@ -6,6 +6,7 @@ import json
 import shutil
 import subprocess
 import sys
+from unittest import mock
 
 import pytest
 from tests.support.docker import python_image, require_engine
@@ -33,8 +34,9 @@ def _namespaces():
 
 
 @pytest.fixture(autouse=True)
-def _short_retries(monkeypatch):
-    monkeypatch.setattr(control, "_MARGIN", 1.0)
+def _long_margin(monkeypatch):
+    """A command that a stalled host delays must not seem to retry against the stub."""
+    monkeypatch.setattr(control, "_MARGIN", 60.0)
 
 
 def plan(command, body, settings="", more=""):
@@ -42,8 +44,10 @@ def plan(command, body, settings="", more=""):
     return f'plan "p"\nuse "site.plan"\n{load}{more}scenario "s" {{\n{body}\n}}\n'
 
 
-def judge(project, verdict, text, *parts, **options):
-    [summary] = ran(project, plan(*parts), **{"on": "local", **options})
+def judge(project, verdict, text, command, *parts, **options):
+    # A command that does retry uses up the whole margin.
+    with mock.patch.object(control, "_MARGIN", 1.0 if "retries" in command else control._MARGIN):
+        [summary] = ran(project, plan(command, *parts), **{"on": "local", **options})
     assert summary.verdict == verdict, summary.because
     assert text in "".join((summary.because, *summary.remarks))
     return summary

@@ -64,7 +64,17 @@ def test_a_client_that_holds_the_interpreter_lock_costs_one_scenario(
 def test_a_slow_close_does_not_block_other_clients(
     user_code: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    is_responsive = worker_client.WorkerClient._is_responsive
+
+    async def responds_eventually(worker: worker_client.WorkerClient) -> bool:
+        """The short timeout is meant for the close, but this check has the same one."""
+        for _ in range(60):
+            if await is_responsive(worker):
+                return True
+        return False
+
     monkeypatch.setitem(worker_client._TIMEOUTS, "drop", 0.5)
+    monkeypatch.setattr(worker_client.WorkerClient, "_is_responsive", responds_eventually)
     module = """
     import asyncio
 
