@@ -35,10 +35,11 @@ def peer(address):
     return address
 
 
-def ask(host, port):
+def ask(host, port, seconds=60):
     if (host, port) not in kept:
-        kept[host, port] = socket.create_connection((host, int(port)), timeout=1)
+        kept[host, port] = socket.create_connection((host, int(port)), timeout=60)
     try:
+        kept[host, port].settimeout(float(seconds))
         kept[host, port].sendall(b"peer\n")
         return kept[host, port].recv(100).decode().strip()
     except OSError:

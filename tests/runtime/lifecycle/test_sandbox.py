@@ -101,7 +101,7 @@ scenario "network" {{
   expect call app.say("ask localhost 5432") on w has value contains "onnection"
   {says("w", "ask localhost 5432", "{w.ip}")}
   isolate db
-  {says("w", "ask localhost 5432", "timeout")}
+  {says("w", "ask localhost 5432 1", "timeout")}
   heal
   {says("w", "ask localhost 5432", "{w.ip}")}
   crash db
