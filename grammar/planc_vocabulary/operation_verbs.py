@@ -47,7 +47,7 @@ VERBS: dict[str, Verb] = {
         Verb("transfer", "moves an amount from one account to another",
              ("key", "target", "amount")),
         Verb("read_all", "returns the balances of all accounts", (), ("balances",)),
-        Verb("txn", "runs several steps as one transaction", ("value",)),
+        Verb("txn", "runs several reads and writes as one transaction", ("value",)),
         Verb("watch", "returns the changes of a key", ("key",),
              ("observe", "events", "next_event")),
     )

@@ -19,7 +19,7 @@ from planc.vocabulary.faults import FAULTS
 FILE = "backends.md"
 OTHER_FEATURES = {
     "on_port": "`on port NAME` after a fault of links",
-    "at_step": "`before` or `after` a step, as an option of a fault",
+    "at_step": "`before` or `after` an I/O step, as an option of a fault",
     "probe": "expectations on `memory`, `files`, ...",
     "ipv6": "`{node.ip6}`",
     "multicast": "multicast and broadcast datagrams",
