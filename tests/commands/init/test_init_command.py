@@ -97,3 +97,27 @@ def test_a_start_command_gets_a_verdict_and_spares_the_developers_data(tmp_path)
     library.write_text(edited := f"{library.read_text()}# Mine.\n")
     status, output = planc(project, "init", "--command", "python3 other.py")
     assert (status, library.read_text()) == (2, edited), output
+
+
+BROKEN = """
+import os
+from wsgiref.simple_server import make_server
+
+def app(environ, start_response):
+    raise RuntimeError(f"there is no folder dist for {os.environ['API_TOKEN']}")
+
+make_server("127.0.0.1", 4711, app).serve_forever()
+"""
+
+
+def test_a_service_that_answers_only_with_errors_shows_what_it_logged(tmp_path):
+    require_sandbox(tmp_path)
+    (tmp_path / "app.py").write_text(BROKEN)
+    (tmp_path / ".env").write_text("API_TOKEN=kq83Hd7sLw02mZx5\n")
+
+    status, output = planc(tmp_path, "init", "--command", "python3 app.py")
+
+    assert (status, "answers every path with 500" in output) == (2, True), output
+    assert "RuntimeError: there is no folder dist" in output
+    assert "kq83Hd7sLw02mZx5" not in output
+    assert not (tmp_path / "plans").exists()

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import pickle
 import time
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import closing
 from dataclasses import dataclass
 from pathlib import Path
@@ -53,7 +53,10 @@ class OpenPort:
 
 
 def observe(order_file: str, *groups: Any) -> bool:
-    """Replace the pickled names of the services with the ports of each, the likeliest first."""
+    """Replace the pickled names of the services with the ports of each, the likeliest first.
+
+    Return whether a port is usable. Only a scenario that fails summarizes the logged errors.
+    """
     services = pickle.loads(Path(order_file).read_bytes())
     nodes = running_nodes(services, groups)
     addresses = {each.service: each.addresses[0] for each in nodes}
@@ -83,7 +86,11 @@ def observe(order_file: str, *groups: Any) -> bool:
         for name in services
     }
     Path(order_file).write_bytes(pickle.dumps(ports))
-    return True
+    return any(ports.values()) and main_port(ports).status < 500
+
+
+def main_port(ports: Mapping[str, Sequence[OpenPort]]) -> OpenPort:
+    return next(each for some in ports.values() for each in some)
 
 
 def _likely(ports: Sequence[int]) -> Sequence[int]:

@@ -17,6 +17,7 @@ from planc.commands.init.starting.service.first_start import (
     FIRST_RANDOM_PORT,
     OPENS_WITHIN,
     OpenPort,
+    main_port,
 )
 from planc.commands.init.starting.service.library_printer import StartLibrary
 from planc.commands.init.starting.service.library_secrets import without_secrets
@@ -125,8 +126,8 @@ class ServiceProject:
             # It is not set at first, because a recorded command may rely on the default port.
             announce("the service opened no port, so trying again with PORT set")
             library, ports = with_port, self._ports(sessions, _built(with_port))
-        if lacks_port and library is not with_port and _first(ports).number >= FIRST_RANDOM_PORT:
-            announce(f"port {_first(ports).number} may be random, so trying again with PORT set")
+        if lacks_port and library is not with_port and main_port(ports).number >= FIRST_RANDOM_PORT:
+            announce(f"port {main_port(ports).number} may be random, so trying again with PORT set")
             library, ports = with_port, self._ports(sessions, _built(with_port))
         for name, some in ports.items():
             for each in some[:1]:
@@ -139,7 +140,7 @@ class ServiceProject:
     ) -> Mapping[str, Sequence[OpenPort]]:
         def plan(file: PurePath) -> str:
             step = python_step(first_start.observe, file, library.names)
-            scenario = f'scenario "the service starts" {{\ntimeout 30min\n{step}\n}}'
+            scenario = f'scenario "the service starts" {{\ntimeout 30min\nexpect {step}\n}}'
             return f'plan "Survey"\n{self.project.use}\n{scenario}\n'
 
         unsaved = {self._library: library.text()}
@@ -147,14 +148,17 @@ class ServiceProject:
         ports, logs = result.answer, f"its log is below {sessions.reports}"
         if not result.has_passed and result.summary and result.summary.exits:
             raise _NoPort(_described(result.summary.exits[0], logs))
-        if not isinstance(ports, dict) or not result.has_passed:
+        if not isinstance(ports, dict) or result.summary is None:
             raise NotObserved(result.reason)
+        logs = "\n".join([logs, *map(printable, result.summary.logged)])
         if not any(ports.values()):
             raise _NoPort(
                 f"no port answered while the command ran, for at most {OPENS_WITHIN} s; {logs}"
             )
-        if (first := _first(ports)).status >= 500:
+        if (first := main_port(ports)).status >= 500:
             raise NotObserved(f"port {first.number} answers every path with {first.status}; {logs}")
+        if not result.has_passed:
+            raise NotObserved(result.reason)
         return ports
 
     def take_replaced(self) -> None:
@@ -200,10 +204,6 @@ class ServiceProject:
 def _built(library: StartLibrary) -> StartLibrary:
     """The first start has run the builds, which the others need not repeat."""
     return replace(library, options=replace(library.options, builds=()))
-
-
-def _first(ports: Mapping[str, Sequence[OpenPort]]) -> OpenPort:
-    return next(each for some in ports.values() for each in some)
 
 
 def _described(ended: ExitSummary, logs: str) -> str:
