@@ -50,6 +50,8 @@ class _Sampler:
         self._pending: int | None = None
         self._working = self._ordinary_works = False
         self._attempts = _ATTEMPTS
+        self._node_accepts: dict[str | None, bool] = {}
+        """Whether the latest ordinary write to each node has succeeded."""
 
     def is_due(self, process: int) -> bool:
         """Return whether the write that a process is about to send should be reserved."""
@@ -79,12 +81,15 @@ class _Sampler:
         """Record the response to a write; return whether the store rejects reserved keys."""
         if process != self._pending:
             self._ordinary_works = self._ordinary_works or reply.succeeded
+            self._node_accepts[reply.node] = reply.succeeded
             return False
         self._pending, self._working = None, reply.succeeded
         if self._working:
             return False
-        self._attempts -= self._ordinary_works
-        self._ordinary_works = False
+        ordinary_works, self._ordinary_works = self._ordinary_works, False
+        if self._reservation.compares_by_node and not self._node_accepts.get(reply.node, True):
+            return False  # A follower that refuses every write says nothing about the key.
+        self._attempts -= ordinary_works
         status = str(reply.fields.get("status"))
         is_refused = reply.outcome is Outcome.FAIL and (
             reply.reply_class not in DECLINED or status == "412"

@@ -82,6 +82,14 @@ def test_final_reads_find_the_leader_without_a_redirect(tmp_path, first):
     assert summary.verdict == "passed", summary.because
 
 
+@pytest.mark.parametrize("first", [2, 3])
+def test_reads_without_a_probe_write_find_the_leader_too(tmp_path, first):
+    """A crash at the end makes planc read back the data, and the first node only follows."""
+    run = "run traffic for 3s\n  crash n1 for 100ms\n  wait 2s"
+    summary = summary_of(tmp_path, "refuses_with_500", route="sticky", first=first, run=run)
+    assert summary.verdict == "passed", summary.because
+
+
 def test_a_pause_that_ends_with_its_block_is_followed_by_reads(tmp_path):
     run = "run traffic for 4s { at 1s pause leader(store) }"
     assert summary_of(tmp_path, "counts_its_lease_in_ticks", run=run).verdict == "failed"

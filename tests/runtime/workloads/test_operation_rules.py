@@ -5,6 +5,7 @@ from __future__ import annotations
 import itertools
 import random
 from collections.abc import Callable
+from dataclasses import replace
 from typing import Any
 
 import pytest
@@ -56,6 +57,33 @@ def test_a_key_is_not_written_while_its_reads_are_behind() -> None:
 
     assert "k-0" in written(made[:50]) & written(made[110:])
     assert "k-0" not in written(made[miss:100])
+
+
+@pytest.mark.parametrize("error", [Reply(Outcome.UNKNOWN), Reply(Outcome.FAIL, None, "400")])
+@pytest.mark.parametrize("has_fixed_keys", [False, True])
+def test_only_a_node_that_accepts_writes_can_reject_reserved_keys(error, has_fixed_keys):
+    reservation = Reservation(1000, 1999)
+    shapes = {"write": OperationShape("write", ("k", "v"))}
+    spec = LoadSpec("k", shapes, {"write": 1.0}, keys=KeySpace(1), reservation=reservation)
+    arguments = OperationGenerator(spec, random.Random(1), itertools.count(1), lambda: 0.0)
+
+    def write(node):
+        key, _ = (op := arguments.next(node))[1]
+        is_stored = node == 0 and (key == "k-0" or not has_fixed_keys)
+        reply = Reply(Outcome.OK) if is_stored else replace(error, fields={"status": 400})
+        return op, node, replace(reply, node=f"n{node}")
+
+    # Node 0 leads. Each of its writes makes a reserved write due, which the next client sends.
+    first, second = write(0), write(1)
+    arguments.ended(*second)
+    arguments.ended(*first[:2], Reply(Outcome.UNKNOWN, node="n0"))
+    for node in (0, 1) * 20:
+        arguments.ended(*write(node))
+    assert not reservation.rejected
+
+    for _ in range(20):
+        arguments.ended(*write(0))
+    assert bool(reservation.rejected) == has_fixed_keys
 
 
 def test_some_elements_are_never_removed() -> None:

@@ -381,16 +381,22 @@ class _Reader:
         """Read keys from one node or from any, and return whether any key had a value.
 
         After one failed key the remaining keys are tried without retries, and only for a limited
-        time.
+        time. If any node may answer, the others are tried when the first key has failed.
         """
         if not keys:
             return False
         process, found, wait = next(self.oplog.processes), False, retry_for
         connection, now = self._connect(node), self.world.now
-        answered = now()
+        answered, other_nodes = now(), 0 if node else len(self.endpoints) - 1
         try:
             for args in keys:
+                # The wait comes first, because a node that is still starting may have lost data.
                 last = await self._read(connection, args, process, wait, node)
+                while other_nodes and _is_unread(last) and (following := self._past(last.node)):
+                    await connection.close()
+                    connection, other_nodes = following._connect(), other_nodes - 1
+                    last = await self._read(connection, args, process, 0.0, node)
+                other_nodes = 0
                 wait, answered = (
                     (retry_for, now()) if last.outcome is Outcome.OK else (0.0, answered)
                 )
@@ -424,6 +430,10 @@ class _Reader:
             if absent or operation.outcome is Outcome.OK or is_over:
                 return operation
             await asyncio.sleep(PAUSE)
+
+
+def _is_unread(read: Recorded) -> bool:
+    return read.outcome is not Outcome.OK and read.reply_class not in KEY_MISSING
 
 
 def _unreadable(client: Client) -> str:

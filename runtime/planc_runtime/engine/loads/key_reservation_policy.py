@@ -14,11 +14,12 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.engine.state.version_switches import keeps_evidence
+from planc_runtime.engine.state.version_switches import is_at_least, keeps_evidence
 from planc_runtime.plan.entities import Client, Operation, Workload
 from planc_runtime.plan.library_loader import declared
 from planc_runtime.workloads.spec import LoadSpec, Reservation
 from planc_vocabulary.load_rules import FIRST_WRITE, KEPT_DELETES, RESERVED_KEYS, LoadRule
+from planc_vocabulary.simulator_versions import BOTH_SIDES
 
 _RANGE = 1000
 """Key numbers that are set aside for each run of a load."""
@@ -58,7 +59,10 @@ class ReservedKeys:
         pause = max(_MIN_PAUSE * _MAX_KEYS, seconds or 0.0) / max_keys
         deletes = self.deletes_reserved_keys(workload)
         last = first + _RANGE - 1
-        reservation = Reservation(first, last, durable or deletes, pause, deletes=deletes)
+        by_node = is_at_least(BOTH_SIDES, self.config)
+        reservation = Reservation(
+            first, last, durable or deletes, pause, deletes=deletes, compares_by_node=by_node
+        )
         return replace(spec, reservation=reservation)
 
     def deletes_reserved_keys(self, workload: Workload) -> bool:
