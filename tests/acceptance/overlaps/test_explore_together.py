@@ -165,6 +165,17 @@ def test_a_finding_shows_its_statements_and_its_replay_passes_on_the_fix(tmp_pat
     assert explore(tmp_path, "", block, "mariadb", arguments=replay).verdict == "passed"
 
 
+@pytest.mark.parametrize(("mode", "count"), [("buggy", 1), ("", 0)])
+def test_a_server_error_that_only_an_overlap_causes_is_a_remark(tmp_path, mode, count):
+    summary = explore(tmp_path, mode, ["call api.create(7)"])
+
+    remarks = [each for each in summary.remarks if "server error" in each]
+    assert summary.verdict == "passed"
+    assert [each.rpartition(": ")[2] for each in remarks] == [
+        "api.create beside api.create"
+    ] * count
+
+
 def test_a_known_race_that_is_fixed_fails(tmp_path):
     block = [BOOK, 'xfail lost-update by api.book "known"']
 

@@ -121,6 +121,11 @@ class Conclusion:
                 reported.append(alarm)
                 text = finding_text.headline(alarm)
                 yield text if alarm.kind is Advisory.REMAINDER else f"advisory: {text}"
+        if calls := self.search.tally.server_errors:
+            yield (
+                "got a server error or no response only in an overlap, without harm to the "
+                f"tables: {_listed(calls)}"
+            )
 
     def _idle_parts(self) -> Iterator[str]:
         """Yield what this service lets no run try. `allow idle-faults` makes these remarks."""
@@ -164,8 +169,8 @@ class Conclusion:
         observer = self.search.runner.observer
         # A hunt counts them itself.
         if tally.left_out and self.config.options.overlap_seconds is None:
-            count = plural(tally.left_out, "trial")
-            yield f"left out for lack of time: {count}; `planc hunt` runs them"
+            total = plural(tally.left_out + tally.done.total() + tally.void, "trial")
+            yield f"left out for lack of time: {tally.left_out} of {total}; `planc hunt` runs them"
         if tally.void:
             yield f"{plural(tally.void, 'trial')} tested nothing: no call was held or accepted"
         if tally.behind_mutex:

@@ -234,12 +234,22 @@ class Pair:
         orders = self._orders(has_refusal=not all(outcome.acknowledged))
         broken, _ = await self._reads.after(run.stage, self._start, orders)
         if difference is None and not broken:
+            self._count_server_errors(run)
             return None
         difference = difference or Difference(None, ())
         kind = difference.harm or (Harm.BROKEN_READ if broken else Advisory.NOT_SERIAL)
         culprit = self._writes[suspect if difference.culprit is None else difference.culprit].entry
         references = {"A, then B": self._serial[2], "B, then A": self._serial[3]}
         return Alarm(kind, culprit, trial, run, difference.places, references, broken=broken)
+
+    def _count_server_errors(self, run: Run) -> None:
+        """A failed call that leaves the tables intact is no harm, but its caller still sees it."""
+        if any(is_broken(reply) for each in self._serial for reply in each.replies):
+            return
+        names = [each.entry.call.name for each in self._writes]
+        for name, other, reply in zip(names, names[::-1], run.replies, strict=True):
+            if is_broken(reply):
+                self._tally.server_errors.append(f"{name} beside {other}")
 
     def _difference(self, run: Run) -> Difference | None:
         outcome = self._runner.outcome

@@ -136,6 +136,8 @@ class Tally:
     """The harms whose trials could not be repeated."""
     apart: list[str] = field(default_factory=list)
     """The pairs that work in no common state."""
+    server_errors: list[str] = field(default_factory=list)
+    """The calls that got a server error only in an overlap, each with the other call."""
 
 
 class Subject(Protocol):
