@@ -117,7 +117,7 @@ def test_a_service_that_answers_only_with_errors_shows_what_it_logged(tmp_path):
 
     status, output = planc(tmp_path, "init", "--command", "python3 app.py")
 
-    assert (status, "answers every path with 500" in output) == (2, True), output
+    assert (status, "usual health paths with 500" in output) == (2, True), output
     assert "RuntimeError: there is no folder dist" in output
     assert "kq83Hd7sLw02mZx5" not in output
     assert not (tmp_path / "plans").exists()

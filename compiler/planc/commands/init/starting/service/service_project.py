@@ -156,7 +156,10 @@ class ServiceProject:
                 f"no port answered while the command ran, for at most {OPENS_WITHIN} s; {logs}"
             )
         if (first := main_port(ports)).status >= 500:
-            raise NotObserved(f"port {first.number} answers every path with {first.status}; {logs}")
+            raise NotObserved(
+                f"port {first.number} answers `/` and the usual health paths with {first.status}, "
+                f"so planc cannot see when it is ready; {logs}"
+            )
         if not result.has_passed:
             raise NotObserved(result.reason)
         return ports
