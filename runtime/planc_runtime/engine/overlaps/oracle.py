@@ -159,7 +159,8 @@ def _is_missing(place: Place, now: Facts, wanted: Facts) -> bool:
 def _is_gone(place: Place, trial: Outcome, whole: Outcome) -> bool:
     if place.aspect is Aspect.CELL:
         is_kept = {place, Place(Aspect.REMOVED, place.table, place.row)}.isdisjoint(whole.facts)
-        return is_kept and trial.change.value_at(place) in (None, "", "[]")
+        is_cell = place in trial.change.facts  # Otherwise it counts the entries of an object.
+        return is_kept and is_cell and trial.change.value_at(place) in (None, "", "[]")
     if place.aspect is not Aspect.REMOVED or place in trial.change.shared:
         return False
     row, _ = trial.change.rows[place.table, place.row]

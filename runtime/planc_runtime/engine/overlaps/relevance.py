@@ -7,8 +7,11 @@ drop a line of its log, or overwrite a session, so names decide about those.
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Hashable, Sequence
 from functools import lru_cache
+from itertools import accumulate, pairwise
+from typing import NamedTuple
 
 from planc_runtime.databases.contents import Contents, TableRows
 from planc_runtime.engine.overlaps.changes import Aspect, Change, Facts, Place
@@ -24,30 +27,44 @@ _SESSION_COLUMN = re.compile(r"expir|token|secret|session")
 _INCIDENTAL_COLUMN = re.compile(r"\bhistory\b|\blast (login|seen|used|active|activity|access)")
 
 
+class _Field(NamedTuple):
+    table: str
+    name: str
+    """A column, or a path into its document, such as `acl.ann`."""
+
+
 class Relevance:
     def __init__(self) -> None:
         self._incidental: set[str] = set()
         self._records: set[str] = set()
         self._unstable: set[Place] = set()
         self._random: set[Place] = set()
+        self._random_keys: set[_Field] = set()
+        """The objects in documents that get another key in each run, such as the id of a user."""
+        self._repeated: set[_Field] = set()
         self.omitted: set[str] = set()
         """The tables and columns that have changed, and were not compared."""
 
     @property
     def random_columns(self) -> list[str]:
         places = (each for each in self._random if each.column and not self._omission(each))
-        return sorted({f"{each.table}.{each.column}" for each in places})
+        objects = (f"{table}.{name}.*" for table, name in self._random_keys)
+        return sorted({f"{each.table}.{each.column}" for each in places}.union(objects))
 
     def of(self, change: Change) -> Facts:
         facts: dict[Place, Hashable] = {}
+        counts = Counter[Place]()
         for place, fact in change.facts.items():
             if name := self._omission(place):
                 self.omitted.add(name)
+            elif name := self._object_with_random_key(place):
+                # The number of entries still shows that one is lost.
+                counts[place._replace(column=f"{name}.*")] += 1
             elif place not in self._random:
                 facts[place] = fact
             elif place.aspect is Aspect.CELL:
                 facts[place] = CHANGED
-        return facts
+        return {**facts, **counts}
 
     def learn_tables(self, contents: Contents) -> None:
         self._incidental.update(
@@ -81,6 +98,15 @@ class Relevance:
             is_value = place.aspect is Aspect.CELL or has_same_rows
             if is_value and first.facts[place] != second.facts[place]:
                 self._random.add(place)
+        self._repeated |= _fields(first) & _fields(second)
+        self._random_keys |= _objects_with_more(first, second) & _objects_with_more(second, first)
+
+    def _object_with_random_key(self, place: Place) -> str:
+        """Return the object in which a key on the path to a place is random, or ""."""
+        for parent, field in pairwise(_path(place)) if self._random_keys else ():
+            if parent in self._random_keys and field not in self._repeated:
+                return parent.name
+        return ""
 
     def _omission(self, place: Place) -> str:
         # Nothing updates the rows of a log, so a changed cell is always data.
@@ -91,6 +117,23 @@ class Relevance:
         if place in self._unstable or (is_incidental and place.table not in self._records):
             return f"{place.table}.{place.column.removesuffix('.length')}"
         return ""
+
+
+def _path(place: Place) -> list[_Field]:
+    """Return the fields from a place's column down to its cell: `acl`, `acl.ann`, `acl.ann.r`."""
+    names = accumulate(place.column.split("."), "{}.{}".format)
+    return [_Field(place.table, each) for each in names]
+
+
+def _fields(change: Change) -> set[_Field]:
+    return {field for place in change.facts for field in _path(place)}
+
+
+def _objects_with_more(change: Change, other: Change) -> set[_Field]:
+    """Return the objects that both changes touch, and in which only the first has some key."""
+    known = _fields(other)
+    links = (link for place in change.facts for link in pairwise(_path(place)))
+    return {parent for parent, field in links if parent in known and field not in known}
 
 
 def _has_sessions(name: str, table: TableRows) -> bool:

@@ -2,8 +2,10 @@
 
 import copy
 import itertools
+import json
 import time
 import uuid
+from functools import partial
 
 import pytest
 
@@ -90,7 +92,33 @@ def rewrite(db):
     return True
 
 
-def outcome(programs, schedule, acknowledged=None):
+def short_id():
+    """Return an id that does not look like one."""
+    return f"user{next(IDS)}"
+
+
+def sign_up(db):
+    yield
+    user = short_id()
+    db["items"].append({"id": next(IDS), "word": json.dumps({"acl": {user: {"read": True}}})})
+    return True
+
+
+def share(db):
+    doc = json.loads(db["accounts"][0]["doc"])
+    yield
+    db["accounts"][0]["doc"] = json.dumps(doc | {short_id(): "reader"})
+    return True
+
+
+def atomic_share(db):
+    yield
+    doc = json.loads(db["accounts"][0]["doc"])
+    db["accounts"][0]["doc"] = json.dumps(doc | {short_id(): "reader"})
+    return True
+
+
+def outcome(programs, schedule, acknowledged=None, relevance=None):
     db = copy.deepcopy(START)
     running, results = [each(db) for each in programs], {}
     for index in schedule:
@@ -101,17 +129,19 @@ def outcome(programs, schedule, acknowledged=None):
     before, after = ({k: TableRows(("id",), v) for k, v in e.items()} for e in (START, db))
     change = change_between(before, after)
     answers = acknowledged or tuple(results.get(each, False) for each in range(len(programs)))
-    return Outcome(Relevance().of(change), answers, change)
+    return Outcome((relevance or Relevance()).of(change), answers, change)
 
 
-def serial_runs(a, b):
-    both = (outcome([a, b], each) for each in ((0, 0, 1, 1), (1, 1, 0, 0)))
-    return Serial(outcome([a], (0, 0)), outcome([b], (0, 0)), *both)
+def serial_runs(a, b, relevance=None):
+    run = partial(outcome, relevance=relevance)
+    both = (run([a, b], each) for each in ((0, 0, 1, 1), (1, 1, 0, 0)))
+    return Serial(run([a], (0, 0)), run([b], (0, 0)), *both)
 
 
-def harms(a, b):
+def harms(a, b, relevance=None):
     schedules = set(itertools.permutations((0, 0, 1, 1)))
-    found = (judge_overlap(outcome([a, b], each), serial_runs(a, b)) for each in schedules)
+    trials = (outcome([a, b], each, relevance=relevance) for each in schedules)
+    found = (judge_overlap(each, serial_runs(a, b, relevance)) for each in trials)
     return {each.harm for each in found if each is not None}
 
 
@@ -133,6 +163,17 @@ def test_a_race_has_one_harm_in_all_interleavings(a, b, harm):
 def test_correct_programs_differ_in_no_interleaving():
     for a, b in itertools.product([atomic_deposit, rename, optimistic], repeat=2):
         assert not harms(a, b), (a, b)
+
+
+@pytest.mark.parametrize(
+    ("program", "expected"), [(sign_up, set()), (atomic_share, set()), (share, {Harm.LOST_UPDATE})]
+)
+def test_of_an_object_with_random_keys_only_the_size_is_compared(program, expected):
+    relevance = Relevance()
+    relevance.learn_repetition(*(outcome([program], (0, 0)).change for _ in range(2)))
+
+    assert harms(program, program, relevance) == expected
+    assert relevance.random_columns in (["items.word.acl.*"], ["accounts.doc.*"])
 
 
 def test_no_serial_order_is_an_alarm():
