@@ -59,7 +59,7 @@ def translated(new: PlanIndex, old: PlanIndex, failing: Collection[OperationName
     new = _edited(new, ((e, names[e.id]) for e in all_of(n.Name, nodes) if e.id in names))
     writes = _write_pairs(new, old, failing)
     new = _edited(new, _rewordings(new, old, writes))
-    pairs = writes | _other_pairs(new, old, writes)
+    pairs = writes | _other_pairs(new, old, writes, failing)
     taken = {*old.operations, *new.operations}
     for each in (e for e in new.operations if e not in pairs and e in old.operations):
         uses = [f"after_{subject.name}" for subject, _ in _uses(new)[each] if subject != each]
@@ -176,7 +176,10 @@ def _uses(plan: PlanIndex) -> Mapping[OperationName, list[tuple[OperationName, I
 
 
 def _other_pairs(
-    new: PlanIndex, old: PlanIndex, writes: Mapping[OperationName, OperationName]
+    new: PlanIndex,
+    old: PlanIndex,
+    writes: Mapping[OperationName, OperationName],
+    failing: Collection[OperationName],
 ) -> dict[OperationName, OperationName]:
     """Pair the reads, queries and flows. A name such as `notes` alone says too little."""
     new_uses, old_uses = _uses(new), _uses(old)
@@ -186,12 +189,24 @@ def _other_pairs(
             for each in plan.mix(load):
                 uses[each].append((plan.purpose(each), load))
 
+    def served_writes(subject: OperationName, own: OperationName) -> set[OperationName | None]:
+        """A broken query is also repaired if its write has moved to another client."""
+        found = {subjects.get(subject, subject)}
+        if own in failing and found == {None}:
+            request = new.operation(subject)
+            return {each for each in _writes(old) if is_same_request(request, old.operation(each))}
+        return found
+
     def shared_uses(learned: OperationName, own: OperationName) -> list[Item]:
         nodes = new.operation(learned), old.operation(own)
         is_usable = old.operations[own].author is Author.INIT or is_interchangeable(*nodes)
         if not is_usable or learned.client != own.client:
             return []
-        jobs = {(subjects.get(subject, subject), kind_of(e)) for subject, e in new_uses[learned]}
+        jobs = {
+            (write, kind_of(line))
+            for subject, line in new_uses[learned]
+            for write in served_writes(subject, own)
+        }
         return [each for subject, each in old_uses[own] if (subject, kind_of(each)) in jobs]
 
     def is_equal(learned: OperationName, own: OperationName) -> bool:
