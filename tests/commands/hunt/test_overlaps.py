@@ -108,7 +108,7 @@ def test_the_other_scenarios_are_hunted_too(planc: Planc) -> None:
     Path("plans/jars.plan").write_text(PLAN + LOAD)
     done = planc("hunt", "--runs", "1", "--seed", "1")
     assert done.status == 1, done.out
-    assert "1 base scenario " in done.out
+    assert "hunting with 1 scenario " in done.out
     assert "1 schedule, " in done.out
 
 

@@ -167,9 +167,10 @@ SQL = {
         ["a row in food_logs"], """insert into food_logs (data) values ('{"dish": "tea#N"}')"""
     ),
     "name of a queue, and a text of its own": Case(
-        ["a row in tags", "a row in queue_tickets"],
+        # Equal tables keep the order of their catalog, which is by name or by age.
+        ["a row in auditions", "a row in queue_tickets"],
         """insert into queue_tickets (message) values ('tea#N');
-        insert into tags (name) values ('home#N')""",
+        insert into auditions (body) values ('home#N')""",
     ),
     "name of a log, and the only effect": Case(
         ["subject a row in walk_logs"],

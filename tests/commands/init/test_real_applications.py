@@ -35,9 +35,10 @@ def test_a_recording_gives_a_plan_that_checks_its_writes_and_passes(
     assert learned.status == 0, output
     # At least the creation, the update and the deletion.
     assert len(learned.checked_writes) >= 3, output + learned.plan
-    assert ("env.APP_PASSWORD" in learned.plan) == is_seeded
-    assert VARIABLES["APP_PASSWORD"] not in learned.plan
-    assert "holiday" not in learned.plan.lower()
+    plans = "".join(each.read_text() for each in project.glob("plans/*.plan"))
+    assert ("env.APP_PASSWORD" in plans) == is_seeded
+    assert VARIABLES["APP_PASSWORD"] not in plans
+    assert "holiday" not in plans.lower()
 
     # The outages of the database would take minutes.
     result = run(project, "-k", "services")

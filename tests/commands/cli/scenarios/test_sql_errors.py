@@ -91,7 +91,8 @@ def test_each_names_its_line_the_response_and_a_fix(project: Path, planc: Planc)
     assert f"small.plan:42: client {refused}" in said, done.out + done.err
     assert f"small.plan:44: client {refused}" in said
     assert "fix `connect` of the client, which gives password" in said
-    assert "small.plan:47: deaf.read ended fail: connection refused: port 1: Connection" in said
+    assert "failed small.plan:47 nobody listens" in said
+    assert "measured: deaf.read ended fail: connection refused: port 1: Connection" in said
     assert "the log of n1 says whether it listens there" in said
     assert "small.plan:48: client 'lax' cannot connect to n1: isolation:" in said
     assert "fix `isolation` of the client" in said
