@@ -73,6 +73,13 @@ def run(cluster: KubernetesCluster, namespace: str, monkeypatch: pytest.MonkeyPa
 
 async def through_service(pods: ProbePods, source: str, target: str, *, expected: bool) -> None:
     address = await pods.service_address(target)
+
+    async def has_endpoint() -> bool:
+        """kube-proxy refuses connections until it has learned of a pod that became ready."""
+        answer = await pods.ask(source, "round_trips", address, SERVICE_PORT, 1, 1.0)
+        return bool(answer != "ConnectionRefusedError")
+
+    await eventually(has_endpoint)
     await pods.connects(source, address, SERVICE_PORT, expected=expected)
 
 
