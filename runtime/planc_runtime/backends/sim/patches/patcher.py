@@ -6,6 +6,7 @@ import ctypes
 import functools
 import gc
 import sys
+from collections import defaultdict
 from collections.abc import Callable
 from contextlib import ExitStack
 from importlib.abc import MetaPathFinder
@@ -14,16 +15,11 @@ from types import BuiltinFunctionType
 from typing import Any
 
 from planc_runtime.backends.sim.halt_errors import ProcessGone
-from planc_runtime.backends.sim.package_sharing_policy import is_always_shared
+from planc_runtime.backends.sim.patches.module_references import ModuleReferences
 from planc_runtime.backends.sim.process import PROCESS
 
-_SIM_PACKAGE = "planc_runtime.backends.sim"
-_REFERENCES: dict[frozenset[int], dict[str, tuple[tuple[int, int] | None, list[str]]]] = {}
-"""For each set of patched functions, the globals of well-known modules that refer to them.
-
-Searching all modules takes a tenth of a second in a fork, because it touches every memory page. A
-module is searched again when its number of globals changes, and the user's modules always are.
-"""
+_REFERENCES: dict[frozenset[int], ModuleReferences] = defaultdict(ModuleReferences)
+"""The index for each set of patched functions."""
 
 
 class Patches:
@@ -88,28 +84,17 @@ class Patches:
 
     def update_references(self) -> None:
         """Replace the references to patched functions in all other modules."""
-        self._exchange({key: new for key, (_, new) in self._replaced.items()})
+        replacements = {key: new for key, (_, new) in self._replaced.items()}
+        # Between two simulations, a fixture may have assigned any global of the user's code.
+        self._references().exchange(replacements, rechecks_user_code=True)
 
     def close(self) -> None:
         self._undo.close()
-        self._exchange({id(new): old for old, new in self._replaced.values()})
+        originals = {id(new): old for old, new in self._replaced.values()}
+        self._references().exchange(originals, rechecks_user_code=False)
 
-    def _exchange(self, replacements: dict[int, Any]) -> None:
-        known = _REFERENCES.setdefault(frozenset(self._replaced), {})
-        for name, module in list(sys.modules.items()):
-            if name.startswith(_SIM_PACKAGE) or not hasattr(module, "__dict__"):
-                continue
-            namespace = module.__dict__
-            size, keys = known.get(name, (None, []))
-            if size != (id(namespace), len(namespace)):
-                keys = []
-                if not replacements.keys().isdisjoint(map(id, namespace.values())):
-                    keys = [key for key, value in namespace.items() if id(value) in replacements]
-                if is_always_shared(name.partition(".")[0]) and name != "__main__":
-                    known[name] = (id(namespace), len(namespace)), keys
-            for key in keys:
-                if id(namespace.get(key)) in replacements:
-                    namespace[key] = replacements[id(namespace[key])]
+    def _references(self) -> ModuleReferences:
+        return _REFERENCES[frozenset(self._replaced)]
 
 
 class _Unbound(staticmethod):  # type: ignore[type-arg]
