@@ -1,7 +1,9 @@
 # These two commands do all set-up on a host that has only Python 3.11 or later:
 #   make run    tests a simulated Raft store with coverage and a real etcd, and then catches a planted bug
 #   make test   runs the fast unit tests and one scenario on a real server
-PYTHON ?= python3
+# A distribution's Python is built with profile-guided optimization, and is faster than pyenv's.
+IS_FAST_PYTHON := /usr/bin/python3 -c 'import ensurepip, sys; sys.exit(sys.version_info[:2] != (3, 11))' 2>/dev/null
+PYTHON ?= $(shell $(IS_FAST_PYTHON) && echo /usr/bin/python3 || echo python3)
 VENV   ?= .venv
 BIN    := $(VENV)/bin
 
@@ -15,7 +17,7 @@ install = { $(PIP) uv && $(BIN)/uv pip install --quiet --compile-bytecode --pyth
 	|| $(PIP) -e '.[$(1)]'
 SUITE_EXTRAS := inputs,quickstart,sql,systems,tls
 
-.PHONY: run run-go suite test test-slow test-all bytecode interpreters coverage check types lint docs renew pictures clean
+.PHONY: run run-go suite test test-slow test-all durations bytecode interpreters coverage check types lint docs renew pictures clean
 
 # Each run has its own report directory, because a run replaces the merged coverage of the last.
 REPORTS := reports
@@ -50,10 +52,16 @@ FAST   := (unit or smoke) and not nightly
 SLOW   := not (unit or smoke or nightly)
 
 test: SELECTION := --fast -m "$(FAST)"
+test: WORKERS := 2
 test: export PLANC_SAME_EXAMPLES ?= 1
 test-slow: SELECTION := -m "$(SLOW)"
 test test-slow test-all: bytecode
 	$(BIN)/python -m $(PYTEST) $(SELECTION)
+
+# Records what each test costs, for `make test` and the shards. It first runs the tests that have not passed with these files.
+durations:
+	.ci/run --resume deterministic realtime serial quiet
+	PYTHONPATH=tests $(BIN)/python -c 'from support.selection.durations import record; record()'
 
 # The sources and pytest's plug-ins are compiled once, and not by each process that a test starts.
 bytecode: $(VENV)/.for-test

@@ -14,7 +14,8 @@ from hypothesis import HealthCheck, settings
 
 from planc_host.platform_support import host_system
 from planc_host.startup_tuning import postpone_collections, resume_collections
-from support import fast_selection, host_overload, phases, portable_tests, sampling, timeouts
+from support import host_overload, portable_tests, selection, timeouts
+from support.launch import plugin as launch_plugin
 
 # The duration of an example depends more on the host's other work than on the code.
 settings.register_profile("planc", deadline=None, suppress_health_check=[HealthCheck.too_slow])
@@ -43,9 +44,8 @@ OURS_ALONE = (
 
 
 def pytest_addoption(pluginmanager: pytest.PytestPluginManager) -> None:
-    pluginmanager.register(sampling)
-    pluginmanager.register(fast_selection)
-    pluginmanager.register(phases)
+    pluginmanager.register(selection)
+    pluginmanager.register(launch_plugin)
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -119,25 +119,3 @@ def processes_of_tests(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Non
         patch.setenv("PYTEST_ADDOPTS", " ".join(f"-p no:{name}" for name in OURS_ALONE))
         patch.setenv("XDG_STATE_HOME", str(tmp_path_factory.mktemp("state")))
         yield
-
-
-_STARTED_PROGRAMS: list[str] = []
-
-
-def _record_program(event: str, arguments: tuple[object, ...]) -> None:
-    if event == "subprocess.Popen":
-        _STARTED_PROGRAMS.append(str(arguments[0]))
-
-
-sys.addaudithook(_record_program)
-
-
-@pytest.hookimpl(wrapper=True)
-def pytest_runtest_call(item: pytest.Item) -> Iterator[None]:
-    """Warn about a test that belongs in a slower tier, so that `make test` stays fast."""
-    _STARTED_PROGRAMS.clear()
-    result = yield
-    if _STARTED_PROGRAMS and item.get_closest_marker("unit"):
-        advice = f"a unit test started {_STARTED_PROGRAMS[0]}; mark it `process` or `system`"
-        item.warn(pytest.PytestWarning(advice))
-    return result

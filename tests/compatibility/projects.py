@@ -1,25 +1,14 @@
-"""Helpers that run the current planc in a copy of a stored project."""
+"""Readers of what the current planc writes in a copy of a stored project."""
 
 import hashlib
 import json
 import sqlite3
-import subprocess
-import sys
 from contextlib import closing
 from pathlib import Path
 
 STORED_MODULES = ("-p", "no:planc_files")
 """Turns off the compiler's plug-in, which would run the plans in place of their old modules."""
 FIELDS = ("process", "f", "args", "invoked", "completed", "outcome", "value", "node")
-
-
-def python(folder, *arguments):
-    command = [sys.executable, *arguments]
-    return subprocess.run(command, cwd=folder, capture_output=True, text=True, check=False)
-
-
-def planc(folder, *arguments):
-    return python(folder, "-m", "planc", *arguments)
 
 
 def verdicts(reports):

@@ -10,7 +10,9 @@ from pathlib import Path
 
 import pytest
 
-from .projects import STORED_MODULES, planc, python, recorded_runs, verdicts
+from support import launch
+
+from .projects import STORED_MODULES, recorded_runs, verdicts
 
 pytestmark = pytest.mark.process
 
@@ -43,7 +45,7 @@ def project(tmp_path):
 @pytest.mark.sampled(4)
 def test_generated_modules_give_the_same_verdicts(project, suite):
     options = ("-q", "--import-mode=importlib", *STORED_MODULES)
-    done = python(project, "-m", "pytest", *options, f"generated/{suite}")
+    done = launch.pytest(*options, f"generated/{suite}", cwd=project)
     wanted = {
         (plan, test): CORRECTED.get((plan, test), verdict)
         for plan, tests in VERDICTS.items()
@@ -54,26 +56,26 @@ def test_generated_modules_give_the_same_verdicts(project, suite):
 
 
 def test_a_bare_pytest_runs_the_unchanged_plans_of_old_modules_once(project):
-    done = python(project, "-m", "pytest", "-q", "-k", "test_queue or queue.plan")
+    done = launch.pytest("-q", "-k", "test_queue or queue.plan", cwd=project)
     assert done.returncode == 0, done.stdout
     assert f"{len(VERDICTS['queue/queue'])} passed" in done.stdout
 
 
 def test_plans_have_no_errors(project):
-    done = planc(project, "check", "plans")
+    done = launch.planc("check", "plans", cwd=project)
     assert done.returncode == 0, done.stdout + done.stderr
 
 
 def test_recorded_histories_can_be_rechecked(project):
     [path] = (STORED / "kept_reports").glob("**/test_no_number*/history.jsonl")
-    done = planc(project, "recheck", str(path), "--property", "unique-ids")
+    done = launch.planc("recheck", str(path), "--property", "unique-ids", cwd=project)
     assert done.returncode == 0, done.stdout + done.stderr
 
 
 def test_reports_can_be_rebuilt_and_trends_are_kept(project):
     reports = project / "stored" / "kept_reports"
     before = recorded_runs(reports)
-    done = python(project, "-m", "planc_runtime.report", str(reports))
+    done = launch.module("planc_runtime.report", str(reports), cwd=project)
     assert done.returncode == 0, done.stdout + done.stderr
     assert "labels stay" in (reports / "queue" / "queue" / "index.html").read_text("utf-8")
     assert len(before) > 10
@@ -81,7 +83,7 @@ def test_reports_can_be_rebuilt_and_trends_are_kept(project):
 
 
 def test_stored_baselines_are_used(project):
-    done = planc(project, "run", "plans/cache/steady.plan", "--on", "sim", "--seed", "5")
+    done = launch.planc("run", "plans/cache/steady.plan", "--on", "sim", "--seed", "5", cwd=project)
     assert done.returncode == 0, done.stdout + done.stderr
     assert verdicts(project / "reports") == {
         ("cache/steady", "test_a_run_without_a_fault_is_compared_with_those_that_the"): "passed"

@@ -22,8 +22,9 @@ from planc.commands.init.printing.merging.plan_index import PlanIndex
 from planc.commands.init.printing.merging.plan_items import Author
 from planc.commands.init.printing.plan_files import PlanFiles
 from planc.project.host_capabilities import HostCapabilities
+from support import launch
 
-from .projects import STORED_MODULES, python
+from .projects import STORED_MODULES
 
 LEARNED = {
     "notes": "seventh_release/learned/notes",
@@ -99,7 +100,7 @@ def test_a_learned_plan_keeps_its_verdict(
     if module == "recompiled":
         shutil.rmtree(project / "generated")
 
-    done = python(project, "-m", *COMMANDS[module])
+    done = launch.module(*COMMANDS[module], cwd=project)
 
     output = done.stdout + done.stderr
     paths = sorted(project.glob("reports/service/scenarios/*/summary.json"))

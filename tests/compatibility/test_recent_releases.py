@@ -16,7 +16,9 @@ from xml.etree import ElementTree
 
 import pytest
 
-from .projects import STORED_MODULES, planc, python, recorded_runs, verdicts
+from support import launch
+
+from .projects import STORED_MODULES, recorded_runs, verdicts
 
 pytestmark = pytest.mark.process
 
@@ -57,7 +59,7 @@ def covered_lines(reports):
 def test_generated_modules_give_the_same_verdicts_and_lines(project, arguments):
     stored = json.loads((project / "stored" / "verdicts.json").read_text(encoding="utf-8"))
 
-    done = python(project, "-m", "pytest", "-q", *arguments)
+    done = launch.pytest("-q", *arguments, cwd=project)
 
     expected = {(plan, test): stored[plan][test] for plan in stored for test in stored[plan]}
     assert verdicts(project / "reports") == expected, done.stdout
@@ -69,7 +71,7 @@ def test_generated_modules_give_the_same_verdicts_and_lines(project, arguments):
 def test_a_saved_finding_still_reproduces(project):
     [finding] = project.glob("plans/found/*.plan")
 
-    done = planc(project, "run", str(finding), "--plant", "memory_only")
+    done = launch.planc("run", str(finding), "--plant", "memory_only", cwd=project)
 
     assert list(verdicts(project / "reports").values()) == ["failed"], done.stdout + done.stderr
 
@@ -80,7 +82,9 @@ def test_a_hunt_recognizes_a_saved_finding(project):
     content = finding.read_bytes()
 
     search = ("--plant", "memory_only", "--runs", "8", "--first", "--seed", "1", "-n", "1")
-    done = planc(project, "hunt", "plans/starter/first.plan", *search, "--corpus", "stored/corpus")
+    done = launch.planc(
+        "hunt", "plans/starter/first.plan", *search, "--corpus", "stored/corpus", cwd=project
+    )
 
     output = done.stdout + done.stderr
     assert done.returncode == 1, output
@@ -97,7 +101,7 @@ def test_a_hunt_adds_to_a_stored_corpus(project):
     content = stored.read_bytes()
 
     options = ("--runs", "2", "--seed", "2", "-n", "1", "--corpus", str(corpus))
-    done = planc(project, "hunt", "plans/starter/small.plan", *options)
+    done = launch.planc("hunt", "plans/starter/small.plan", *options, cwd=project)
 
     assert "2 hunts" in done.stdout + done.stderr
     assert stored.read_bytes() == content
@@ -106,7 +110,7 @@ def test_a_hunt_adds_to_a_stored_corpus(project):
 def test_a_history_can_be_rechecked(project):
     [path] = (project / "stored" / "kept_reports").glob("**/scenarios/*/history.jsonl")
 
-    done = planc(project, "recheck", str(path), "--property", "linearizable")
+    done = launch.planc("recheck", str(path), "--property", "linearizable", cwd=project)
 
     assert done.returncode == 0, done.stdout + done.stderr
 
@@ -114,7 +118,7 @@ def test_a_history_can_be_rechecked(project):
 def test_reports_can_be_rebuilt_with_their_coverage_gates_and_trends(project, reports):
     runs, lines = recorded_runs(reports), covered_lines(reports)
 
-    done = python(project, "-m", "planc_runtime.report", str(reports))
+    done = launch.module("planc_runtime.report", str(reports), cwd=project)
 
     assert done.returncode == 0, done.stdout + done.stderr
     page = (reports / "starter" / "small" / "index.html").read_text(encoding="utf-8")
@@ -128,8 +132,8 @@ def test_reports_can_be_rebuilt_with_their_coverage_gates_and_trends(project, re
 def test_a_run_adds_to_the_stored_reports(project, reports):
     runs = recorded_runs(reports)
 
-    done = planc(
-        project, "run", "plans/starter/small.plan", "--coverage", "--reports", str(reports)
+    done = launch.planc(
+        "run", "plans/starter/small.plan", "--coverage", "--reports", str(reports), cwd=project
     )
 
     assert done.returncode == 0, done.stdout + done.stderr

@@ -11,14 +11,16 @@ from pathlib import Path
 
 import pytest
 
-from .projects import STORED_MODULES, planc, python, recorded_runs, verdicts
+from support import launch
+
+from .projects import STORED_MODULES, recorded_runs, verdicts
 
 pytestmark = pytest.mark.process
 
 RELEASE = Path(__file__).parent / "second_release"
 STORED = RELEASE / "stored"
 FINDING = "plans/found/history_is_linearizable_after_restart.plan"
-PYTEST = ("-m", "pytest", "-q", "--import-mode=importlib", *STORED_MODULES)
+PYTEST = ("-q", "--import-mode=importlib", *STORED_MODULES)
 
 
 @pytest.fixture
@@ -31,7 +33,7 @@ def project(tmp_path, monkeypatch):
 def test_generated_modules_give_the_same_verdicts(project):
     stored = json.loads((STORED / "verdicts.json").read_text(encoding="utf-8"))
 
-    done = python(project, *PYTEST, "generated")
+    done = launch.pytest(*PYTEST, "generated", cwd=project)
 
     expected = {(plan, test): stored[plan][test] for plan in stored for test in stored[plan]}
     assert verdicts(project / "reports") == expected, done.stdout
@@ -41,7 +43,7 @@ def test_generated_modules_give_the_same_verdicts(project):
 def test_a_generated_module_with_sql_parameters_runs(project):
     selection = ("-k", "transactions_are_serializable", "--planc-backend", "local")
 
-    done = python(project, *PYTEST, "generated/sqlite", *selection)
+    done = launch.pytest(*PYTEST, "generated/sqlite", *selection, cwd=project)
 
     assert list(verdicts(project / "reports").values()) == ["passed"], done.stdout
 
@@ -49,13 +51,15 @@ def test_a_generated_module_with_sql_parameters_runs(project):
 @pytest.mark.system
 @pytest.mark.parametrize("backend", ["plain", "counting"])
 def test_a_plugin_backend_runs_a_plugin_client(project, backend):
-    done = planc(project, "run", "plans/acme", "--on", backend)
+    done = launch.planc("run", "plans/acme", "--on", backend, cwd=project)
 
     assert list(verdicts(project / "reports").values()) == ["passed"] * 2, done.stdout + done.stderr
 
 
 def test_a_plugin_backend_and_client_catch_a_planted_bug(project):
-    done = planc(project, "run", "plans/acme", "--on", "counting", "--plant", "forgetful")
+    done = launch.planc(
+        "run", "plans/acme", "--on", "counting", "--plant", "forgetful", cwd=project
+    )
 
     assert done.returncode == 1, done.stdout + done.stderr
     assert verdicts(project / "reports")["acme/register", "test_reads_see_writes"] == "failed"
@@ -66,7 +70,9 @@ def test_a_plugin_backend_and_client_catch_a_planted_bug(project):
 def test_a_plugin_backend_passes_the_conformance_suite(project):
     selection = "TestPauses or TestLife or TestLinks"
 
-    done = python(project, *PYTEST, "-rs", "plugins/test_conformance.py", "-k", selection)
+    done = launch.pytest(
+        *PYTEST, "-rs", "plugins/test_conformance.py", "-k", selection, cwd=project
+    )
 
     assert done.returncode == 0, done.stdout
     assert "4 skipped" in done.stdout
@@ -74,7 +80,7 @@ def test_a_plugin_backend_passes_the_conformance_suite(project):
 
 
 def test_plugin_lint_rules_report_the_same_findings(project):
-    done = planc(project, "lint", "plans/acme", "--output-format", "concise")
+    done = launch.planc("lint", "plans/acme", "--output-format", "concise", cwd=project)
 
     for finding in (
         "1:1: warning[unowned-plan] this plan has no owner",
@@ -85,7 +91,7 @@ def test_plugin_lint_rules_report_the_same_findings(project):
 
 
 def test_a_saved_finding_still_reproduces(project):
-    done = planc(project, "run", FINDING, "--plant", "memory_only")
+    done = launch.planc("run", FINDING, "--plant", "memory_only", cwd=project)
 
     assert list(verdicts(project / "reports").values()) == ["failed"], done.stdout + done.stderr
 
@@ -96,7 +102,7 @@ def test_a_hunt_adds_to_a_stored_corpus(project):
     content = stored.read_bytes()
 
     options = ("--random", "--runs", "1", "--seed", "2", "-n", "1", "--corpus", str(corpus))
-    done = planc(project, "hunt", "plans/starter/large.plan", *options)
+    done = launch.planc("hunt", "plans/starter/large.plan", *options, cwd=project)
 
     assert "2 hunts" in done.stdout + done.stderr
     assert stored.read_bytes() == content
@@ -105,7 +111,7 @@ def test_a_hunt_adds_to_a_stored_corpus(project):
 def test_a_history_with_padded_values_can_be_rechecked(project):
     [path] = (STORED / "kept_reports").glob("starter/large/**/history.jsonl")
 
-    done = planc(project, "recheck", str(path), "--property", "linearizable")
+    done = launch.planc("recheck", str(path), "--property", "linearizable", cwd=project)
 
     assert done.returncode == 0, done.stdout + done.stderr
 
@@ -114,7 +120,7 @@ def test_reports_can_be_rebuilt_and_trends_are_kept(project):
     reports = project / "stored" / "kept_reports"
     before = recorded_runs(reports)
 
-    done = python(project, "-m", "planc_runtime.report", str(reports))
+    done = launch.module("planc_runtime.report", str(reports), cwd=project)
 
     assert done.returncode == 0, done.stdout + done.stderr
     page = (reports / "starter" / "large" / "index.html").read_text(encoding="utf-8")

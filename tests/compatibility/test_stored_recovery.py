@@ -17,8 +17,9 @@ import pytest
 
 from planc.cli.main import main
 from planc_runtime.results.summary import ScenarioSummary
+from support import launch
 
-from .projects import STORED_MODULES, digest, planc, python, verdicts
+from .projects import STORED_MODULES, digest, verdicts
 
 pytestmark = pytest.mark.process
 
@@ -73,7 +74,7 @@ def test_the_scenarios_keep_their_verdicts_and_loads(
     simulator = SIMULATORS[release.name]
     options = ("--planc-seed", "5", "--planc-simulator", simulator, "generated/recovery")
 
-    done = python(project, "-m", "pytest", "-q", *STORED_MODULES, *options)
+    done = launch.pytest("-q", *STORED_MODULES, *options, cwd=project)
 
     reports = project / "reports"
     assert verdicts(reports) == verdicts(release / REPORTS), done.stdout + done.stderr
@@ -87,7 +88,7 @@ def test_the_reports_can_be_rebuilt_with_their_failures(
 ) -> None:
     reports = project / REPORTS
 
-    done = python(project, "-m", "planc_runtime.report", str(reports))
+    done = launch.module("planc_runtime.report", str(reports), cwd=project)
 
     assert TOTALS[release.name] in done.stdout, done.stdout + done.stderr
     assert verdicts(reports) == verdicts(release / REPORTS)
@@ -108,6 +109,6 @@ def test_a_history_of_two_clusters_can_be_rechecked(
     history = REPORTS / SCENARIOS / "test_one_of_two_clusters_forgets/history.jsonl"
     options = ("--property", "linearizable", "--workload", workload)
 
-    done = planc(project, "recheck", str(history), *options)
+    done = launch.planc("recheck", str(history), *options, cwd=project)
 
     assert done.returncode == status, done.stdout + done.stderr

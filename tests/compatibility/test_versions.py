@@ -2,8 +2,6 @@
 
 import json
 import sqlite3
-import subprocess
-import sys
 from contextlib import closing
 
 import pytest
@@ -12,12 +10,13 @@ from planc_runtime.engine.state.event_log import EventLog
 from planc_runtime.engine.verdicts.baseline_store import BaselineStore, Runs
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
-from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.recheck import CannotRun, read
 from planc_runtime.report import trend_store
 from planc_runtime.report.results_reader import read_scenario
+from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary import format_versions
 from planc_vocabulary.format_versions import UnsupportedVersion, require_known
+from support import launch
 
 
 def test_the_first_line_of_a_history_and_of_events_says_it(tmp_path):
@@ -69,10 +68,7 @@ def test_a_module_of_a_later_release_says_so(tmp_path):
     text += f'PLAN = planc.plan("X", source="plans/x.plan", version={format_versions.MODULE + 1})\n'
     text += "PLAN.something_of_tomorrow()\n"
     (tmp_path / "test_x.py").write_text(text)
-    done = subprocess.run(
-        [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", "test_x.py"],
-        cwd=tmp_path, capture_output=True, text=True, check=False,
-    )  # fmt: skip
+    done = launch.pytest("-p", "no:cacheprovider", "test_x.py", cwd=tmp_path)  # fmt: skip
     assert "the module of plans/x.plan was written by a newer planc: update planc" in done.stdout
     assert "Traceback" not in done.stdout
 

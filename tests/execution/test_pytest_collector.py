@@ -5,10 +5,11 @@ from __future__ import annotations
 import re
 import shutil
 import subprocess
-import sys
 from pathlib import Path
 
 import pytest
+
+from support import launch
 
 pytestmark = pytest.mark.process
 
@@ -61,10 +62,7 @@ def project(tmp_path: Path) -> Path:
 
 
 def run(project: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
-    command = [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", "--strict-markers"]
-    return subprocess.run(
-        [*command, *arguments], cwd=project, capture_output=True, text=True, check=False
-    )
+    return launch.pytest("-p", "no:cacheprovider", "--strict-markers", *arguments, cwd=project)
 
 
 def collected(project: Path, *arguments: str) -> list[str]:
@@ -81,7 +79,7 @@ def test_every_test_is_found_and_libraries_have_none(project: Path) -> None:
 
 
 def test_the_same_tests_as_in_the_modules(project: Path) -> None:
-    subprocess.run([sys.executable, "-m", "planc", "compile"], cwd=project, check=True)
+    launch.planc("compile", cwd=project, check=True)
     assert collected(project, "generated") == collected(project, "plans")
 
 
@@ -166,7 +164,7 @@ def test_the_modules_of_the_project_are_left_alone(project: Path) -> None:
 
 
 def test_a_module_that_is_up_to_date_is_the_one_that_runs(project: Path) -> None:
-    subprocess.run([sys.executable, "-m", "planc", "compile"], cwd=project, check=True)
+    launch.planc("compile", cwd=project, check=True)
     shutil.rmtree(project / ".planc")
     assert counts(run(project, "plans", "-k", "moment")) == "1 passed, 5 deselected"
     assert not (project / ".planc/modules").exists()

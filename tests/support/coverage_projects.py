@@ -18,6 +18,7 @@ import pytest
 from lxml import etree
 
 from planc_runtime.engine.nodes.program_lookup import REQUIRE_SYSTEMS
+from support import launch
 
 HERE = Path(__file__).parents[1] / "runtime/code_coverage"
 PATH = os.pathsep.join(
@@ -128,8 +129,7 @@ def write(root: Path, files: dict[str, str]) -> None:
 def planc(root: Path, *words: str, path: str = PATH) -> tuple[int, str]:
     """Run planc, and return its status and its output with single spaces."""
     env = {**os.environ, "PATH": path, "COLUMNS": "400"}
-    command = [sys.executable, "-m", "planc", *words]
-    ended = subprocess.run(command, cwd=root, env=env, capture_output=True, text=True)
+    ended = launch.planc(*words, cwd=root, env=env)
     return ended.returncode, re.sub(" +", " ", ended.stdout + ended.stderr)
 
 

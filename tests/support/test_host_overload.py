@@ -1,12 +1,11 @@
 """Only a test that failed for an overloaded host is repeated."""
 
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
 
 from planc_runtime.engine.overload.cpu_waits import ADVICE
+from support import launch
 
 TESTS = f"""
 import json, os, pytest
@@ -47,12 +46,10 @@ def test_other_failures_are_not_repeated(tmp_path):
     (tmp_path / "test_sample.py").write_text(TESTS)
     options = ["-p", "pytest_rerunfailures", "-p", "support.host_overload", "-q", "--tb=no", "-rf"]
 
-    output = subprocess.run(
-        [sys.executable, "-m", "pytest", *options],
+    output = launch.pytest(
+        *options,
         cwd=tmp_path,
         env={"PYTHONPATH": str(Path(__file__).parents[1]), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"},
-        capture_output=True,
-        text=True,
         timeout=120,
     ).stdout
 

@@ -1,11 +1,10 @@
 """Every test has a timeout, which it can neither catch nor lose in a rerun."""
 
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
 
+from support import launch
 from support.timeouts import LIMITS
 
 TESTS = """
@@ -43,12 +42,12 @@ def test_a_hang_always_fails(tmp_path: Path) -> None:
     (tmp_path / "test_sample.py").write_text(TESTS)
     plugins = ["-p", "pytest_rerunfailures", "-p", "pytest_timeout", "-p", "support.timeouts"]
 
-    done = subprocess.run(
-        [sys.executable, "-m", "pytest", *plugins, "-q", "--tb=line"],
+    done = launch.pytest(
+        *plugins,
+        "-q",
+        "--tb=line",
         cwd=tmp_path,
         env={"PYTHONPATH": str(Path(__file__).parents[1]), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"},
-        capture_output=True,
-        text=True,
         timeout=60,
     )
 

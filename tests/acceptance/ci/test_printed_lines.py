@@ -6,8 +6,6 @@ import io
 import json
 import os
 import re
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
@@ -16,6 +14,7 @@ from hypothesis import strategies as st
 
 from planc.cli.main import main
 from planc_host.ci_commands import DisarmedStream, disarm_json
+from support import launch
 
 HOSTILE = "a" + " ::notice::x ##[error]y ##vso[task.z] ##teamcity[w]" * 6
 PLAN = f"""plan "{HOSTILE}"
@@ -84,7 +83,6 @@ def test_plain_pytest_prints_only_the_commands_of_other_plugins(workers: str) ->
     )
     plugins = "-p planc_runtime.pytest_plugin -p xdist.plugin"
     env = os.environ | {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTEST_ADDOPTS": plugins}
-    command = [sys.executable, "-m", "pytest", "-vv", "-rA", "-n", workers, "plans"]
-    output = subprocess.run(command, env=env, capture_output=True, text=True).stdout
+    output = launch.pytest("-vv", "-rA", "-n", workers, "plans", env=env).stdout
     assert "1 failed, 1 xfailed" in output
     assert commands(output) == ["::notice::intended"]

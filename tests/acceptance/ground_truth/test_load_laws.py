@@ -205,7 +205,7 @@ def test_each_run_judges_what_it_can(tmp_path, behaviour, expected, verdict, run
     assert (result.summary.verdict, list(result.logs)) == (verdict, runs), result.summary.because
 
 
-@pytest.mark.realtime
+@pytest.mark.quiet
 def test_the_clients_of_several_processes_meet_on_a_key(tmp_path):
     load = "clients 2\n processes 2\n rate 20/s\n keys 100000 uniform\n mix write 100%"
 

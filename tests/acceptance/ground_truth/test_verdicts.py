@@ -38,7 +38,7 @@ def comparisons(family, behaviour, project, whole):
 @pytest.mark.parametrize(
     "family",
     [
-        pytest.param(family, id=name, marks=[] if family.backend == "sim" else pytest.mark.realtime)
+        pytest.param(family, id=name, marks=[] if family.backend == "sim" else pytest.mark.quiet)
         for name, family in FAMILIES.items()
     ],
 )

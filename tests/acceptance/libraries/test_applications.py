@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-import subprocess
 import sys
 from pathlib import Path
 
 import pytest
+
+from support import launch
 
 pytestmark = pytest.mark.system
 
@@ -95,9 +96,8 @@ def test_an_application_connects(
     (tmp_path / "planc.yaml").write_text("backend: local\n")
     (tmp_path / "p.plan").write_text(text)
     (tmp_path / "migrate.py").write_text(f'{program}print("migrated")\n')
-    command = [sys.executable, "-m", "planc", "run", "p.plan"]
 
-    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, timeout=600)
+    done = launch.planc("run", "p.plan", cwd=tmp_path, timeout=600)
 
     if done.returncode == 4:
         pytest.skip(done.stdout)

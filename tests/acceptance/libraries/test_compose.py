@@ -7,14 +7,13 @@ of the official images.
 from __future__ import annotations
 
 import struct
-import subprocess
-import sys
 from pathlib import Path
 
 import bson
 import pytest
 
 from planc_runtime.backend_support.launch.binary_lookup import find_binary
+from support import launch
 from support.base_image import PATH, import_image
 from support.docker import require_engine
 
@@ -229,6 +228,5 @@ def test_a_library_attaches_to_a_compose_service(system: str, client: str, tmp_p
     for old, new in CHANGES.get(client, {}).items():
         plan = plan.replace(old, new)
     (tmp_path / "attached.plan").write_text(plan)
-    command = [sys.executable, "-m", "planc", "run", "attached.plan"]
-    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, timeout=900)
+    done = launch.planc("run", "attached.plan", cwd=tmp_path, timeout=900)
     assert done.returncode == 0, done.stdout + done.stderr

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
 
 from planc_host.program_lookup import on_path
+from support import launch
 
 pytestmark = [pytest.mark.system, pytest.mark.nightly]
 
@@ -36,6 +35,5 @@ scenario "records survive a power cut" {
 def test_records_survive_a_power_cut(tmp_path: Path) -> None:
     (tmp_path / "planc.yaml").write_text("backend: local\n")
     (tmp_path / "power.plan").write_text(PLAN)
-    command = [sys.executable, "-m", "planc", "run", "power.plan"]
-    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, timeout=900)
+    done = launch.planc("run", "power.plan", cwd=tmp_path, timeout=900)
     assert done.returncode == 0, done.stdout + done.stderr

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import re
 import subprocess
-import sys
 from pathlib import Path
 
 import pytest
+
+from support import launch
 
 pytestmark = [pytest.mark.system, pytest.mark.nightly]
 
@@ -73,8 +74,7 @@ def run(
     (project / "planc.yaml").write_text("backend: local\n")
     (project / "damage.py").write_text(DAMAGE)
     (project / "p.plan").write_text(PLAN.format(library=library, body=body, setting=setting))
-    command = [sys.executable, "-m", "planc", "run", "p.plan"]
-    done = subprocess.run(command, cwd=project, capture_output=True, text=True, timeout=900)
+    done = launch.planc("run", "p.plan", cwd=project, timeout=900)
     if done.returncode == 4:
         pytest.skip(done.stdout)
     return done

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import json
 import shutil
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
+
+from support import launch
 
 PLAN = """plan "A primary and a replica"
 use "planc/redis"
@@ -43,9 +43,8 @@ def test_only_a_step_that_names_the_replica_reads_from_it(tmp_path: Path, proces
     (tmp_path / "plans").mkdir()
     (tmp_path / "planc.yaml").write_text("")
     (tmp_path / "plans/p.plan").write_text(PLAN.replace("PROCESSES", str(processes)))
-    command = [sys.executable, "-m", "planc", "run", "--on", "local"]
 
-    ended = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)
+    ended = launch.planc("run", "--on", "local", cwd=tmp_path)
 
     assert ended.returncode == 0, ended.stdout + ended.stderr
     [history] = tmp_path.glob("reports/*/scenarios/*/history.jsonl")

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import json
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
+
+from support import launch
 
 pytestmark = [pytest.mark.system, pytest.mark.nightly]
 
@@ -52,9 +52,8 @@ def test_only_a_workload_that_names_the_standby_reads_it(tmp_path: Path, library
     names = ", ".join(name for name, _, _ in loads)
     (tmp_path / "planc.yaml").write_text("backend: local\n")
     (tmp_path / "p.plan").write_text(PLAN.format(library=library, workloads=workloads, names=names))
-    command = [sys.executable, "-m", "planc", "run", "p.plan"]
 
-    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, timeout=600)
+    done = launch.planc("run", "p.plan", cwd=tmp_path, timeout=600)
 
     if done.returncode == 4:
         pytest.skip(done.stdout)

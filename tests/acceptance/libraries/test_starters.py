@@ -6,13 +6,13 @@ from __future__ import annotations
 import json
 import re
 import subprocess
-import sys
 from collections.abc import Iterable
 from pathlib import Path
 
 import pytest
 
 from planc.commands.init.system_project import starters
+from support import launch
 
 UNSAFE = {
     "etcd": ("fsync", "false"),
@@ -34,16 +34,14 @@ def cases(systems: Iterable[str]) -> list[object]:
 
 
 def run_starter(project: Path, system: str, *, unsafe: bool) -> subprocess.CompletedProcess[str]:
-    def planc(*arguments: str) -> subprocess.CompletedProcess[str]:
-        command = [sys.executable, "-m", "planc", *arguments]
-        return subprocess.run(command, cwd=project, capture_output=True, text=True, timeout=1500)
-
-    if "before the first run" in (hints := planc("init", "--system", system).stdout):
+    if "before the first run" in (
+        hints := launch.planc("init", "--system", system, cwd=project).stdout
+    ):
         pytest.skip(hints)
     if unsafe:
         plan, (name, value) = project / "plans" / f"{system}.plan", UNSAFE[system]
         plan.write_text(re.sub(rf"(param {name} = ).*", rf"\g<1>{value}", plan.read_text()))
-    done = planc("run")
+    done = launch.planc("run", cwd=project, timeout=1500)
     if "mysqld is MariaDB" in done.stdout:
         pytest.skip("MySQL is not first on the PATH")
     return done

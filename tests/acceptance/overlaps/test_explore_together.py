@@ -3,7 +3,6 @@
 import shlex
 import shutil
 import sqlite3
-import subprocess
 import sys
 from contextlib import closing
 from pathlib import Path
@@ -12,6 +11,7 @@ import pytest
 
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.result_kinds import ResultKind
+from support import launch
 
 pytestmark = pytest.mark.system
 
@@ -98,8 +98,7 @@ def explore(folder, mode, block, product="sqlite", *, arguments=("run",), **othe
     (folder / "planc.yaml").write_text("backend: local\n")
     (folder / "plans").mkdir(exist_ok=True)
     (folder / "plans/office.plan").write_text(PLAN % values)
-    command = [sys.executable, "-m", "planc", *arguments]
-    done = subprocess.run(command, cwd=folder, capture_output=True, text=True)
+    done = launch.planc(*arguments, cwd=folder)
     print(done.stdout, done.stderr)
     if done.returncode == 4:
         pytest.skip(done.stdout)

@@ -16,6 +16,7 @@ from pathlib import Path
 import pytest
 
 from planc_runtime.engine.nodes.program_lookup import REQUIRE_SYSTEMS
+from support import launch
 from support.docker import require_engine
 
 ROOT = Path(__file__).parents[3]
@@ -35,8 +36,7 @@ def stack(tmp_path: Path) -> Path:
 
 def planc(folder: Path, *arguments: str) -> tuple[str, list[str]]:
     """Return the output of a command, and the verdicts of its scenarios."""
-    command = [sys.executable, "-m", "planc", *arguments]
-    done = subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=900)
+    done = launch.planc(*arguments, cwd=folder, timeout=900)
     summaries = folder.glob("reports/**/scenarios/*/summary.json")
     return done.stdout + done.stderr, [json.loads(e.read_text())["verdict"] for e in summaries]
 

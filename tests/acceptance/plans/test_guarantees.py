@@ -7,13 +7,12 @@ from __future__ import annotations
 
 import json
 import re
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
 
 from planc_runtime.checkers import HISTORY_CHECKS
+from support import launch
 
 ROOT = Path(__file__).parents[3]
 SUITE = ROOT / "plans" / "guarantees"
@@ -30,9 +29,8 @@ WEAKER = {"read-uncommitted", "read-committed", "read-atomic", "repeatable-read"
 
 def run(reports: Path, *what: str, on: str = "sim") -> dict[str, str]:
     """Run plans, and return the verdict of each scenario."""
-    command = [sys.executable, "-m", "planc", "run", *what, "--on", on, "--no-coverage"]
-    done = subprocess.run(
-        [*command, "--reports", str(reports)], cwd=ROOT, capture_output=True, text=True, timeout=200
+    done = launch.planc(
+        "run", *what, "--on", on, "--no-coverage", "--reports", str(reports), cwd=ROOT, timeout=200
     )
     found = [json.loads(path.read_text()) for path in reports.glob("**/scenarios/*/summary.json")]
     assert found, done.stdout + done.stderr

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import json
 import re
-import subprocess
 import sys
 from pathlib import Path
 
 import pytest
+
+from support import launch
 
 ROOT = Path(__file__).parents[3]
 PLANS = ROOT / "plans"
@@ -37,8 +38,7 @@ def test_the_catalogue_page_is_up_to_date() -> None:
 
 
 def listed(*options: str) -> str:
-    command = [sys.executable, "-m", "planc", "list", "--rows", *options]
-    return subprocess.run(command, cwd=ROOT, capture_output=True, text=True, check=True).stdout
+    return launch.planc("list", "--rows", *options, cwd=ROOT, check=True).stdout
 
 
 def test_the_library_and_the_store_list_the_same_bugs() -> None:

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import json
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
+
+from support import launch
 
 pytestmark = pytest.mark.process
 
@@ -17,9 +17,18 @@ BUGS = ("shared_upload_buffer", "ignored_event_id", "repeated_on_resume")
 
 def run(reports: Path, status: int, *options: str) -> list[tuple[str, str]]:
     """Return the verdict of each scenario that ran, with its reason."""
-    command = [sys.executable, "-m", "planc", "run", "plans/portal", "--on", "sim", "--no-coverage"]
-    done = subprocess.run([*command, "--reports", str(reports), *options], cwd=ROOT, check=False)
-    assert done.returncode == status
+    done = launch.planc(
+        "run",
+        "plans/portal",
+        "--on",
+        "sim",
+        "--no-coverage",
+        "--reports",
+        str(reports),
+        *options,
+        cwd=ROOT,
+    )
+    assert done.returncode == status, done.stdout + done.stderr
     found = (json.loads(path.read_text()) for path in reports.glob("**/scenarios/*/summary.json"))
     return [(each["verdict"], each["because"]) for each in found]
 

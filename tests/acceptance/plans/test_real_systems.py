@@ -6,13 +6,12 @@
 from __future__ import annotations
 
 import json
-import subprocess
-import sys
 from pathlib import Path
 from typing import Any
 
 import pytest
 
+from support import launch
 from support.docker import require_engine
 
 pytestmark = pytest.mark.system
@@ -125,9 +124,9 @@ def test_a_planted_bug_is_found(plan: str, scenario: str, bug: str, tmp_path: Pa
 
 def run(plan: str, scenario: str, reports: Path, *more: str, on: str = "local") -> dict[str, Any]:
     """Run one scenario and return its summary. Skip the test if the system is not installed."""
-    command = [sys.executable, "-m", "planc", "run", f"plans/{plan}", "--on", on, *more]
+    command = ["run", f"plans/{plan}", "--on", on, *more]
     command += ["-k", scenario, "--no-coverage", "--reports", str(reports)]
-    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=300)
+    done = launch.planc(*command, cwd=ROOT, timeout=300)
     found = [json.loads(path.read_text()) for path in reports.glob("**/scenarios/*/summary.json")]
     assert len(found) == 1, done.stdout + done.stderr
     if found[0]["verdict"] == "skipped":

@@ -14,7 +14,7 @@ import pytest
 from tests.commands.cli.conftest import Planc
 
 from planc.project import host_capabilities
-from support import denied
+from support import denied, launch
 
 PLAN = """plan "Lossy" {
   owner "us"
@@ -239,10 +239,7 @@ def test_suggestions_for_an_unknown_backend_include_plugins(planc: Planc) -> Non
 def test_a_run_passes_a_plugin_backend_to_the_runtime(project: Path, brought: Path) -> None:
     """Only the run imports the module, and it reports the exception."""
     env = {**os.environ, "PYTHONPATH": str(brought)}
-    command = [sys.executable, "-m", "planc", "run", "plans/small.plan", "--on", "moon"]
-    done = subprocess.run(
-        command, cwd=project, env=env, capture_output=True, text=True, check=False
-    )
+    done = launch.planc("run", "plans/small.plan", "--on", "moon", cwd=project, env=env)
 
     assert done.returncode != 0
     assert "the backend 'moon' of lunar 1.0 cannot be loaded: no moon today" in done.stdout

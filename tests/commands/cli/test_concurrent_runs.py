@@ -12,6 +12,7 @@ import pytest
 
 from planc_host.report_dir_lock import ReportDir
 from planc_runtime.results.merge import add_finished_runs
+from support import launch
 
 from .conftest import Planc
 
@@ -94,10 +95,10 @@ def test_mutate_does_not_run_twice_at_once(project: Path, planc: Planc) -> None:
 def test_plain_pytest_also_uses_a_side_directory(project: Path, planc: Planc) -> None:
     reports = project / "reports"
     assert planc("run", "--seed", "1").status == 0
-    command = [sys.executable, "-m", "pytest", "generated", "--planc-seed", "2"]
+    arguments = ["generated", "--planc-seed", "2"]
     with ReportDir.take(reports):
-        subprocess.run(command, check=True, capture_output=True)
+        launch.pytest(*arguments, check=True)
         assert seeds(reports) == {1}
-    subprocess.run(command, check=True, capture_output=True)
+    launch.pytest(*arguments, check=True)
     assert seeds(reports) == {2}
     assert others(reports) == []

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import subprocess
-import sys
 from pathlib import Path
 
 import pytest
 from lxml import etree
 from tests.commands.cli.conftest import PLAN, Planc
+
+from support import launch
 
 pytestmark = pytest.mark.process
 
@@ -108,9 +109,6 @@ def test_a_missing_plugin_gets_a_fix_that_works(project: Path, planc: Planc) -> 
 def test_an_error_is_last_in_a_log_of_both_streams(project: Path) -> None:
     (project / "conftest.py").write_text(FAILS_THE_SESSION.replace("= 1", "= 3"))
 
-    done = subprocess.run(
-        [sys.executable, "-m", "planc", "run"],
-        stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False,
-    )  # fmt: skip
+    done = launch.planc("run", stderr=subprocess.STDOUT)  # fmt: skip
 
     assert done.stdout.splitlines()[-2] == "error: pytest could not run (exit status 3)"

@@ -12,6 +12,8 @@ from pathlib import Path
 import pytest
 from tests.support.schemas import require_gitlab, require_sarif
 
+from support import launch
+
 from .conftest import Planc
 
 WANTED = 'plan "x"\n\nlet a = 1\n'
@@ -19,9 +21,8 @@ UGLY = 'plan "x"\n\nlet   a=1\n'
 
 
 def piped(*arguments: str, text: str | bytes) -> subprocess.CompletedProcess[bytes]:
-    command = [sys.executable, "-m", "planc", "fmt", *arguments]
     data = text.encode() if isinstance(text, str) else text
-    return subprocess.run(command, input=data, capture_output=True, check=False)
+    return launch.planc("fmt", *arguments, input=data, text=False)
 
 
 def test_a_file_is_checked_shown_and_written(project: Path, planc: Planc) -> None:

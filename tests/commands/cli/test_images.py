@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import json
 import subprocess
-import sys
 import uuid
 from pathlib import Path
 
 import pytest
 from tests.commands.cli.conftest import Planc
 
+from support import launch
 from support.docker import server_image
 
 PLAN = """plan "Images"
@@ -81,8 +81,7 @@ def test_workers_share_one_build_and_an_edit_rebuilds(tmp_path: Path) -> None:
     (tmp_path / "Dockerfile").write_text(DOCKERFILE.format(base=server_image()))
 
     def builds() -> int:
-        command = [sys.executable, "-m", "planc", "run", "-n", "2"]
-        done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
+        done = launch.planc("run", "-n", "2", cwd=tmp_path)
         assert done.returncode == 0, done.stdout + done.stderr
         assert "2 passed" in done.stdout
         return done.stdout.count("building the image of service 'app'")

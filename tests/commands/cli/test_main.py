@@ -12,11 +12,9 @@ import pytest
 from planc.cli import crash_report
 from planc.cli.main import VERBS, main
 from planc.cli.verbs import explain
+from support import launch
 
-
-def planc(*arguments: str, cwd: Path | None = None) -> subprocess.CompletedProcess[str]:
-    command = [sys.executable, "-m", "planc", *arguments]
-    return subprocess.run(command, capture_output=True, text=True, cwd=cwd, check=False)
+pytestmark = pytest.mark.cold
 
 
 def test_help_names_every_verb(capsys: pytest.CaptureFixture[str]) -> None:
@@ -104,7 +102,7 @@ def test_a_file_system_error_is_not_an_internal_error(
 
 @pytest.mark.process
 def test_the_module_runs_and_knows_its_version() -> None:
-    done = planc("--version")
+    done = launch.planc("--version")
     assert done.returncode == 0
     assert done.stdout.startswith("planc ")
 
@@ -129,7 +127,7 @@ def test_text_survives_a_terminal_that_knows_only_ascii() -> None:
 
 @pytest.mark.process
 def test_colours_are_off_where_they_are_not_wanted() -> None:
-    assert "\x1b" not in planc("chek").stderr
+    assert "\x1b" not in launch.planc("chek").stderr
 
 
 @pytest.mark.process

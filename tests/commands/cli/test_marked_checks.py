@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import json
 import re
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
@@ -13,6 +11,7 @@ from tests.commands.cli.conftest import Planc
 from tests.tools.diff import test_weaker_edits as edits
 
 from planc.tools.diff import Verdict
+from support import launch
 
 pytestmark = pytest.mark.process
 
@@ -172,8 +171,7 @@ def test_plain_pytest_agrees(starter: Path, planc: Planc) -> None:
     write(starter, "expect one == 2 BUG", "expect one == 1 BUG", set_up)
     planc("compile")
 
-    command = [sys.executable, "-m", "pytest", "-q", "generated"]
-    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    done = launch.pytest("-q", "generated")
 
     assert done.returncode == 1
     for text in ("2 failed, 1 xfailed", "remove `xfail`", "did not reach its checks"):

@@ -7,8 +7,6 @@ from __future__ import annotations
 
 import os
 import shutil
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
@@ -17,6 +15,7 @@ import planc
 import planc_grammar
 import planc_runtime
 import planc_vocabulary
+from support import launch
 
 pytestmark = pytest.mark.process
 
@@ -111,8 +110,7 @@ def test_four_files_add_a_protocol_to_fmt_diff_and_run(tmp_path: Path) -> None:
     env = {**os.environ, "PYTHONPATH": str(source), "XDG_CACHE_HOME": str(tmp_path / "cache")}
 
     def run(*arguments: str) -> str:
-        command = [sys.executable, "-m", "planc", *arguments]
-        done = subprocess.run(command, cwd=project, env=env, capture_output=True, text=True)
+        done = launch.planc(*arguments, cwd=project, env=env)
         return done.stdout + done.stderr
 
     run("fmt")

@@ -20,6 +20,7 @@ import pytest
 from planc.cli.output.run_summary import status_of
 from planc.errors import UsageError
 from planc.execution.runner.result import RunningScenario, RunProgress, RunResult
+from support import launch
 
 Planc = Callable[..., Any]
 
@@ -244,8 +245,7 @@ def test_a_broken_conftest_shows_what_pytest_says(project: Path, planc: Planc) -
 def test_a_run_that_is_stopped(project: Path, planc: Planc, who: str, name: str) -> None:
     add(project, STOPPED)
     (project / "plans/stopping.py").write_text(STOPPING.format(who=who, signal=name))
-    command = [sys.executable, "-m", "planc", "run"]
-    done = subprocess.run(command, capture_output=True, text=True, cwd=project, check=False)
+    done = launch.planc("run", cwd=project)
     assert done.returncode == 2
     assert "Traceback" not in done.stderr
     assert "2 passed" in done.stdout

@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import runpy
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
@@ -12,6 +10,7 @@ import pytest
 from planc.cli.main import main
 from planc_runtime.engine import options
 from planc_runtime.engine.run import run_scenario
+from support import launch
 
 NOTICE = "`seed 7` without `simulator` selects simulator 1"
 SERVER = """
@@ -104,9 +103,7 @@ def test_a_run_that_passes_prints_the_notice_once(command):
     write("seed 7", "")
     assert main(["compile"]) == 0
 
-    done = subprocess.run(
-        [sys.executable, "-m", *command], capture_output=True, text=True, check=False
-    )
+    done = launch.module(*command)
 
     assert done.returncode == 0, done.stdout + done.stderr
     assert (done.stdout + done.stderr).count("a.plan:2: `seed 7`") == 1

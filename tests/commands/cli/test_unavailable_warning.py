@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
+
+from support import launch
 
 pytestmark = pytest.mark.process
 
@@ -30,8 +30,7 @@ def test_the_summary_warns_of_scenarios_that_did_not_run(tmp_path: Path) -> None
     (tmp_path / "plans" / "a.plan").write_text(PLAN)
 
     def planc(verb: str) -> str:
-        command = [sys.executable, "-m", "planc", verb, "--on", "sim"]
-        ended = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
+        ended = launch.planc(verb, "--on", "sim", cwd=tmp_path)
         return ended.stdout + ended.stderr
 
     assert 'needed by "it needs a process"' in planc("check")

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import os
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
+
+from support import launch
 
 from .conftest import Planc
 
@@ -52,12 +52,12 @@ def shop(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, planc: Planc) -> Path:
 
 def pytest_without_planc(arguments: str = "") -> tuple[int, str]:
     variables = {"PYTHONPATH": "../hidden", "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
-    done = subprocess.run(
-        [sys.executable, "-m", "pytest", "-q", "--strict-markers", "-Werror", *arguments.split()],
+    done = launch.pytest(
+        "-q",
+        "--strict-markers",
+        "-Werror",
+        *arguments.split(),
         env=os.environ | variables | {"PYTEST_ADDOPTS": ""},
-        capture_output=True,
-        text=True,
-        check=False,
     )
     return done.returncode, done.stdout + done.stderr
 

@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import os
-import subprocess
-import sys
 from pathlib import Path
 
 from planc.commands.init.learning.stores.footprints import Mark
@@ -42,12 +40,14 @@ def occurs(result: list[object], row: str, times: int) -> bool:
 
 
 def run(folder: Path, declarations: str, steps: list[str], backend: str) -> None:
+    # The plan imports this module too, where the helpers of the tests are not on the path.
+    from support import launch
+
     scenario = "\n".join(('scenario "it holds" {', "timeout 5min", *steps, "}"))
     (folder / "stores.plan").write_text(f'plan "Stores"\n{declarations}\n{scenario}\n')
     (folder / "planc.yaml").write_text(f"backend: {backend}\n")
     env = {**os.environ, "PYTHONPATH": str(Path(__file__).parent)}
-    command = [sys.executable, "-m", "planc", "run", "stores.plan"]
-    done = subprocess.run(command, cwd=folder, env=env, capture_output=True, text=True, timeout=600)
+    done = launch.planc("run", "stores.plan", cwd=folder, env=env, timeout=600)
     assert done.returncode == 0, done.stdout + done.stderr
     if "1 skipped" in done.stdout:
         import pytest

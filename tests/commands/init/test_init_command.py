@@ -4,13 +4,12 @@ from __future__ import annotations
 
 import sqlite3
 import subprocess
-import sys
 from contextlib import closing
-from pathlib import Path
 
 import pytest
 
 from planc.project.host_capabilities import HostCapabilities
+from support import launch
 
 pytestmark = [pytest.mark.system, pytest.mark.realtime]
 
@@ -55,14 +54,7 @@ def require_sandbox(project):
 
 
 def planc(project, *words):
-    done = subprocess.run(
-        [str(Path(sys.executable).with_name("planc")), *words],
-        cwd=project,
-        stdin=subprocess.DEVNULL,
-        stdout=subprocess.PIPE,
-        stderr=subprocess.STDOUT,
-        text=True,
-    )
+    done = launch.planc(*words, cwd=project, stdin=subprocess.DEVNULL, stderr=subprocess.STDOUT)
     return done.returncode, done.stdout
 
 

@@ -6,8 +6,6 @@ import json
 import math
 import os
 import struct
-import subprocess
-import sys
 from pathlib import Path
 from random import Random
 
@@ -28,6 +26,7 @@ from planc.syntax.printer.generated_nodes import (
 )
 from planc.syntax.traversal import substitute, walk, with_fields
 from planc.tools.format import format_source
+from support import launch
 
 HERE = Path(__file__).parent
 ROOT = HERE.parents[2]
@@ -144,9 +143,8 @@ def test_a_run_gets_the_same_values(tmp_path: Path) -> None:
     plan = "\n".join(['plan "p"', 'scenario "s" {', *lines, "}"])
     (tmp_path / "values.plan").write_text(format_source(plan), encoding="utf-8")
     (tmp_path / "planc.yaml").write_text("backend: sim\npytest: isolated\n")
-    command = [sys.executable, "-m", "planc", "run", "values.plan"]
     env = {**os.environ, "PYTHONPATH": str(HERE)}
-    done = subprocess.run(command, cwd=tmp_path, env=env, capture_output=True, text=True)
+    done = launch.planc("run", "values.plan", cwd=tmp_path, env=env)
     assert done.returncode == 0, (done.stdout + done.stderr)[-3000:]
 
 

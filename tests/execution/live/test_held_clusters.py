@@ -19,6 +19,7 @@ import pytest
 
 from planc.execution.live.channel import Channel
 from planc.execution.live.held_cluster import HeldCluster, Unresponsive
+from support import launch
 
 pytestmark = pytest.mark.system
 
@@ -108,11 +109,11 @@ def test_each_failed_scenario_is_held_and_keeps_its_verdict(project):
 
 def run_pytest(project, *arguments):
     """Return the output, the number of tests, and the messages of those that failed."""
-    command = [sys.executable, "-m", "pytest", *arguments, "--junitxml=out.xml"]
+    command = [*arguments, "--junitxml=out.xml"]
     command += [f"--basetemp={project.parent / 'tmp'}"]
     # The test suite turns off the asynchronous plug-ins.
     env = {k: v for k, v in os.environ.items() if not k.startswith("PYTEST_")}
-    output = subprocess.run(command, cwd=project, env=env, capture_output=True, text=True).stdout
+    output = launch.pytest(*command, cwd=project, env=env).stdout
     cases = list(ElementTree.parse(project / "out.xml").iter("testcase"))
     failed = ((case, each) for case in cases for each in case if each.tag != "skipped")
     return output, len(cases), {case.get("name"): each.get("message") for case, each in failed}

@@ -6,12 +6,12 @@ import contextlib
 import io
 import os
 import subprocess
-import sys
 from collections.abc import Mapping
 from pathlib import Path
 from xml.etree import ElementTree
 
 from planc.cli.main import main
+from support import launch
 
 NESTED = "services/search"
 """The second project. The first one is the repository's root."""
@@ -74,14 +74,12 @@ class Repository:
     def start(
         self, module: str, *arguments: str, cwd: str = ".", addopts: str = ""
     ) -> subprocess.CompletedProcess[str]:
-        return subprocess.run(
-            [sys.executable, "-m", module, *arguments],
+        return launch.module(
+            module,
+            *arguments,
             cwd=self.root / cwd,
             env=os.environ | {"PYTEST_ADDOPTS": f"{_SLOW_PLUGINS} {addopts}"},
-            stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
-            text=True,
-            check=False,
         )
 
     def pytest(self, *arguments: str, cwd: str = ".") -> subprocess.CompletedProcess[str]:

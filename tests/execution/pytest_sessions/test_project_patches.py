@@ -5,8 +5,6 @@ from __future__ import annotations
 import asyncio
 import functools
 import json
-import subprocess
-import sys
 import time
 from pathlib import Path
 from typing import Any
@@ -17,6 +15,7 @@ import pytest
 from planc_runtime.backend_support import interruptible_loop
 from planc_runtime.errors import CannotRun
 from planc_runtime.pytest_plugin.project_patches import require_effects, suspicion
+from support import launch
 
 CONFTEST = """import socket, time, pytest
 
@@ -78,8 +77,7 @@ def test_a_run_names_the_fixture_and_the_remedy(tmp_path: Path) -> None:
     files = {"conftest.py": CONFTEST, "app.py": APP, "plans/life.plan": PLAN}
     for name, text in (files | {"planc.yaml": "backend: local\n"}).items():
         (tmp_path / name).write_text(text)
-    command = [sys.executable, "-m", "planc", "run"]
-    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, timeout=300)
+    done = launch.planc("run", cwd=tmp_path, timeout=300)
     assert json.loads((tmp_path / "reports/summary.json").read_text())["verdict"] == "error"
     output = " ".join(done.stdout.split())
     assert "replaced `time.monotonic`" in output

@@ -14,7 +14,7 @@ from planc.execution.runner.purposes import LEARN
 from planc.execution.runner.pytest_supervisor import PytestSession
 from planc.execution.runner.request import RunRequest
 
-pytestmark = [pytest.mark.process, pytest.mark.only_on("Linux")]
+pytestmark = [pytest.mark.cold, pytest.mark.process, pytest.mark.only_on("Linux")]
 RECORDS_ITSELF = """
 import os, pathlib, signal
 

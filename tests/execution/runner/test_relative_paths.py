@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
 
 from planc.cli.run_options import run_parser
 from planc.cli.verbs import hunt
+from support import launch
 from support.docker import server_image
 
 PLAN = """plan "Elsewhere"
@@ -48,7 +47,6 @@ def test_containers_report_to_a_folder_above_the_working_one(tmp_path: Path, com
     (plans := tmp_path / "project/plans").mkdir(parents=True)
     (tmp_path / "project/planc.yaml").touch()
     (plans / "a.plan").write_text(PLAN.format(image=server_image()))
-    arguments = [sys.executable, "-m", *command.split(), "../../elsewhere"]
-    done = subprocess.run(arguments, cwd=plans, capture_output=True, text=True)
+    done = launch.module(*command.split(), "../../elsewhere", cwd=plans)
     assert done.returncode == 0, done.stdout + done.stderr
     assert (tmp_path / "elsewhere/a/junit.xml").exists()

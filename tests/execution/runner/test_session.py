@@ -19,7 +19,7 @@ from planc.execution.runner.result import RunProgress, RunResult
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.session_request import SessionRequest
 
-pytestmark = pytest.mark.process
+pytestmark = [pytest.mark.cold, pytest.mark.process]
 
 HEAD = """import json, os, signal, sys, time
 out = open(json.load(open(sys.argv[1]))['progress'], 'w', buffering=1)

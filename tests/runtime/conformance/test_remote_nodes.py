@@ -3,14 +3,13 @@
 import json
 import os
 import shutil
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
 from tests.runtime.conformance import remote_backend
 
 from planc_runtime.testing.conformance import lifecycle
+from support import launch
 
 pytestmark = pytest.mark.process
 
@@ -68,12 +67,13 @@ def test_a_plan_reads_remote_logs_and_files_and_the_report_keeps_the_logs(tmp_pa
     (tmp_path / "plans" / "counter.py").write_text(SERVICE)
     (tmp_path / "plans" / "remote.plan").write_text(PLAN)
 
-    done = subprocess.run(
-        [sys.executable, "-m", "planc", "run", "plans", "--on", "remote"],
+    done = launch.planc(
+        "run",
+        "plans",
+        "--on",
+        "remote",
         cwd=tmp_path,
         env={**os.environ, "PYTHONPATH": str(package.parent)},
-        capture_output=True,
-        text=True,
     )
 
     files = sorted(tmp_path.glob("reports/remote/scenarios/*/summary.json"))

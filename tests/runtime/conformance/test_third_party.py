@@ -1,10 +1,11 @@
 """The conformance suite as a plug-in author uses it, including on backends that fake faults."""
 
 import subprocess
-import sys
 from pathlib import Path
 
 import pytest
+
+from support import launch
 
 pytestmark = pytest.mark.process
 
@@ -47,8 +48,7 @@ def backend():
 
 def _run(folder: Path, change: str, *options: str) -> "subprocess.CompletedProcess[str]":
     (folder / "test_mine.py").write_text(MODULE.format(change=change))
-    command = [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", "-q", "-rfs", *options]
-    return subprocess.run(command, cwd=folder, capture_output=True, text=True)
+    return launch.pytest("-p", "no:cacheprovider", "-q", "-rfs", *options, cwd=folder)
 
 
 @pytest.mark.nightly

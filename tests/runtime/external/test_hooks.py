@@ -15,6 +15,7 @@ import pytest
 
 from planc.cli.main import main
 from planc_runtime.engine.probes import hook_runner
+from support import launch
 
 from .conftest import NAMED, SERVER, UNNAMED, Project
 
@@ -127,8 +128,7 @@ def test_a_crash_loses_data_and_the_restarted_server_outlives_planc(project: Pro
         "expect no acknowledged write is lost",
         f'extend staging {{ hook crash exec "{kill}" undo exec "{start}" }}',
     )
-    planc = (sys.executable, "-m", "planc", "run", "--on", "external", "--allow-host", NAMED)
-    done = subprocess.run(planc, capture_output=True, text=True, timeout=120, check=False)
+    done = launch.planc("run", "--on", "external", "--allow-host", NAMED, timeout=120)
     project.stack.callback(os.kill, int(Path("pid").read_text()), signal.SIGKILL)
     assert done.returncode == 1, done.stdout + done.stderr
     assert "lost" in done.stdout

@@ -16,6 +16,7 @@ from tests.support import sandboxes
 
 from planc.cli.main import main
 from planc_runtime.linux.detection import network_mode
+from support import launch
 
 pytestmark = [pytest.mark.system, pytest.mark.only_on("Linux")]
 folder, user = sandboxes.folder, sandboxes.user
@@ -225,11 +226,8 @@ def test_a_held_cluster_is_sandboxed_and_measured(project):
     shutil.copy(APP, "app.py")
     Path("plans/p.plan").write_text(f'library "p"\n{CLIENT}{WEB}{ONE}')
 
-    ended = subprocess.run(
-        [sys.executable, "-m", "planc", "up", "plans/p.plan", "--coverage"],
-        input=says("n1", "add db.sqlite3", "1") + "\nexit\n",
-        capture_output=True,
-        text=True,
+    ended = launch.planc(
+        "up", "plans/p.plan", "--coverage", input=says("n1", "add db.sqlite3", "1") + "\nexit\n"
     )
 
     assert ended.returncode == 0, ended.stdout + ended.stderr

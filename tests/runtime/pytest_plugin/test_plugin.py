@@ -13,6 +13,8 @@ from xml.etree import ElementTree
 import pytest
 from tests.runtime.engine.conftest import Project
 
+from support import launch
+
 pytestmark = pytest.mark.process
 
 MODULE = """
@@ -54,12 +56,13 @@ def pytest_in(tmp_path: Path) -> Run:
     project.module(MODULE)
 
     def run(*arguments: str, code: int = 0, typed: str = "") -> subprocess.CompletedProcess[str]:
-        done = subprocess.run(
-            [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", *arguments, "generated"],
+        done = launch.pytest(
+            "-p",
+            "no:cacheprovider",
+            *arguments,
+            "generated",
             cwd=tmp_path,
             input=typed,
-            capture_output=True,
-            text=True,
             timeout=120,
         )
         assert done.returncode == code, done.stdout + done.stderr

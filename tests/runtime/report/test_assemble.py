@@ -6,7 +6,6 @@ import json
 import os
 import stat
 import subprocess
-import sys
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -18,6 +17,7 @@ from planc_runtime.report import assemble
 from planc_runtime.results import write_errors
 from planc_runtime.results.manifest import begin_run
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
+from support import launch
 
 Leave = Callable[..., Path]
 
@@ -174,8 +174,7 @@ def test_other_users_may_read_the_pages(leave: Leave, reports: Path) -> None:
 
 
 def run_module(*arguments: str) -> subprocess.CompletedProcess[str]:
-    command = [sys.executable, "-m", "planc_runtime.report", *arguments]
-    return subprocess.run(command, capture_output=True, text=True, check=False)
+    return launch.module("planc_runtime.report", *arguments)
 
 
 @pytest.mark.process

@@ -9,8 +9,6 @@ from __future__ import annotations
 import json
 import os
 import shutil
-import subprocess
-import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -21,6 +19,7 @@ from tests.runtime.report.conftest import failed, summary
 
 from planc_runtime.report import assemble
 from planc_runtime.results.summary import NodeSummary
+from support import launch
 
 sync_api = pytest.importorskip("playwright.sync_api", reason="pip install planc[test]")
 
@@ -49,14 +48,15 @@ def found(tmp_path_factory: pytest.TempPathFactory) -> Path:
     shutil.copytree(ROOT / "plans/consensus/systems", project / "plans/consensus/systems")
     plan = Path(__file__).parent / "plans/everything.txt"
     shutil.copy(plan, project / "plans/everything.plan")
-    command = [sys.executable, "-m", "planc", "run", "plans/everything.plan"]
-    done = subprocess.run(
-        [*command, "--seed", "1", "--plant", "stale_read"],
+    done = launch.planc(
+        "run",
+        "plans/everything.plan",
+        "--seed",
+        "1",
+        "--plant",
+        "stale_read",
         cwd=project,
         env={name: text for name, text in os.environ.items() if not name.startswith(OURS)},
-        capture_output=True,
-        text=True,
-        check=False,
     )
     assert done.returncode == 1, done.stdout + done.stderr
     return project / "reports/everything/index.html"

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import shutil
-import subprocess
 import sys
 from unittest import mock
 
@@ -16,6 +15,7 @@ from planc.cli.main import main
 from planc_runtime.engine.recovery import commands
 from planc_runtime.engine.suites import control
 from planc_runtime.linux.detection import network_mode
+from support import launch
 
 pytestmark = pytest.mark.system
 BROWSE = "python3 -S browse.py"
@@ -293,9 +293,6 @@ def test_a_fault_is_not_why_a_test_is_marked_as_unfinished(project):
 @pytest.mark.parametrize("habit", ["", "careless"])
 def test_a_held_cluster_verifies_a_command(project, habit):
     (project / "plans/p.plan").write_text(plan(f"{BROWSE} {habit} /", "run tests"))
-    command = [sys.executable, "-m", "planc", "up", "plans/p.plan"]
-    done = subprocess.run(
-        command, input="run tests\nexit\n", capture_output=True, text=True, check=False
-    )
+    done = launch.planc("up", "plans/p.plan", input="run tests\nexit\n")
     assert (BLIND in done.stdout + done.stderr) == bool(habit)
     assert ("ok: run tests" in done.stdout) != bool(habit)

@@ -9,7 +9,7 @@ import pytest
 
 from planc_runtime.workloads.precise_timer import PreciseTimer
 
-pytestmark = pytest.mark.realtime
+pytestmark = pytest.mark.quiet
 
 
 @pytest.mark.parametrize("kernels_own", [True, False])

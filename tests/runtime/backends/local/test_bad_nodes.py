@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import os
-import subprocess
 import sys
 import time
 from pathlib import Path
@@ -14,10 +13,11 @@ import pytest
 
 from planc_runtime.linux.process import procfs
 from planc_runtime.linux.process.log_limit import VARIABLE
+from support import launch
 
 from .conftest import MARK, Run, Stage, line_in, marked
 
-pytestmark = pytest.mark.system
+pytestmark = [pytest.mark.cold, pytest.mark.system]
 
 NODE = Path(__file__).with_name("bad_node.py")
 LIMIT = 1 << 20
@@ -73,11 +73,10 @@ def reports(tmp_path_factory: pytest.TempPathFactory) -> Reports:
         step = STEPS.get(how, "wait 300ms")
         text = PLAN.format(how=how, python=sys.executable, node=NODE, step=step)
         (folder / "plans" / f"{how}.plan").write_text(text)
-    command = [sys.executable, "-m", "planc", "run", "plans", "--on", "local", "--no-coverage"]
     word = f"bad nodes of {os.getpid()}"
     environment = {**os.environ, MARK: word, VARIABLE: str(LIMIT), "COLUMNS": "400"}
-    done = subprocess.run(
-        command, cwd=folder, capture_output=True, text=True, timeout=300, env=environment
+    done = launch.planc(
+        "run", "plans", "--on", "local", "--no-coverage", cwd=folder, timeout=300, env=environment
     )
     assert marked(word) == [], "nothing outlives the run"
     return Reports(folder / "reports", done.stdout + done.stderr)

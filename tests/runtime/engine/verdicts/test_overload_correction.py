@@ -144,7 +144,7 @@ def test_overloaded_time_is_discounted() -> None:
         (4 * PERIOD, 0.0, [(PERIOD, 4 * PERIOD), (5 * PERIOD, 8 * PERIOD)]),
     ],
 )
-@pytest.mark.realtime
+@pytest.mark.quiet
 def test_a_saturated_or_late_event_loop_is_overloaded(
     step: float, busy: float, spans: list[tuple[float, float]]
 ) -> None:

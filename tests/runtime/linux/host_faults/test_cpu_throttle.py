@@ -11,6 +11,7 @@ from planc_runtime.linux.host_faults import feature_probe
 from planc_runtime.linux.process import procfs
 
 pytestmark = [
+    pytest.mark.quiet,
     pytest.mark.system,
     pytest.mark.skipif(
         "throttle_cpu" in feature_probe.probe().missing,

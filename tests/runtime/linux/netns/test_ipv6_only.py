@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import subprocess
 import sys
 from pathlib import Path
 
@@ -11,6 +10,7 @@ import pytest
 
 from planc_runtime.engine.startup.launch_settings import _is_named
 from planc_runtime.linux.detection import network_mode
+from support import launch
 
 PLAN = """
 plan "IPv6 and nothing else" {{
@@ -63,8 +63,7 @@ def test_a_service_of_ipv6_alone_is_tested_like_any_other(tmp_path: Path) -> Non
         pytest.skip(missing["ipv6"])
     (tmp_path / "plans").mkdir()
     (tmp_path / "plans/six.plan").write_text(PLAN.format(python=sys.executable))
-    command = [sys.executable, "-m", "planc", "run", "plans", "--on", "local", "--no-coverage"]
-    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
+    done = launch.planc("run", "plans", "--on", "local", "--no-coverage", cwd=tmp_path)
     (summary,) = tmp_path.glob("reports/**/scenarios/*/summary.json")
     assert json.loads(summary.read_text())["verdict"] == "passed", done.stdout
 
@@ -95,8 +94,7 @@ def test_a_python_service_can_choose_to_use_only_ipv6(tmp_path: Path) -> None:
     lines = [line for line in text.splitlines() if not line.startswith("  command")]
     lines.insert(lines.index("service web {") + 1, '  python  "six:main"')
     (tmp_path / "plans/six.plan").write_text("\n".join(lines) + "\n")
-    command = [sys.executable, "-m", "planc", "run", "plans", "--on", "local", "--no-coverage"]
-    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True)
+    done = launch.planc("run", "plans", "--on", "local", "--no-coverage", cwd=tmp_path)
     (summary,) = tmp_path.glob("reports/**/scenarios/*/summary.json")
     assert json.loads(summary.read_text())["verdict"] == "passed", done.stdout
 

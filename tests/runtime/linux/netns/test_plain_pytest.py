@@ -10,6 +10,8 @@ from pathlib import Path
 
 import pytest
 
+from support import launch
+
 PLAN = """plan "Two labs at once" { }
 
 service counter {
@@ -78,9 +80,7 @@ def project(tmp_path_factory: pytest.TempPathFactory) -> Path:
     (folder / "plans").mkdir()
     (folder / "plans" / "labs.plan").write_text(PLAN)
     (folder / "plans" / "counter.py").write_text(NODE)
-    compiled = subprocess.run(
-        [sys.executable, "-m", "planc", "compile", "plans"], cwd=folder, capture_output=True
-    )
+    compiled = launch.planc("compile", "plans", cwd=folder)
     assert compiled.returncode == 0, compiled.stdout
     return folder
 

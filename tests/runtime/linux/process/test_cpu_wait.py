@@ -63,6 +63,7 @@ sys.stdin.read()
 
 @pytest.mark.system
 @pytest.mark.skipif(not Path("/proc/self/schedstat").exists(), reason="no scheduler statistics")
+@pytest.mark.quiet
 def test_linux_reports_the_wait_of_a_process_that_shares_its_cpu() -> None:
     meter, allowed = CpuWaitMeter(), os.sched_getaffinity(0)
     meter.read([os.getpid()])

@@ -1,6 +1,8 @@
 """A pytest plug-in that selects deterministic samples of tests.
 
-The mark `sampled(N)` keeps N cases of a grid in `.ci/run`, and marks the others `nightly`.
+The mark `sampled(N)` keeps N cases of a grid in `.ci/run`, and marks the others `nightly`. Each
+turn of the rotation keeps other cases.
+
 `--sample N` reduces a whole session to N tests of each file.
 """
 
@@ -18,9 +20,7 @@ def sample(items: Iterable[pytest.Item], size: int, seed: int = 0) -> list[pytes
 
     A hash of the id breaks ties, so that all workers agree and a new case displaces few others.
     """
-    ordered = sorted(
-        items, key=lambda item: hashlib.sha256(f"{seed}{item.nodeid}".encode()).digest()
-    )
+    ordered = sorted(items, key=lambda item: stable_hash(f"{seed}{item.nodeid}"))
     left = {item: _traits(item) for item in ordered}
     seen: Counter[Hashable] = Counter()
     chosen: list[pytest.Item] = []
@@ -36,6 +36,14 @@ def _traits(item: pytest.Item) -> list[Hashable]:
         function_of(item.nodeid),
         *((name, v if isinstance(v, str | int | float) else id(v)) for name, v in values.items()),
     ]
+
+
+def stable_hash(text: str) -> int:
+    return int.from_bytes(hashlib.sha256(text.encode()).digest())
+
+
+def file_of(test: str) -> str:
+    return test.partition("::")[0]
 
 
 def function_of(test: str) -> str:
@@ -73,10 +81,10 @@ def pytest_collection_modifyitems(
     )
     for grid in grouped(candidates, function_of).values():
         (size,) = grid[0].get_closest_marker("sampled").args
-        for item in set(grid).difference(sample(grid, size)):
+        for item in set(grid).difference(sample(grid, size, config.option.rotation or 0)):
             item.add_marker(pytest.mark.nightly)
     yield
     if size := config.option.sample:
-        files = grouped(items, lambda test: test.partition("::")[0]).values()
+        files = grouped(items, file_of).values()
         kept = {item for file in files for item in sample(file, size, config.option.sample_seed)}
         keep_only(kept, items, config)

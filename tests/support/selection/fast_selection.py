@@ -6,25 +6,19 @@ without a record runs whole, so an outdated record costs only time.
 
 from __future__ import annotations
 
-import json
 import re
-from collections import Counter
 from pathlib import Path
 
 import pytest
 
-from support.sampling import function_of, grouped, keep_only, sample
+from support.selection.durations import Durations
+from support.selection.sampling import function_of, grouped, keep_only, sample
 
-BUDGET = 0.3
-"""Seconds for all cases of one function."""
-RECORD = Path("tests/durations.json")
-"""The mean seconds of a case, for each unit test that exceeds the budget."""
 _SLOWER_TIER = re.compile(r"^pytestmark = .*pytest\.mark\.(process|system)", re.MULTILINE)
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--fast", action="store_true", help="leave out the costly unit tests")
-    parser.addoption("--record-durations", action="store_true", help=f"rewrite {RECORD}")
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -49,27 +43,8 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
     if not config.option.fast:
         return
-    seconds = json.loads((config.rootpath / RECORD).read_text("utf-8"))
+    sizes = Durations.read(config.rootpath).fast_cases
     kept: set[pytest.Item] = set()
     for name, cases in grouped(items, function_of).items():
-        kept.update(sample(cases, int(BUDGET / seconds[name])) if name in seconds else cases)
+        kept.update(sample(cases, sizes[name]) if name in sizes else cases)
     keep_only(kept, items, config)
-
-
-def pytest_terminal_summary(
-    terminalreporter: pytest.TerminalReporter, config: pytest.Config
-) -> None:
-    if not config.option.record_durations or hasattr(config, "workerinput"):
-        return
-    seconds, cases = Counter(), Counter()
-    # The reports of set-ups and teardowns have no category.
-    for report in (*terminalreporter.getreports("passed"), *terminalreporter.getreports("")):
-        if "unit" in report.keywords:
-            seconds[function_of(report.nodeid)] += report.duration
-            cases[function_of(report.nodeid)] += report.when == "setup"
-    means = {
-        name: float(f"{total / cases[name]:.2g}")
-        for name, total in sorted(seconds.items())
-        if total > BUDGET and cases[name]
-    }
-    (config.rootpath / RECORD).write_text(json.dumps(means, indent=0) + "\n", "utf-8")

@@ -1,0 +1,95 @@
+"""A pytest plug-in that keeps the fork servers of a test process, and sees what its tests start."""
+
+from __future__ import annotations
+
+import json
+import os
+import socket
+import subprocess
+import sys
+from collections.abc import Iterator
+from contextlib import ExitStack
+from pathlib import Path
+
+import pytest
+
+from planc_host.platform_support import host_system
+from planc_host.startup_tuning import session_variables
+from support.launch import forking
+from support.launch.client import Connection, startup_state
+
+_IN_SESSIONS = ("planc_runtime.backends.local.backend",)
+_IN_COMMANDS = (*_IN_SESSIONS, "planc.cli.verbs.run", "planc.cli.verbs.compile")
+_SERVERS = ((session_variables(), _IN_SESSIONS), ({}, _IN_COMMANDS))
+"""The variables and the modules of each server. Only planc's sessions have a fixed hash seed."""
+_FIRST_DESCRIPTOR = 512
+"""A child keeps the connections, so they must not have a number that its caller passes to it."""
+
+_connections: list[Connection] = []
+_processes: list[subprocess.Popen[bytes]] = []
+_cleanup = ExitStack()
+
+
+def pytest_configure() -> None:
+    forking.install()
+
+
+def pytest_unconfigure() -> None:
+    _cleanup.close()
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    is_cold = item.get_closest_marker("cold") or item.get_closest_marker("unit")
+    if not (is_cold or _connections) and host_system() == "Linux":
+        _start_servers()
+    forking.servers[:] = [] if is_cold else _connections
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_call(item: pytest.Item) -> Iterator[None]:
+    """Warn about a test that belongs in a slower tier, so that `make test` stays fast."""
+    forking.started.clear()
+    result = yield
+    if forking.started and item.get_closest_marker("unit"):
+        advice = f"a unit test started {forking.started[0]}; mark it `process` or `system`"
+        item.warn(pytest.PytestWarning(advice))
+    return result
+
+
+def forked_cpu_seconds() -> float:
+    """Return the CPU time of the forked programs that have ended, which `os.times` omits."""
+    ticks = 0
+    for server in _processes:
+        fields = Path(f"/proc/{server.pid}/stat").read_text().rpartition(")")[2].split()
+        children_user, children_system = fields[13:15]
+        ticks += int(children_user) + int(children_system)
+    return ticks and ticks / os.sysconf("SC_CLK_TCK")
+
+
+def _start_servers() -> None:
+    """Start each server with connections to the earlier ones, so a command can fork its session."""
+    import fcntl
+
+    for variables, modules in _SERVERS:
+        environment = os.environ | variables
+        earlier = [(each.socket.fileno(), each.state) for each in _connections]
+        ours, theirs = socket.socketpair()
+        with ours, theirs:
+            arguments = [str(theirs.fileno()), json.dumps(earlier), *modules]
+            server = subprocess.Popen(
+                [sys.executable, "-m", "support.launch.server", *arguments],
+                cwd=Path(__file__).parents[2],
+                env=environment,
+                # A child inherits Python's view of these streams, and a pipe suits any file.
+                stdin=subprocess.PIPE,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.STDOUT,
+                pass_fds=[theirs.fileno(), *(descriptor for descriptor, _ in earlier)],
+                process_group=0,
+            )
+            descriptor = fcntl.fcntl(ours, fcntl.F_DUPFD_CLOEXEC, _FIRST_DESCRIPTOR)
+        _processes.append(_cleanup.enter_context(server))
+        _connections.append(Connection(descriptor, startup_state(environment)))
+        _cleanup.callback(_connections[-1].socket.close)
+        _cleanup.callback(server.kill)
