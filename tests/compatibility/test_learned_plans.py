@@ -8,6 +8,8 @@ that release, and the line and result of each check.
 `eighth_release/learned/notes` is the same API, learned again. Its plan has `steps`, aimed
 incidents, `explore together`, a file of requests and a file of checksums. Its `verdicts.json` has
 an entry for each test, and omits the checks of the bundled library, whose lines may move.
+`eighth_release/learned/cluster` is the plan of `planc init --nodes 3` for etcd, with its TODO lines
+filled in, and with the verdict of its first scenario.
 """
 
 import json
@@ -30,6 +32,7 @@ LEARNED = {
     "notes": "seventh_release/learned/notes",
     "guestbook": "seventh_release/learned/guestbook",
     "notes-0.8.0": "eighth_release/learned/notes",
+    "cluster-0.8.0": "eighth_release/learned/cluster",
 }
 COMMANDS = {
     "stored": ("pytest", "-q", *STORED_MODULES, "--planc-backend", "local", "generated"),
@@ -82,6 +85,8 @@ def test_the_stored_checksums_tell_an_edit_from_a_learned_line(project: Path) ->
     ("name", "module"),
     [
         ("notes", "recompiled"),
+        ("cluster-0.8.0", "stored"),
+        pytest.param("cluster-0.8.0", "recompiled", marks=pytest.mark.nightly),
         pytest.param("guestbook", "stored", marks=pytest.mark.nightly),
         pytest.param("notes", "stored", marks=pytest.mark.nightly),
         pytest.param("guestbook", "recompiled", marks=pytest.mark.nightly),
@@ -100,10 +105,11 @@ def test_a_learned_plan_keeps_its_verdict(
     if module == "recompiled":
         shutil.rmtree(project / "generated")
 
-    done = launch.module(*COMMANDS[module], cwd=project)
+    selection = () if "verdict" in stored else ("-k", " or ".join(stored))
+    done = launch.module(*COMMANDS[module], *selection, cwd=project)
 
     output = done.stdout + done.stderr
-    paths = sorted(project.glob("reports/service/scenarios/*/summary.json"))
+    paths = sorted(project.glob("reports/*/scenarios/*/summary.json"))
     summaries = [json.loads(path.read_text("utf-8")) for path in paths]
     expected = [stored] if "verdict" in stored else [stored[test] for test in sorted(stored)]
     assert [each["verdict"] for each in summaries] == [each["verdict"] for each in expected], output
