@@ -65,6 +65,10 @@ def pytest_configure(config: pytest.Config) -> None:
     os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
     # Child processes import the same modules, so write their bytecode during collection.
     sys.dont_write_bytecode = False
+    # Each worker would compile all of planc again, as pytest does for the package of a plug-in.
+    rewritten = getattr(config.pluginmanager.rewrite_hook, "_must_rewrite", set())
+    rewritten -= {"planc", "planc_runtime"}
+    rewritten.add("planc_runtime.testing")
     # .ci/interpreters runs some tests without the extra `test`.
     if config.pluginmanager.hasplugin("rerunfailures"):
         config.pluginmanager.register(host_overload)

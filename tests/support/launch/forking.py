@@ -37,7 +37,7 @@ _SIGNATURE = inspect.signature(_execute_child)
 
 
 class ForkableCommand(list[str]):
-    """The command line `python -m MODULE ...` of a program that need not start anew."""
+    """The command line `python -m MODULE ...` of a program that needs no new interpreter."""
 
 
 class _ForkedPopen(subprocess.Popen):

@@ -8,6 +8,7 @@ are imported in addition to those of a session.
 
 from __future__ import annotations
 
+import atexit
 import gc
 import importlib
 import json
@@ -36,6 +37,8 @@ def _preload(modules: list[str]) -> None:
     AssertionRewritingHook._warn_already_imported = lambda *_: None
     gc.freeze()
     gc.enable()
+    # A program would otherwise scan its objects once more before it exits.
+    atexit.register(gc.freeze)
 
 
 def _run(program: Program, limits: list[tuple[int, list[int]]]) -> None:

@@ -21,16 +21,6 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--fast", action="store_true", help="leave out the costly unit tests")
 
 
-def pytest_configure(config: pytest.Config) -> None:
-    """Keep each worker from compiling all of planc again, as pytest does for a plug-in's package.
-
-    The slower tiers need that bytecode for the sessions that they start.
-    """
-    if config.option.fast:
-        marked = getattr(config.pluginmanager.rewrite_hook, "_must_rewrite", set())
-        marked -= {"planc", "planc_runtime"}
-
-
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
     """Do not import a module whose tests `make test` would all deselect."""
     if not (config.option.fast and collection_path.match("test_*.py")):
