@@ -9,6 +9,7 @@ import psycopg
 
 from planc_libraries.sql_probe import probe
 from planc_runtime.clients.credentials import of_launch
+from planc_runtime.clients.driver_addresses import pinned
 from planc_vocabulary.products import POSTGRES
 
 _STATUS = """
@@ -38,8 +39,7 @@ async def status(node: Any) -> dict[str, Any]:
 def _connect(node: Any) -> Any:
     credentials = of_launch(POSTGRES, node.launch)
     return psycopg.connect(
-        host=node.ip,
-        port=node.placement.ports["sql"],
+        **pinned("psycopg", {"host": node.ip, "port": node.placement.ports["sql"]}),
         user=credentials.user,
         password=credentials.password,
         dbname=credentials.database,

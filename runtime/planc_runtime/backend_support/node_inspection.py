@@ -10,6 +10,7 @@ Only `write_database` changes anything, and only a file that ends with the scena
 from __future__ import annotations
 
 import errno
+import ipaddress
 import os
 import posixpath
 import re
@@ -46,6 +47,13 @@ class InspectedNode(NamedTuple):
     """The folder with the new and changed files below each mount point of a sandbox."""
 
 
+class Socket(NamedTuple):
+    port: int
+    peer: str
+    peer_port: int
+    is_listening: bool
+
+
 class Process(NamedTuple):
     name: str
     folder: str
@@ -53,6 +61,7 @@ class Process(NamedTuple):
     """The files that it has open."""
     ports: tuple[int, ...]
     """The TCP ports on which it listens."""
+    connections: tuple[Socket, ...] = ()
 
 
 class FoundFile(NamedTuple):
@@ -70,7 +79,7 @@ class DatabaseCopy(NamedTuple):
 
 def processes(node: InspectedNode) -> list[Process]:
     """Return the processes of a node, parents first."""
-    found, pending, ports = [], deque(filter(None, [node.pid])), _listening_ports(node.pid)
+    found, pending, known = [], deque(filter(None, [node.pid])), _tcp_sockets(node.pid)
     while pending:
         folder = Path(f"/proc/{pending.popleft()}")
         with suppress(OSError):
@@ -78,12 +87,14 @@ def processes(node: InspectedNode) -> list[Process]:
                 with suppress(OSError):
                     pending += map(int, (task / "children").read_text().split())
             targets = list(_open_files(folder))
+            sockets = [known[each] for each in targets if each in known]
             found.append(
                 Process(
                     (folder / "comm").read_text(errors="replace").strip(),
                     os.readlink(folder / "cwd"),
                     tuple(each for each in targets if each.startswith("/")),
-                    tuple(sorted({ports[each] for each in targets if each in ports})),
+                    tuple(sorted({each.port for each in sockets if each.is_listening})),
+                    tuple(each for each in sockets if not each.is_listening),
                 )
             )
     return found
@@ -250,15 +261,29 @@ def _open_files(process: Path) -> Iterator[str]:
             yield os.readlink(descriptor)
 
 
-def _listening_ports(pid: int | None) -> dict[str, int]:
-    """Return the port of each listening socket, by the target of its descriptors."""
+def _tcp_sockets(pid: int | None) -> dict[str, Socket]:
+    """Return the sockets of a process's network, by the targets of their descriptors."""
     found = {}
     for name in ("tcp", "tcp6"):
         with suppress(OSError):
-            for words in map(str.split, Path(f"/proc/{pid}/net/{name}").read_text().splitlines()):
-                if words[3] == _LISTENING:
-                    found[f"socket:[{words[9]}]"] = int(words[1].partition(":")[2], 16)
+            rows = Path(f"/proc/{pid}/net/{name}").read_text().splitlines()[1:]
+            for words in map(str.split, rows):
+                (_, port), peer = _endpoint(words[1]), _endpoint(words[2])
+                found[f"socket:[{words[9]}]"] = Socket(port, *peer, words[3] == _LISTENING)
     return found
+
+
+def _endpoint(text: str) -> tuple[str, int]:
+    """The kernel prints an address as words of 32 bits in this host's byte order."""
+    address, _, port = text.partition(":")
+    words = (int(each, 16).to_bytes(4, sys.byteorder) for each in re.findall(".{8}", address))
+    return plain_address(b"".join(words)), int(port, 16)
+
+
+def plain_address(address: str | bytes) -> str:
+    """Return the usual spelling, also of an IPv4 address in an IPv6 socket. Raises ValueError."""
+    parsed = ipaddress.ip_address(address)
+    return str(getattr(parsed, "ipv4_mapped", None) or parsed)
 
 
 def _mounts(node: InspectedNode) -> dict[str, bool]:

@@ -13,6 +13,7 @@ from collections.abc import Callable, Sequence
 from decimal import Decimal
 from typing import Any, NamedTuple
 
+from planc_runtime.clients.driver_addresses import pinned
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.clients.sql_rollback_analysis import (
     Atomicity,
@@ -93,7 +94,7 @@ class Driver:
         self.close()
         self._module = importlib.import_module(module)
         try:
-            self._connection = self._module.connect(**given)
+            self._connection = self._module.connect(**pinned(module, given))
             self._dialect = _dialect(module, self._connection)
             _enable_autocommit(self._connection)
             return self._isolate(isolation) if isolation else None

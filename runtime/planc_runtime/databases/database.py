@@ -220,8 +220,8 @@ class ServerDatabase(Database):
         self._server, self._login = server, login
 
     @abstractmethod
-    def _is_direct(self) -> bool:
-        """Return whether the program at the other end of the connection is the server itself."""
+    def _client_address(self) -> str:
+        """Ask the server from where this connection comes, and return that as `HOST:PORT`."""
 
     def _ownership_doubt(self) -> str | None:
-        return self._ownership.doubt_about_server(self._server, self._is_direct)
+        return self._ownership.doubt_about_server(self._server, self._client_address)

@@ -50,10 +50,8 @@ class MongodbDatabase(ServerDatabase):
         self._database: Any = connection[self.name]
         return connection
 
-    def _is_direct(self) -> bool:
-        # The driver hides its sockets. A proxy would not have the storage engine's lock.
-        files = self._server.process.files if self._server.process else ()
-        return any(each.endswith("/WiredTiger.lock") for each in files)
+    def _client_address(self) -> str:
+        return str(self._connection.admin.command("whatsmyuri")["you"])
 
     @contextmanager
     def _transaction(self, *, writes: bool) -> Iterator[object]:

@@ -90,10 +90,9 @@ class MysqlDatabase(ServerDatabase):
         self._connection.autocommit(False)
         return self._connection
 
-    def _is_direct(self) -> bool:
+    def _client_address(self) -> str:
         query = "select host from information_schema.processlist where id = connection_id()"
-        port = self._connection._sock.getsockname()[1]
-        return any(host.endswith(f":{port}") for (host,) in self._fetch(query))
+        return next((str(host) for (host,) in self._fetch(query)), "")
 
     @contextmanager
     def _transaction(self, *, writes: bool) -> Iterator[object]:

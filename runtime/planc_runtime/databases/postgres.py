@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import json
-import os
-import socket
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import closing, contextmanager
 from typing import Any
@@ -12,6 +10,7 @@ from typing import Any
 import psycopg
 from psycopg.sql import Literal
 
+from planc_runtime.clients.driver_addresses import pinned
 from planc_runtime.databases.contents import Row
 from planc_runtime.databases.database import LOCK_TIMEOUT, ServerDatabase
 from planc_runtime.databases.servers import TIMEOUT, Login, RefusedLogin, Server, Unreadable
@@ -86,7 +85,7 @@ def connect(server: Server, login: Login, database: str) -> psycopg.Connection[A
         settings["dbname"] = database
     settings |= {"connect_timeout": 3, "autocommit": True, "prepare_threshold": None}
     settings["client_encoding"] = "utf8"
-    return psycopg.connect(**settings)
+    return psycopg.connect(**pinned("psycopg", settings))
 
 
 class PostgresDatabase(ServerDatabase):
@@ -98,9 +97,9 @@ class PostgresDatabase(ServerDatabase):
         self._writable: list[Table] = []
         return connect(self._server, self._login, self.name)
 
-    def _is_direct(self) -> bool:
-        with socket.socket(fileno=os.dup(self._connection.fileno())) as own:
-            return self._fetch("select inet_client_port()") == [(own.getsockname()[1],)]
+    def _client_address(self) -> str:
+        ((text,),) = self._fetch("select concat(host(inet_client_addr()), ':', inet_client_port())")
+        return str(text)
 
     @contextmanager
     def _transaction(self, *, writes: bool) -> Iterator[object]:

@@ -87,6 +87,17 @@ def test_a_server_is_restored_exactly(folder, product, backend):
     check(folder, server(product) + application(), steps, backend=backend)
 
 
+@pytest.mark.parametrize(
+    ("product", "mode"),
+    [("postgres", "redirect"), ("postgres", "loopback"), ("mariadb", None), ("mongodb", None)],
+)
+def test_only_the_nodes_own_server_is_written(folder, monkeypatch, product, mode):
+    if mode is not None:
+        monkeypatch.setenv("PLANC_NETWORK_MODE", mode)
+    system = server(product) + f"cluster other {{ nodes 1 of {product} as stranger }}\n"
+    check(folder, system, ['expect python "misdirection:is_refused"(nodes(db), nodes(other))'])
+
+
 def test_a_login_that_is_no_superuser_restores_its_tables(folder):
     setup = (
         "create role shop login; create extension file_fdw; alter database postgres owner to shop",
