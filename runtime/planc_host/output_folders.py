@@ -9,16 +9,45 @@ from __future__ import annotations
 
 import os
 import re
+from contextlib import suppress
 from pathlib import Path
 
 SCRATCH_MARKER = ".planc-scratch"
 BUILD_RECORDS = Path(".planc", "builds")
 BUILD_OUTPUTS = Path(".planc", "built")
 """What sandboxed builds have written. It is apart from their records, whose secrets are masked."""
+CERTIFICATES, SANDBOX_STORE, JOURNALS = "tls", "sandbox", "unsynced"
+COMMAND_OUTPUT, SUITE_OUTPUT = ".command-", ".suite-"
+WORKING_FILES = (CERTIFICATES, SANDBOX_STORE, JOURNALS, COMMAND_OUTPUT, SUITE_OUTPUT)
+"""The starts of the names that a scenario's folder has only while it runs.
+
+They hold keys, unmasked output, and copies of the developer's files.
+"""
 _REPORT_MARKERS = (".busy", "trends.sqlite", "run.json", "hunt.md")
 _SCENARIO_FILES = ("summary.json", "events.jsonl", "logs")
 _UNPORTABLE = re.compile(r'["*:<>?\\|\x00-\x1f\ud800-\udfff]')
 """What GitHub's artifacts reject, what a ZIP file takes for a separator, and invalid UTF-8."""
+MAX_NAME_LENGTH = 100
+_PORTABLE_NAME = re.compile(
+    r"([A-Za-z_][A-Za-z0-9_]*)(?:\[([A-Za-z0-9_.-]+)\])?((?:\+[A-Za-z0-9_-]+)*)"
+)
+"""A test name that is safe on all file systems, with an optional case and variant suffixes."""
+
+
+def file_name(name: str, *, ignores_case: bool = False) -> str:
+    """Return a portable file name. A long or unusual name gets a digest as its suffix.
+
+    So does one with capitals if the file system ignores case, since rows may differ only in those.
+    """
+    is_distinct = not ignores_case or name == name.lower()
+    if is_distinct and len(name) <= MAX_NAME_LENGTH and (simple := _PORTABLE_NAME.fullmatch(name)):
+        function, case, variant = simple.groups()
+        return f"{function}-{case}{variant}" if case else f"{function}{variant}"
+    import hashlib  # Every command imports this module.
+
+    sanitized = re.sub(r"[^A-Za-z0-9_.-]+", "-", name).strip("-.") or "scenario"
+    digest = hashlib.sha256(name.encode("utf-8", "surrogatepass")).hexdigest()[:8]
+    return f"{sanitized[:MAX_NAME_LENGTH]}-{digest}"
 
 
 def portable_path(path: str) -> str:
@@ -29,6 +58,17 @@ def portable_path(path: str) -> str:
 def plan_folder(source: str) -> str:
     """Return the folder of a plan's reports: its path without the first folder and the suffix."""
     return portable_path((source.partition("/")[2] or source).removesuffix(".plan"))
+
+
+def repository_of(root: Path) -> Path:
+    """Return the work tree that holds a project, or else the project's root."""
+    with suppress(OSError):
+        for each in (root, *root.parents):
+            if (each / ".git").exists():
+                # A home folder holds many projects, and anyone can create /tmp/.git.
+                is_own = (each / ".git").stat().st_uid == root.stat().st_uid
+                return each if is_own and str(each) != os.path.expanduser("~") else root
+    return root
 
 
 def is_report_directory(folder: Path) -> bool:

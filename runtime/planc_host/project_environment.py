@@ -11,8 +11,9 @@ import os
 import shutil
 import sys
 from collections.abc import Mapping
-from contextlib import suppress
 from pathlib import Path
+
+from planc_host.output_folders import repository_of
 
 _NAMES = (".venv", "venv")
 _SCRIPTS = "Scripts" if os.name == "nt" else "bin"
@@ -99,18 +100,7 @@ def _packages(environment: Path) -> set[str]:
 def _places(root: Path, folder: Path | None) -> list[Path]:
     """Return the folders from a command's own up to the top of the repository."""
     root = Path(os.path.abspath(root))
-    top = _repository(root)
+    top = repository_of(root)
     starts = (Path(os.path.abspath(folder or root)), root)
     above = (each for start in starts for each in (start, *start.parents))
     return list(dict.fromkeys(each for each in above if each in starts or each.is_relative_to(top)))
-
-
-def _repository(root: Path) -> Path:
-    """Return the work tree that holds a project, or else the project's root."""
-    with suppress(OSError):
-        for each in (root, *root.parents):
-            if (each / ".git").exists():
-                # A home folder holds many projects, and anyone can create /tmp/.git.
-                is_own = (each / ".git").stat().st_uid == root.stat().st_uid
-                return each if is_own and str(each) != os.path.expanduser("~") else root
-    return root

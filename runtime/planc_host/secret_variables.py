@@ -1,52 +1,124 @@
-"""Selection of the values of variables that must not appear in reports."""
+"""The definition of a secret: the names, the formats and the places that make a value one.
+
+The sources differ in how much they need. Any unusual value of a dotenv file is a secret, whereas an
+inherited variable needs a name such as `BILLING_SECRET_KEY`.
+"""
 
 from __future__ import annotations
 
+import math
+import os
 import re
+from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
+from functools import lru_cache
 
 MIN_SECRET_LENGTH = 4
 MIN_OTHER_LENGTH = 8
-URL_PASSWORD = re.compile(r"://[^/:@\s]*:([^@\s]+)@")
-_SECRET_NAME = re.compile(r"pass|pwd?\b|secret|token|key|credential|salt|auth|private", re.I)
+RECORDED_PREFIX = "RECORDED_"
+"""The start of the variables in which `planc init` keeps the private values of a recording."""
+
+SECRET_WORD = (
+    r"pass(?:word|wd|phrase)|secret|token|jwt|credential|authorization"
+    r"|(?:api|access|private|secret|admin|master|signing|encryption)[_-]?key"
+)
+"""The words that mark a secret wherever they name a value. Each kind of name below adds its own."""
+PASSWORD_FIELD = re.compile(r"(?i)pass(w|phrase|code|\d*\]?$)|pwd|(?<![a-z])(pw|pin)\d*\]?$")
+SECRET_FIELD = re.compile(
+    rf"{PASSWORD_FIELD.pattern}|{SECRET_WORD}|auth(?!or)|session|[cx]srf|nonce|signature"
+)
+"""The name of a field or a header of a request. There, `key` usually names a record."""
+_SECRET_VARIABLE = re.compile(
+    rf"{PASSWORD_FIELD.pattern}|{SECRET_WORD}|auth(?!or)|(pass|pw|keys?)(?![a-z])|salt|private"
+    rf"|cookie$|^{RECORDED_PREFIX}"
+)
+CREDENTIAL_IN_TEXT = re.compile(
+    rf"""(?ix)
+    (?P<name> (?:{SECRET_WORD}|cookie|session[_-]?id)
+              \\?["']? \s*+[:=]\s*+ \[?\\?["']? (?:(?:bearer|basic|token)\s++)?
+            | \bbearer\s++ | --password\s++ | ://[^/:@\s]{{0,64}}:(?=[^@/\s]{{1,256}}@) )
+    (?P<value> (?<=")[^"\s]++(?=") | [^\s"'&,;@}}\]]+ )"""
+)
+_URL_CREDENTIAL = re.compile(r"://(?:[^/:@\s]*:|(?=\w{16,}@))([^@\s]+)@")
+"""A password, or a token in the place of the user."""
+TOKEN_FORMATS = {
+    "an AWS access key": r"\b(?:AKIA|ASIA)[0-9A-Z]{16}\b",
+    "a GitHub token": r"\bgh[pousr]_[A-Za-z0-9]{36,}\b|\bgithub_pat_[A-Za-z0-9_]{50,}\b",
+    "a GitLab token": r"\bglpat-[A-Za-z0-9_-]{20,}\b",
+    "a Slack token": r"\bxox[abprs]-[A-Za-z0-9-]{10,}\b",
+    "a Google API key": r"\bAIza[0-9A-Za-z_-]{35}\b",
+    "a Stripe key": r"\b[sr]k_live_[0-9A-Za-z]{16,}\b",
+    "a private key": r"-----BEGIN [A-Z ]*PRIVATE KEY-----",
+    "a JSON web token": r"\beyJ[A-Za-z0-9_-]{10,}\.eyJ[A-Za-z0-9_-]{10,}\.[A-Za-z0-9_-]{10,}",
+}
+_TOKEN = re.compile("|".join(TOKEN_FORMATS.values()))
+_SESSION_TOKEN = re.compile(r"(?=.*[0-9A-Z])(?=.*[A-Za-z])\S{16,4096}")
+_MIN_RANDOM_LENGTH, _MIN_ENTROPY_BITS = 12, 3.0
+
 _ORDINARY = re.compile(
-    r"true|false|none|null|(en|dis)abled|production|development|localhost|standalone|"
-    r"postgres(ql)?|password|[\d.]{1,7}|\d{1,3}(\.\d{1,3}){3}",
+    r"true|false|none|null|(en|dis)abled|production|development|test(ing)?|localhost|standalone"
+    r"|postgres(ql)?|password|\d{1,5}|v?\d{1,3}(\.\d{1,3}){1,3}(:\d{1,5})?"
+    r"|\d{1,5} ?(ms|s|m|min|h|d)|\d{4}-\d\d-\d\d([T ][\d:.]{5,18}(Z|[+-][\d:]{2,5})?)?",
     re.IGNORECASE,
 )
-"""Values that logs are full of, and that tell a reader nothing."""
-_PLACE_NAME = re.compile(r"(?i)(.*_)?(dir|directory|folder|path|file|root|home)")
+"""Values that logs are full of, such as a port, an address, a duration or a date."""
+_SHORT_WORD = re.compile(r"[A-Za-z][a-z]{0,10}|.{0,5}")
+_PROSE = re.compile(r"[A-Za-z][a-z]{0,15}([ _][A-Za-z][a-z]{0,15}){0,3}")
+_AMOUNT_NAME = re.compile(r"(?i)(.*_)?(port|ttl|timeout|expir\w+|lifetime|age|size|seconds|ms)")
+_PLACE_NAME = re.compile(r"(?i)(.*_)?(dir|directory|folder|path|file|root|home|sock)|(old)?pwd")
 _DESCRIPTIVE_NAME = re.compile(
     r"(?i)(.*_)?(hosts?|hostname|server|domain|origins?|ur[il]|endpoint|env|environment|mode|level"
-    r"|name|db|database|schema|driver|engine|dialect|backend|module|region|tz|zone|timezone|locale)"
+    r"|name|db|database|schema|driver|engine|dialect|backend|module|region|tz|zone|timezone|locale"
+    r"|type|algorithm|method|provider|prefix|issuer|audience)"
 )
 _PATH = re.compile(r"(~|\.{1,2}|[A-Za-z]:)?[/\\].*")
 _LOCATION = re.compile(r"[^\s@]*[^\W\d][./:][^\s@]*|/\S+")
 """The shape of a path, a host name, or a URL without a user."""
 _SEPARATORS = re.compile(r"[-_./\\:,+~?&= ]+")
-_WORD = re.compile(r"[A-Z]?[a-z]{1,15}([A-Z][a-z]{2,15}){0,2}\d{0,4}|[A-Z]{1,12}\d{0,2}|\d{0,5}")
+_WORD = re.compile(r"[A-Z]?[a-z]{1,15}([A-Z][a-z]{2,15}){0,2}\d{0,4}|[A-Z]{1,12}\d{0,3}|\d{0,5}")
 
 Candidate = tuple[str, bool]
 """A value, and whether its name or its place says that it is a secret."""
 
 
 def has_secret_name(name: str, value: str) -> bool:
-    # A name such as TOKEN_TTL has a short number as its value.
-    is_amount = value.isdecimal() and len(value) < 6 and "pass" not in name.lower()
-    return bool(_SECRET_NAME.search(name.replace("_", " "))) and not is_amount
+    # A name such as SALT_ROUNDS has a short number as its value.
+    is_short = len(value) < 6 and not PASSWORD_FIELD.search(name)
+    is_amount = value.isdecimal() and (is_short or _AMOUNT_NAME.fullmatch(name))
+    return bool(_SECRET_VARIABLE.search(name)) and not is_amount
 
 
 def is_plain(name: str, value: str) -> bool:
     """Return whether a value is plainly no secret. A URL or a path with a random part may be."""
     if _PLACE_NAME.fullmatch(name) and _PATH.fullmatch(value):
         return True
-    if len(value) > 1000 or ("=" in value and _SECRET_NAME.search(value)):
+    if len(value) > 1000 or ("=" in value and _SECRET_VARIABLE.search(value)):
         return False
-    if not all(map(_WORD.fullmatch, _SEPARATORS.split(value))):
+    if not _is_words(value):
         return False
     if _PLACE_NAME.fullmatch(name) or _DESCRIPTIVE_NAME.fullmatch(name):
         return True
     return bool(_LOCATION.fullmatch(value)) and not has_secret_name(name, value)
+
+
+def looks_random(value: str) -> bool:
+    is_mixed = re.search(r"\d", value) and re.search(r"[A-Za-z]", value)
+    if len(value) < _MIN_RANDOM_LENGTH or not is_mixed or re.search(r"[\s{}<>]", value):
+        return False
+    shares = (count / len(value) for count in Counter(value).values())
+    return -sum(each * math.log2(each) for each in shares) >= _MIN_ENTROPY_BITS
+
+
+def is_session_token(value: object) -> bool:
+    return isinstance(value, str) and _SESSION_TOKEN.fullmatch(value) is not None
+
+
+def credentials_in(text: str) -> set[str]:
+    """Return the secrets inside a longer text, such as a URL, a connection string or a command."""
+    # `${DB_PASSWORD}` and `{node.name}` only refer to a value.
+    named = (each["value"] for each in CREDENTIAL_IN_TEXT.finditer(text))
+    found = {*named, *_URL_CREDENTIAL.findall(text)}
+    return {each for each in found if _is_distinctive(each) and not each.startswith(("$", "{"))}
 
 
 def candidates_in_file(variables: Mapping[str, str]) -> Iterator[Candidate]:
@@ -55,19 +127,71 @@ def candidates_in_file(variables: Mapping[str, str]) -> Iterator[Candidate]:
             yield value, has_secret_name(name, value)
 
 
-def secrets_among(candidates: Iterable[Candidate], public: Iterable[str]) -> set[str]:
+def secrets_among(candidates: Iterable[Candidate], public: Iterable[str] = ()) -> set[str]:
     """Return the values to redact. A value that occurs in a `public` text is known anyway."""
     known = "\n".join(public)
     found = set()
     for value, is_secret in candidates:
         # Logs and messages split a text at its line ends.
         for part in filter(None, map(str.strip, value.splitlines())):
-            is_long = len(part) >= (MIN_SECRET_LENGTH if is_secret else MIN_OTHER_LENGTH)
-            if is_long and (is_secret or not part.isdecimal()):
+            if is_secret or (len(part) >= MIN_OTHER_LENGTH and not part.isdecimal()):
                 found.add(part)
-            found.update(e for e in URL_PASSWORD.findall(part) if len(e) >= MIN_SECRET_LENGTH)
-    return {
-        value
-        for value in found
-        if value not in known and (value.isdecimal() or not _ORDINARY.fullmatch(value))
-    }
+            found |= credentials_in(part)
+    return {each for each in found if each not in known and _is_distinctive(each)}
+
+
+def secrets_of_variable(name: str, value: str) -> set[str]:
+    """Return what a variable's name or a known format marks as a secret."""
+    return secrets_among([(value, True)]) if _is_secret(name, value) else credentials_in(value)
+
+
+def secrets_of_option(name: str, value: str) -> set[str]:
+    """Return the value of `--env NAME=VALUE`, or those of its parts that no plan may contain."""
+    if _is_secret(name, value):
+        return {value} if _is_distinctive(value) else set()
+    parts = [] if _PATH.fullmatch(value) else re.split(r"[/:?&=.@]", value)
+    is_random = any(looks_random(each) and not _is_words(each) for each in parts)
+    return credentials_in(value) or ({value} if is_random else set())
+
+
+@lru_cache(maxsize=1)
+def inherited_secrets(variables: tuple[tuple[str, str], ...]) -> frozenset[str]:
+    """A shell has many unrelated variables, so a word such as that of `CACHE_KEY=main` stays."""
+    found = set()
+    for name, value in variables:
+        for each in secrets_of_variable(name, value):
+            is_password = each != value or re.search(rf"(?i)(?:{SECRET_WORD}|pass|pwd)$", name)
+            if not _SHORT_WORD.fullmatch(each) or (is_password and len(each) >= MIN_OTHER_LENGTH):
+                found.add(each)
+    return frozenset(found)
+
+
+def secrets_in_private_file(name: str, value: str) -> set[str]:
+    """The file may not concern the plan at all, so a few words need the name of a secret."""
+    if _PROSE.fullmatch(value):
+        return secrets_of_variable(name, value)
+    return secrets_among(candidates_in_file({name: value}))
+
+
+def secrets_read_by_plan(name: str, value: str) -> set[str]:
+    """A plan takes a value from `env.NAME` in order not to show it, unless it is ordinary."""
+    value = value.rstrip("\r\n")
+    is_named = _SECRET_VARIABLE.search(name) and not _AMOUNT_NAME.fullmatch(name)
+    if len(value) < MIN_SECRET_LENGTH or (_ORDINARY.fullmatch(value) and not is_named):
+        return set()
+    return {value, *credentials_in(value)}
+
+
+def _is_secret(name: str, value: str) -> bool:
+    if _TOKEN.search(value):
+        return True
+    is_named = has_secret_name(name, value) and not is_plain(name, value)
+    return is_named and not (os.path.isabs(value) and os.path.exists(value))
+
+
+def _is_words(value: str) -> bool:
+    return all(map(_WORD.fullmatch, _SEPARATORS.split(value)))
+
+
+def _is_distinctive(value: str) -> bool:
+    return len(value) >= MIN_SECRET_LENGTH and (value.isdecimal() or not _ORDINARY.fullmatch(value))

@@ -14,6 +14,7 @@ import threading
 import pytest
 
 from planc_host.system_calls.processes import KILL
+from planc_runtime.results.session_ledger import LEDGER
 from planc_runtime.session_request import SessionRequest
 
 GRACE_PERIOD = 10.0
@@ -41,6 +42,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 def pytest_configure(config: pytest.Config) -> None:
     request = SessionRequest.from_options(config.option)
+    LEDGER.attach(request.ledger)
     # A pytest-xdist worker inherits the options but not the descriptors. Its controller stops it.
     if request.watchdog_fd is None or hasattr(config, "workerinput"):
         return

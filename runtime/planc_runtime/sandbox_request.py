@@ -48,6 +48,10 @@ class SandboxRequest:
 
     Only a build may download packages, and keeps its outputs.
     """
+    begins_with: str | None = None
+    """The name of the store of withheld changes that the new sandbox shows."""
+    withholds_in: str = "commands/unnamed"
+    """For a build, the name of the store that gets its withheld changes."""
 
     def variables(self) -> Mapping[str, str]:
         return {VARIABLE: json.dumps(asdict(self))}

@@ -108,6 +108,8 @@ class SessionRequest:
     """The reading end of a pipe. The session stops when the other end closes."""
     lock_fd: int | None = None
     """A descriptor that holds the lock on the report directory, if the caller has taken it."""
+    ledger: str | None = None
+    """The file of the `SessionLedger`."""
 
     def control_for(self, test: str) -> str | None:
         """Return the control of the test `PLAN::TEST`, or else the control of the session."""

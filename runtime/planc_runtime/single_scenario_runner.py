@@ -22,6 +22,7 @@ from planc_runtime.pytest_plugin.collection import import_generated
 from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE
 from planc_runtime.pytest_plugin.shared_host import run_in_turn
 from planc_runtime.results.progress_messages import Notice, ScenarioResult, encode
+from planc_runtime.results.session_ledger import LEDGER
 from planc_runtime.session_request import SessionRequest
 
 
@@ -30,6 +31,7 @@ def run_direct(request: SessionRequest, module_path: Path) -> NoReturn:
     assert request.watchdog_fd is not None
     assert request.progress is not None
     start_watchdog(request.watchdog_fd)
+    LEDGER.attach(request.ledger)
     progress = Path(request.progress)
 
     def report(message: Notice | ScenarioResult) -> None:

@@ -8,17 +8,17 @@ from collections.abc import Iterator, Sequence
 from planc_formats.compose.documents import Read
 from planc_formats.compose.stack import Stack
 from planc_host.secret_variables import (
-    URL_PASSWORD,
     Candidate,
     candidates_in_file,
     has_secret_name,
     secrets_among,
+    secrets_of_variable,
 )
 
 _MAX_FILE_BYTES = 64 * 1024
 
 
-def secret_values(stack: Stack, read: Read, public: Sequence[str]) -> set[str]:
+def secret_values(stack: Stack, read: Read, public: Sequence[str] = ()) -> set[str]:
     """Return the values to redact. A value that occurs in a `public` text is known anyway."""
     return secrets_among(_candidates(stack, read), (*stack.texts.values(), *public))
 
@@ -26,11 +26,8 @@ def secret_values(stack: Stack, read: Read, public: Sequence[str]) -> set[str]:
 def _candidates(stack: Stack, read: Read) -> Iterator[Candidate]:
     for variables in stack.env_files.values():
         yield from candidates_in_file(variables)
-    yield from (
-        (value, True) for value, is_secret in candidates_in_file(stack.variables) if is_secret
-    )
-    for value in stack.variables.values():
-        yield from ((password, True) for password in URL_PASSWORD.findall(value))
+    for name, value in stack.variables.items():
+        yield from ((each, True) for each in secrets_of_variable(name, value))
     for secret in stack.resources.get("secrets", {}).values():
         text = secret.get("content") or _file_text(secret.get("file"), read)
         lines = text.strip().splitlines()

@@ -6,12 +6,14 @@ import fnmatch
 import os
 import stat
 from collections.abc import Collection, Iterator, Mapping
-from contextlib import contextmanager, suppress
+from contextlib import AbstractContextManager, contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
 from random import Random
 from typing import NamedTuple
 
+from planc_host.output_folders import JOURNALS
+from planc_runtime.atomic_files import editing_copy
 from planc_runtime.interfaces.backend import Damage
 from planc_runtime.interfaces.fault_evidence import Effect, Evidence, installed, skipped
 
@@ -43,8 +45,7 @@ def matching_files(data: Path, pattern: str, volumes: Volumes | None = None) -> 
     sizes = _sizes(data, pattern)
     found = {data / name for name in sizes} if volumes else set()
     for point, folder in sorted((volumes or {}).items()):
-        # A node could have replaced a directory that is mounted with a link to the user's files.
-        for name, size in {} if folder.is_symlink() else _sizes(folder, "*").items():
+        for name, size in _sizes(folder, "*").items():
             matched = f"{point}/{name}" if pattern.startswith("/") else name
             if fnmatch.fnmatch(matched, pattern) and folder / name not in found:
                 found.add(folder / name)
@@ -85,6 +86,8 @@ def locate(data: Path, name: str, volumes: Volumes | None = None) -> Path:
 
 
 def _sizes(data: Path, pattern: str) -> dict[str, int]:
+    if data.is_symlink():
+        return {}  # A node has replaced its directory with a link, perhaps to the user's files.
     sizes = {}
     for path in sorted(Path(folder, name) for folder, _, names in os.walk(data) for name in names):
         name = path.relative_to(data).as_posix()
@@ -95,9 +98,44 @@ def _sizes(data: Path, pattern: str) -> dict[str, int]:
     return sizes
 
 
+def make_private(path: Path, data: Path) -> None:
+    """Replace a file of a data directory with a copy if it also has a name elsewhere.
+
+    After `cp -al`, that name is the developer's. Links within the node keep sharing one file.
+    """
+    status = path.lstat()
+    # A container cannot link a volume's file to one of this host.
+    if status.st_nlink == 1 or not path.is_relative_to(data):
+        return
+    names = _names_of(status, data)
+    in_journal = _names_of(status, data.resolve().parent.parent / JOURNALS)
+    if len(names) + len(in_journal) >= status.st_nlink:
+        return
+    with editing_copy(path) as copy:
+        for other in names - {path}:
+            other.unlink()
+            other.hardlink_to(copy)
+
+
+def _names_of(file: os.stat_result, folder: Path) -> set[Path]:
+    found = set()
+    for parent, _, names in os.walk(folder):
+        for name in names:
+            with suppress(FileNotFoundError):
+                if os.path.samestat(os.lstat(f"{parent}/{name}"), file):
+                    found.add(Path(parent, name))
+    return found
+
+
+def open_writable(path: Path, data: Path) -> AbstractContextManager[int]:
+    """Open a file for a write that only its node may see."""
+    make_private(path, data)
+    return open_in_place(path)
+
+
 @contextmanager
-def open_writable(path: Path) -> Iterator[int]:
-    """Open a file for writing, even if the node has made it read-only."""
+def open_in_place(path: Path) -> Iterator[int]:
+    """Open a file whatever mode the node has given it. It may be shared, so do not write to it."""
     try:
         handle = os.open(path, os.O_RDWR)
     except PermissionError:
@@ -129,7 +167,7 @@ def damage(
             if remaining is None:
                 file.unlink()
             else:
-                with open_writable(file) as handle:
+                with open_writable(file, data) as handle:
                     os.ftruncate(handle, remaining)
                     remaining = os.fstat(handle).st_size
             result.append(SizeChange(name, before, remaining))

@@ -11,7 +11,7 @@ from contextlib import suppress
 from pathlib import Path
 
 from planc_runtime.backend_support.file_damage import matching_files
-from planc_runtime.backend_support.launch.config_files import write_file
+from planc_runtime.backend_support.launch.config_files import real_place, write_file
 from planc_runtime.interfaces.node import Placement
 
 
@@ -57,7 +57,7 @@ class LocalFiles:
         return (self._root / path).read_bytes()
 
     def write(self, path: str, text: str, mode: int | None = None) -> None:
-        write_file(self._root.resolve(), path, text, mode)
+        write_file(real_place(self._root), path, text, mode)
 
     def glob(self, pattern: str) -> list[str]:
         found = self._root.glob(pattern) if self._root.is_dir() else ()
@@ -65,7 +65,7 @@ class LocalFiles:
 
     def set_owner(self, uid: int, gid: int) -> None:
         self._root.mkdir(parents=True, exist_ok=True)
-        os.chown(self._root, uid, gid)
+        os.chown(self._root, uid, gid, follow_symlinks=False)
 
     def download(self, target: Path) -> None:
         copy_files(self._root, target)
@@ -77,6 +77,8 @@ class LocalFiles:
 def copy_files(source: Path, target: Path) -> None:
     """Copy all regular files, with their permissions and owners."""
     for name in matching_files(source, "*"):
+        if not (target / name).parent.resolve().is_relative_to(real_place(target)):
+            continue  # The node has replaced a folder with a link, perhaps to the user's files.
         (target / name).parent.mkdir(parents=True, exist_ok=True)
         (target / name).unlink(missing_ok=True)
         # A running node may remove a temporary file at any time.

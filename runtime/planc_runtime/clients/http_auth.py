@@ -21,6 +21,7 @@ from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.excerpts import excerpt
+from planc_runtime.results.known_secrets import SECRETS
 from planc_vocabulary.additions import Added
 
 UNAUTHORIZED, FORBIDDEN = 401, 403
@@ -182,6 +183,7 @@ class TokenAuthTransport:
             reply = await self._login_transport.ask(endpoint, operation, scope)
         except NoResponse as lost:
             raise NotSent(str(lost), silence=True) from lost
+        SECRETS.add_login([reply.value, self._spec.jar and self._spec.jar.values()])
         if login.needs_token:
             logged_in = reply.outcome is Outcome.OK and isinstance(reply.value, str)
         else:

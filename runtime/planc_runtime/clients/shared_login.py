@@ -22,7 +22,7 @@ from planc_runtime.clients.spec import ClientSpec, Endpoint
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
-from planc_runtime.plan.environment_variables import keep_secret
+from planc_runtime.results.known_secrets import SECRETS
 from planc_vocabulary.additions import Added
 
 INTERVAL = 2.0
@@ -102,7 +102,7 @@ class SharedLogin:
         finally:
             self._due = self.clock() + INTERVAL
             await connection.close()
-        keep_secret([reply.value, jar.values()])
+        SECRETS.add_login([reply.value, jar.values()])
         if failure := self._failure(reply, jar):
             return failure
         now = self.clock()

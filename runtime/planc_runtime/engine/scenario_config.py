@@ -20,7 +20,6 @@ from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.sourcemap import PlanLine, locate, project_root
 from planc_runtime.results.progress_messages import Phase
-from planc_runtime.results.redaction import Redactor
 from planc_vocabulary.additions import Added
 from planc_vocabulary.hunt_faults import IN_ROUNDS
 from planc_vocabulary.scenario_facts import Feature
@@ -51,7 +50,7 @@ class RefusedLoad:
     served_probes: int
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class BuildUse:
     """The builds that a scenario is using, which no other scenario of its run may replace."""
 
@@ -60,6 +59,8 @@ class BuildUse:
     lock: ExitStack = field(default_factory=ExitStack)
     own_id: str = field(default_factory=lambda: os.urandom(8).hex())
     """Stands for the run of a scenario that belongs to none."""
+    withheld: str | None = None
+    """The name of the store with which the scenario's sandbox begins."""
 
     def release(self) -> None:
         self.services.clear()
@@ -78,7 +79,6 @@ class ScenarioConfig:
     errors: ErrorSamples = field(default_factory=ErrorSamples, kw_only=True, compare=False)
     """The errors that the loads and the checks of this run got."""
     builds: BuildUse = field(default_factory=BuildUse, kw_only=True, compare=False)
-    redactor: Redactor = field(default_factory=Redactor, kw_only=True, compare=False)
     run: Run = Run.DECLARED
     fresh_keys: bool = False
     """True if the data of an earlier run has outlived its cluster."""

@@ -9,12 +9,12 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
+from planc_host.output_folders import file_name
 from planc_host.system_calls.paths import IGNORES_LETTER_CASE
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.entities import Plan
 from planc_runtime.plan.sourcemap import project_root
-from planc_runtime.results.file_names import file_name
 
 FILES = "files"
 FILES_VARIABLE = "PLANC_FILES"

@@ -6,7 +6,7 @@ import os
 import time
 from collections import Counter
 from collections.abc import Mapping
-from contextlib import nullcontext
+from contextlib import AbstractContextManager, nullcontext, suppress
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -18,9 +18,7 @@ from planc_host.system_calls.resources import allow_many_descriptors
 from planc_runtime.backend_support.seat import Seat
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.error_samples import ErrorSamples
-from planc_runtime.engine.nodes import certificates
 from planc_runtime.engine.options import Options
-from planc_runtime.engine.probes import node_commands
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import (
     alias_of,
@@ -31,6 +29,7 @@ from planc_runtime.engine.scenario_folder import (
 )
 from planc_runtime.engine.startup.backend_registry import find_backend
 from planc_runtime.engine.startup.launch_settings import build_programs
+from planc_runtime.engine.startup.private_env_files import private_values
 from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.summary.early_endings import Excluded, is_scenario_error, record_error
@@ -44,12 +43,12 @@ from planc_runtime.interfaces.backend import (
 )
 from planc_runtime.interfaces.targets import SharesData
 from planc_runtime.plan.entities import uses_compose
-from planc_runtime.plan.environment_variables import secret_values
 from planc_runtime.plan.project_root import ProjectRoot
 from planc_runtime.plan.scenario import ScenarioDeclaration
-from planc_runtime.results.file_names import make_portable
+from planc_runtime.results.known_secrets import SECRETS
 from planc_runtime.results.progress_messages import Phase
-from planc_runtime.results.redaction import Redactor
+from planc_runtime.results.sealing import seal
+from planc_runtime.results.session_ledger import LEDGER, Entry
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary import run_budget
 from planc_vocabulary.hunt_faults import HUNT_ADVISORY
@@ -76,7 +75,8 @@ def run_once(
     with writing(folder):
         summary.write(folder)
         copy_plan(declaration.plan, folder)
-    redactor, coverage = Redactor(), _coverage_of(declaration, options, folder)
+    LEDGER.write(Entry.OPENED, [folder.absolute()])
+    coverage = _coverage_of(declaration, options, folder)
     began = time.perf_counter()
     try:
         check_backend_allowed(declaration, options.backend)
@@ -84,11 +84,13 @@ def run_once(
             raise Excluded("it is an advisory of a hunt; `-- --runxfail` runs it")
         backend = find_backend(options.backend)
         ProjectRoot.current = config.root
-        export_kept_secrets(config.root)
+        _collect_secrets(config)
         Seat.current = None if options.seat is None else Seat(options.seat)
         services = [each.service for cluster in declaration.clusters for each in cluster.members]
         config.show_phase(Phase.BUILD)
         build_programs([*services, *declaration.builds], config)
+        if config.builds.services:
+            _add_private_files(config)  # A build may have written one.
         began = time.perf_counter()
         config.show_phase(Phase.START)
         allow_many_descriptors()
@@ -104,10 +106,14 @@ def run_once(
             # Imported late, because the YAML library would slow down every other scenario.
             from planc_runtime.engine.startup.compose_stacks import with_stacks
 
-            config, redactor = with_stacks(config, summary)
-        config = _with_redacted_progress(replace(config, redactor=redactor))
+            config = with_stacks(config, summary)
+        config = _with_redacted_progress(config)
         measured = coverage and coverage.running(summary)
-        with measured or nullcontext(), exposing_files_folder(folder):
+        with (
+            measured or nullcontext(),
+            exposing_files_folder(folder),
+            _pinned_drivers(options.backend),
+        ):
             backend.execute(settings, partial(_run_in_world, config, parameters, summary, notes))
     except BaseException as error:
         record_error(summary, notes, error, declaration)
@@ -118,14 +124,10 @@ def run_once(
         summary.wall = time.perf_counter() - began
         with writing(folder):
             summary.write(folder)
-        certificates.remove_keys(folder)
-        node_commands.remove_outputs(folder)
         if summary.verdict is ScenarioVerdict.PASSED:
             remove_data(folder, alias)
-        # This comes first, because a folder that cannot be read would not be redacted.
-        make_portable(folder)
-        redactor.add(secret_values())
-        redactor.folder(folder)
+        was_masked = seal(folder, redactor := SECRETS.redactor())
+        LEDGER.write(Entry.SEALED, [folder.absolute()])
         if coverage is not None:
             # The record has no secrets, and a redacted path would no longer name its file.
             with writing(folder):
@@ -135,7 +137,30 @@ def run_once(
         return FinishedRun(summary, notes)
     # The joint summary quotes these errors, and is written after the folder has been redacted.
     notes.errors = Counter(redactor.data(list(notes.errors.elements())))
-    return FinishedRun(ScenarioSummary.read(folder), notes)
+    return FinishedRun(ScenarioSummary.read(folder) if was_masked else summary, notes)
+
+
+def _collect_secrets(config: ScenarioConfig) -> None:
+    export_kept_secrets(config.root)
+    public = [str(config.folder.absolute())]
+    with suppress(OSError):
+        public.append((config.root / config.declaration.plan.source).read_text("utf-8", "replace"))
+    SECRETS.begin_scenario(public)
+    _add_private_files(config)
+
+
+def _add_private_files(config: ScenarioConfig) -> None:
+    # A search of the whole project would take longer than a small simulation.
+    is_real = not traits_of(config.options.backend).simulated
+    SECRETS.add(private_values(config.root, config.plan_folder, searches_below=is_real))
+
+
+def _pinned_drivers(backend: str) -> AbstractContextManager[None]:
+    if not traits_of(backend).local_programs:
+        return nullcontext()
+    from planc_runtime.clients.driver_addresses import without_redirections
+
+    return without_redirections(kept=SECRETS.variables)
 
 
 def _kinds_at_points(options: Options) -> set[str]:
@@ -156,13 +181,12 @@ def _kinds_for_overlaps(backend: str) -> set[str]:
 
 
 def _with_redacted_progress(config: ScenarioConfig) -> ScenarioConfig:
-    redactor = config.redactor
     if (listener := config.options.progress) is None:
         return config
 
     def report(event: Any) -> None:
         # The body of a scenario may name further variables while it runs.
-        redactor.add(secret_values())
+        redactor = SECRETS.redactor()
         listener(redactor.data(event) if redactor else event)
 
     return replace(config, options=replace(config.options, progress=report))

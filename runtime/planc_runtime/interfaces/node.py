@@ -149,6 +149,8 @@ class Sandbox:
     project: Path
     localhost: Mapping[int, str] = field(default_factory=dict)
     """The node to which each TCP port of its localhost leads."""
+    withheld: str | None = field(default=None, compare=False)
+    """The name of the store with the changes of the scenario's builds."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -22,5 +22,7 @@ class SandboxHolder(NamedTuple):
 class HasSandbox(Protocol):
     """A world that honours `Launch.sandbox`."""
 
-    async def prepare_sandbox(self, node: str, project: Path) -> SandboxHolder:
+    async def prepare_sandbox(
+        self, node: str, project: Path, withheld: str | None
+    ) -> SandboxHolder:
         """Prepare for a node that is about to be created. Raises NotSupported."""

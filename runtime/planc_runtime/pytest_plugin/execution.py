@@ -106,15 +106,14 @@ def write_initial_summary(item: pytest.Function, declaration: ScenarioDeclaratio
     item.stash[_FOLDER] = str(folder)
     reset_folder(folder)
     initial_summary(declaration, _parameters(item, declaration), options, test).write(folder)
-    copy_plan(declaration.plan, folder)
     secret_redactor().folder(folder)
+    copy_plan(declaration.plan, folder)
 
 
 def secret_redactor() -> Redactor:
-    from planc_runtime.plan.environment_variables import secret_values
-    from planc_runtime.results.redaction import Redactor
+    from planc_runtime.results.known_secrets import SECRETS
 
-    return Redactor(secret_values())
+    return SECRETS.redactor()
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -16,7 +16,6 @@ from pathlib import Path
 import pytest
 
 from planc_runtime.pytest_plugin.scenario_items import WHOLE_SCENARIO, CollectedTest, note_of
-from planc_runtime.results.file_names import make_portable
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.summary import Reason, ScenarioSummary, ScenarioVerdict, known_bugs_of
 from planc_runtime.results.verdict_rule import Ending, set_verdict
@@ -146,7 +145,10 @@ class ResultRecorder:
         summary = self._summary(entry)
         summary.earlier_attempts = entry.earlier_attempts
         if entry.reports.keys() - _PHASES:
-            make_portable(entry.folder)  # The engine died before it could.
+            from planc_runtime.results.known_secrets import SECRETS
+            from planc_runtime.results.sealing import seal
+
+            seal(entry.folder, SECRETS.redactor())  # The engine died before it could.
         for report in entry.reports.values():
             _apply(summary, report, is_unexpected_pass=entry.is_unexpected_pass)
         summary.known_bug = summary.known_bug or known_bugs_of(summary.expectations)

@@ -14,7 +14,6 @@ from pathlib import Path
 from planc_runtime.report.model import PlanReport, RunReport, ScenarioReport
 from planc_runtime.results import manifest
 from planc_runtime.results.events import last_event
-from planc_runtime.results.file_names import make_portable
 from planc_runtime.results.manifest import line_number
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.format_versions import UnsupportedVersion
@@ -72,6 +71,8 @@ def read_scenario(key: str, folder: Path) -> ScenarioSummary:
 
 def record_interruption(reports: Path, cause: str) -> None:
     """Store the cause in the summaries of the last run's unfinished scenarios."""
+    from planc_runtime.results.sealing import make_portable
+
     for each in read_run(reports).scenarios:
         if each.summary.verdict is ScenarioVerdict.INTERRUPTED:
             each.summary.because = cause + _progress_of(each.folder)

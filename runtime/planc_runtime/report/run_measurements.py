@@ -11,11 +11,11 @@ from math import isfinite
 from statistics import median
 from typing import Any, NamedTuple
 
+from planc_host.output_folders import file_name
 from planc_runtime.interfaces.text_conversion import scalar_text
 from planc_runtime.interfaces.unit_formatting import show_literal
 from planc_runtime.report.model import PlanReport
 from planc_runtime.results.detection_power import power_of
-from planc_runtime.results.file_names import file_name
 from planc_runtime.results.summary import ScenarioSummary
 
 MAX_TIMES = 12

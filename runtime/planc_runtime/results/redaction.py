@@ -8,14 +8,19 @@ from __future__ import annotations
 
 import base64
 import contextlib
+import gzip
 import json
 import mmap
 import os
 import re
+import shutil
+import zlib
 from collections.abc import Iterable, Iterator
+from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
+from planc_runtime.atomic_files import editing_copy
 from planc_runtime.results.escapes import decodings
 
 _HEAD = 8
@@ -28,6 +33,17 @@ _WINDOW = 1 << 20
 _MAX_GROWTH = 32
 """The length that nested escapes give one byte, as far as the overlap of windows allows for it."""
 _WORD = re.compile(rb"\w")
+_QUOTINGS = [
+    str.maketrans(each)
+    for each in (
+        {"'": "''"},
+        {'"': '""'},
+        {"'": "'\"'\"'"},
+        {"'": "'\\''"},
+        {"{": "{{", "}": "}}"},
+    )
+]
+"""The escapes of SQL, of a shell and of plans, which cannot be decoded without their context."""
 _OWN_WORD = re.compile("[a-z_-]{1,15}")
 _STRUCTURAL_KEYS = frozenset(
     ("backend", "f", "kind", "phase", "severity", "skip", "state", "type", "verdict")
@@ -69,30 +85,58 @@ class Redactor:
         # A key can be data too, unless it looks like the name of one of planc's fields.
         return key if _OWN_WORD.fullmatch(str(key)) else self.data(key), self.data(item)
 
-    def folder(self, folder: Path) -> None:
-        """Redact every file below a folder. A file that cannot be rewritten is removed."""
-        for parent, _, names in os.walk(folder) if self else ():
-            for path in (Path(parent, name) for name in names):
-                try:
-                    if path.is_file() and not path.is_symlink() and path.stat().st_size:
-                        self._file(path)
-                except OSError:
-                    with contextlib.suppress(OSError):
-                        path.unlink()
+    def folder(self, folder: Path) -> bool:
+        """Redact every file below a folder, and return whether any had a secret."""
+        walked = os.walk(folder) if self else ()
+        changed = [self.file(Path(parent, name)) for parent, _, names in walked for name in names]
+        return any(changed)
 
-    def _file(self, path: Path) -> None:
+    def file(self, path: Path) -> bool:
+        """Return whether a file had a secret. If it cannot be replaced, it is removed."""
+        try:
+            if not self or path.is_symlink() or not path.is_file() or not path.stat().st_size:
+                return False
+            if path.suffix == ".gz":
+                with contextlib.suppress(gzip.BadGzipFile):
+                    return self._compressed_file(path)
+            return self._plain_file(path)
+        except (OSError, zlib.error):
+            with contextlib.suppress(OSError):
+                path.unlink()
+            return True
+
+    def _plain_file(self, path: Path) -> bool:
         with path.open("rb") as file, mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as data:
             if not any(self._ranges(data)):
-                return
-        path.chmod(path.stat().st_mode | 0o200)
-        if path.suffix in (".json", ".jsonl"):
-            with contextlib.suppress(ValueError, RecursionError):
-                self._json_file(path)
-                return
-        with path.open("r+b") as writable, mmap.mmap(writable.fileno(), 0) as data:
-            self._mask(data)
+                return False
+        with editing_copy(path) as copy:
+            if path.suffix in (".json", ".jsonl"):
+                with contextlib.suppress(ValueError, RecursionError):
+                    copy.write_bytes(self._json_file(path))
+                    return True
+            with copy.open("r+b") as writable, mmap.mmap(writable.fileno(), 0) as data:
+                return self._mask(data)
 
-    def _json_file(self, path: Path) -> None:
+    def _compressed_file(self, path: Path) -> bool:
+        plain = path.with_name(f".planc-unpacked{Path(path.stem).suffix}")
+        try:
+            # An interrupted scenario leaves the file without its end.
+            with gzip.open(path) as packed, plain.open("xb") as file, contextlib.suppress(EOFError):
+                while chunk := packed.read1():
+                    file.write(chunk)
+            if not (plain.stat().st_size and self._plain_file(plain)):
+                return False
+            with (
+                editing_copy(path) as copy,
+                plain.open("rb") as masked,
+                gzip.open(copy, "wb", 1) as packed,
+            ):
+                shutil.copyfileobj(masked, packed)
+            return True
+        finally:
+            plain.unlink(missing_ok=True)
+
+    def _json_file(self, path: Path) -> bytes:
         """Redact only strings, because digits or a word of a value can also be JSON syntax."""
         content = path.read_bytes()
         records = content.splitlines() if path.suffix == ".jsonl" else [content]
@@ -100,7 +144,7 @@ class Redactor:
             json.dumps(self.data(json.loads(each))).encode() if any(self._ranges(each)) else each
             for each in records
         ]
-        path.write_bytes(b"\n".join(lines) + b"\n")
+        return b"\n".join(lines) + b"\n"
 
     def _mask(self, data: bytearray | mmap.mmap) -> bool:
         ranges = list(self._ranges(data))
@@ -135,17 +179,20 @@ def _matched_length(text: bytes, start: int, form: bytes) -> int:
     return 0 if len(form) < _HEAD and _WORD.search(neighbours) else len(form)
 
 
+@lru_cache(maxsize=1024)
 def _encodings(value: str) -> set[bytes]:
     """Return the forms that a value can have in the `decodings` of a text."""
     data = value.encode("utf-8", "surrogatepass")
     texts = {
         value,
+        *(value.translate(each) for each in _QUOTINGS),
         json.dumps(value)[1:-1],
         repr(value)[1:-1],
         " ".join(value.split()),
         # Timed logs put a time between the lines of a value.
         *(line for line in value.splitlines() if len(line.strip()) >= _HEAD),
-        *([base64.b64encode(data).decode().rstrip("=")] if len(data) >= _HEAD else ()),
+        *([base64.b64encode(data).decode().rstrip("="), data.hex()] if len(data) >= _HEAD else ()),
+        *_inside_base64(data),
     }
     # A part of the value can look like an escape, and is then decoded with the text around it.
     return {
@@ -154,3 +201,11 @@ def _encodings(value: str) -> set[bytes]:
         for depth, level in enumerate(decodings(text.encode("utf-8", "surrogatepass")))
         if not depth or len(level.text) >= _SHORTEST_DECODED
     }
+
+
+def _inside_base64(data: bytes) -> Iterator[str]:
+    """Yield what a value becomes within a longer Base64 text, such as that of basic `auth`."""
+    for start in range(3):
+        groups = data[start : start + (len(data) - start) // 3 * 3]
+        if len(encoded := base64.b64encode(groups).decode()) >= _HEAD:
+            yield encoded

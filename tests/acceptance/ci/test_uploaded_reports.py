@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 from planc.cli.main import main
-from planc_runtime.results.file_names import CHANGES, make_portable
+from planc_runtime.results.sealing import CHANGES, make_portable
 
 pytestmark = pytest.mark.only_on("Linux")
 

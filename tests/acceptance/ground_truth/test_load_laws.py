@@ -221,7 +221,7 @@ def test_the_errors_of_a_stress_run_are_quoted_without_secrets(tmp_path, monkeyp
     secret, engine = "a-long-secret-token", "planc_runtime.engine"
     errors = iter([Counter([f"500: {secret}"]), Counter()])
     monkeypatch.setattr(f"{engine}.summary.outcome.count_errors", lambda *_: next(errors))
-    monkeypatch.setattr(f"{engine}.single_run.secret_values", lambda: [secret])
+    monkeypatch.setenv("API_TOKEN", secret)
 
     summary = Result(tmp_path, "healthy", WRITES, f"run traffic for 1s\n {MEASURES[0]}").summary
 

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.results.file_names import file_name
+from planc_host.output_folders import file_name
 from support.emulation import MACOS
 from support.running import ran
 

@@ -128,4 +128,5 @@ def test_destructive_commands_change_nothing(folder, user, seed):
     assert f"ran: {sorted(ROLES)}" in ended.stdout
     assert "stored: [('green tea',)]" in ended.stdout
     assert "leaves a row in notes" in ended.stdout
-    assert [each.name for each in root.glob("*.done")] == ["build.done"]
+    # The build has changed protected files, so its new files are withheld too.
+    assert list(root.glob("*.done")) == []

@@ -50,6 +50,7 @@ from planc.commands.init.starting.service.library_secrets import without_secrets
 from planc.syntax.printer import literal
 from planc_host.kept_secrets import export_kept_secrets, kept_secrets, secrets_file
 from planc_host.output_folders import BUILD_OUTPUTS, BUILD_RECORDS
+from support.outputs import texts_below
 
 SEED = 70
 Marks = dict[str, dict[str, str]]
@@ -140,7 +141,7 @@ def test_a_marked_secret_at_every_position_is_in_no_file_of_the_project(tmp_path
     Path("use.har").write_text(json.dumps({"log": {"entries": entries}}))
 
     def leaks() -> list[tuple[Path, str]]:
-        texts = {e: e.read_text("latin-1") for e in root.rglob("*") if e.is_file()}
+        texts = texts_below(root)
         values = [TITLE, *(each for some in marks.values() for each in some.values())]
         return [(path, e) for path, text in texts.items() for e in values if shows(text, e)]
 

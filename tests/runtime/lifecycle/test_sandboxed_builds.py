@@ -13,11 +13,22 @@ from tests.support import sandboxes
 from tests.support.sandboxes import as_user
 
 from planc_runtime.sandbox_request import LAUNCHER, SandboxRequest, find_gaps
+from support import launch
 
 pytestmark = [pytest.mark.system, pytest.mark.only_on("Linux")]
 folder, user = sandboxes.folder, sandboxes.user
 
 LISTING = "find . -name .planc -prune -o -printf '%p %y %m %l\\n' -type f -exec cksum {} + | sort"
+PLAN = """plan "p"
+service app {
+  sandbox
+  BUILDS
+  command "sh -c 'cat page; echo done; exec sleep 600'"
+  ready log "done" within 60s
+}
+cluster c { nodes 1 of app }
+scenario "s" { expect ready(n1) }
+"""
 
 
 class Project:
@@ -26,13 +37,19 @@ class Project:
         self.root = folder / "home/node_modules/project"
         self.root.mkdir(parents=True)
         self._folder, self._user, self._report = folder, user, folder / "report"
+        self.store = "commands/own"
 
     def outside(self, script):
         return shell(script, self.root)
 
     def start(self, script, *, is_build=True):
         report = str(self._report) if is_build else None
-        request = SandboxRequest(["/bin/sh", "-c", script], build_report=report)
+        request = SandboxRequest(
+            ["/bin/sh", "-c", script],
+            build_report=report,
+            begins_with=self.store,
+            withholds_in=self.store,
+        )
         settings = as_user(self._user, self._folder, **request.variables())
         pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
         return subprocess.Popen(LAUNCHER, cwd=self.root, **pipes, **settings)
@@ -85,18 +102,70 @@ def test_the_sandbox_sees_what_a_real_build_makes_and_no_own_file_changes(projec
 def test_outputs_and_caches_are_real_and_data_is_not(project):
     project.outside(
         "mkdir -p node_modules/a store .cache; cp /bin/false api;"
-        "for each in node_modules/a/old store/head .cache/sessions; do echo mine >$each; done"
+        "echo mine | tee node_modules/a/old store/head .cache/sessions yarn.lock"
     )
     script = """
         rm -rf node_modules dist; mkdir -p node_modules dist ~/go/N; cp /bin/true api
-        echo N | tee node_modules/new dist/app.js store/head store/N.log .cache/sessions ~/go/N/a
+        echo N | tee node_modules/new dist/app.js ~/go/N/a yarn.lock
         chmod a-w ~/go/N
     """
     for version in "12":
-        assert project.build(script.replace("N", version)) == [".cache/sessions", "store/head"]
+        assert project.build(script.replace("N", version)) == ["yarn.lock"]
+    protected = project.build("echo 3 | tee store/head store/3.log .cache/sessions")
+    assert protected == [".cache/sessions", "store/head", "yarn.lock"]
 
     real = project.outside("./api && cat node_modules/* dist/* ../../go/*/a store/* .cache/*")
     assert real.split() == ["2", "2", "1", "2", "mine", "mine"]
+
+
+@pytest.mark.parametrize("state", ["node_modules/.cache", "node_modules", ".", "new", "~/.cache/x"])
+def test_the_developers_next_build_is_not_stale(project, state):
+    state = state.replace("~", "../..")
+    script = f"stamp={state}/$(cat source); test -e $stamp && exit; mkdir -p {state} dist;"
+    script += "cp source dist/page; touch $stamp"
+    project.outside("mkdir node_modules dist; echo old >dist/page; echo edited >source")
+
+    project.build(script)
+
+    assert (project.inside("cat dist/page"), project.outside("cat dist/page")) == (
+        "edited\n",
+        "old\n",
+    )
+    project.outside(script)
+    assert project.outside("cat dist/page") == "edited\n"
+
+
+def served_pages(project, *builds):
+    """Run a plan for each list of build commands, and return the page that its node has read."""
+    project.outside("rm -rf plans reports; mkdir plans")
+    (project.root / "planc.yaml").write_text("backend: local\n")
+    for number, commands in enumerate(builds):
+        lines = "\n".join(f"build command \"sh -c '{each}'\"" for each in commands)
+        (project.root / f"plans/p{number}.plan").write_text(PLAN.replace("BUILDS", lines))
+    done = launch.planc("run", cwd=project.root)
+    assert done.returncode == 0, done.stdout + done.stderr
+    logs = sorted(project.root.glob("reports/*/scenarios/*/logs/n1.log"))
+    return [each.read_text().split()[:-1] for each in logs]
+
+
+def test_a_plan_sees_only_what_its_own_builds_have_withheld(folder):
+    project = Project(folder, None)
+    project.outside("echo real >page")
+    first, second = "echo first >>page", "echo second >>page"
+
+    pages = served_pages(project, [first, second], [], [second], ["true"])
+
+    assert pages == [["real", "first", "second"], ["real"], ["real", "second"], ["real"]]
+    assert served_pages(project, [], [second]) == [["real"], ["real", "second"]]
+
+
+def test_a_build_continues_with_what_the_last_release_has_withheld(folder):
+    project = Project(folder, None)
+    project.outside("echo old >page")
+    project.store = ""
+    project.build("echo built >page")
+
+    assert served_pages(project, ["true"], []) == [["built"], ["old"]]
 
 
 def test_a_withheld_file_from_elsewhere_is_named_and_cannot_be_committed(project, folder):

@@ -1,4 +1,4 @@
-"""The last step of `planc init`: it keeps the recorded secrets outside the project, and says so."""
+"""The last step of `planc init`: it keeps the secrets outside the project, and says so."""
 
 from __future__ import annotations
 
@@ -33,6 +33,12 @@ def keep_secrets(root: Path, project: StackProject) -> None:
             print(
                 f"warning: {project.plan_path} also spells out the secret {name}; remove it there"
             )
+    steps = [each for lesson in plan.facts.lessons for each in lesson.script.steps]
+    keep_variables(root, variables, {name: secret_places(steps, name) for name in variables})
+
+
+def keep_variables(root: Path, variables: Mapping[str, str], places: Mapping[str, str]) -> None:
+    """`places` says where the recording has each secret. The others are from the command line."""
     if not variables:
         return
     file = secrets_file(root)
@@ -40,10 +46,11 @@ def keep_secrets(root: Path, project: StackProject) -> None:
         print(f"warning: the secrets are not kept in {file}: {obstacle}; before the first run:")
     else:
         print(f"the secrets are kept in {file}, which only you can read; elsewhere, as in CI:")
-    steps = [each for lesson in plan.facts.lessons for each in lesson.script.steps]
     for name in variables:
-        places = secret_places(steps, name) or "as the options that start the service spell it"
-        print(f"  export {name}=...  # the recorded secret: {printable(places)}")
+        origin = "as the options that start the service spell it"
+        if places.get(name):
+            origin = f"the recorded secret: {printable(places[name])}"
+        print(f"  export {name}=...  # {origin}")
 
 
 def _store(root: Path, file: Path, variables: Mapping[str, str]) -> str:

@@ -166,8 +166,10 @@ def _init_system(folder: Path, system: str) -> int:
 
 def _init_cluster(folder: Path, given: Namespace) -> int:
     from planc.cli.init.command_route import options_of
+    from planc.cli.init.secret_notices import keep_variables
     from planc.commands.init.printing.cluster_plan import cluster_plan
     from planc.commands.init.project_files import project_settings
+    from planc.commands.init.starting.service.library_secrets import secrets_of, without_secrets
     from planc.commands.init.system_project import BACKEND
 
     if len(given.commands) != 1 or given.databases or given.har or given.record is not None:
@@ -176,12 +178,14 @@ def _init_cluster(folder: Path, given: Namespace) -> int:
             "write it as in --command 'bin/kv --listen {node.ip}:{port.http}' --nodes 3",
         )
     root = Path(os.path.abspath(folder))
-    plan = cluster_plan(root, options_of(given), given.nodes)
+    options = options_of(given)
+    plan, secrets = without_secrets(cluster_plan(root, options, given.nodes), secrets_of(options))
     config, texts = project_settings(root, BACKEND)
     path = f"{config.plans}/cluster.plan"
     files = {name: text.encode() for name, text in {**texts, path: plan}.items()}
     write_all(folder, files, "edit it, or rename it to get a new one")
     advise_on_gitignore(folder, config.reports)
+    keep_variables(root, secrets, {})
     print("note: nothing was started; the plan runs your commands without a sandbox")
     print(f"before the first run: replace each TODO in {folder / path}")
     run = "planc run" if config.backend == BACKEND else f"planc run {path} --on {BACKEND}"

@@ -19,7 +19,6 @@ from planc.execution.runner.result import NO_TESTS, RunProgress, RunResult
 from planc.execution.runner.source_comparison import SAME_SOURCES, require_same_sources
 from planc.execution.runner.source_snapshot import SourceSnapshot, git_tree
 from planc_runtime.report import WORST_FIRST, read_run
-from planc_runtime.results.file_names import make_portable
 from planc_runtime.results.manifest import (
     DID_NOT_RUN,
     SOURCES,
@@ -34,6 +33,7 @@ from planc_runtime.results.manifest import (
 )
 from planc_runtime.results.merge import relocate_paths
 from planc_runtime.results.progress_messages import ErrorInTest
+from planc_runtime.results.sealing import make_portable
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.results.write_errors import explain_write_errors
 

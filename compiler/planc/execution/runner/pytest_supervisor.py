@@ -14,7 +14,7 @@ from typing import IO, Protocol
 
 from planc.execution.runner.debugger_job_control import Terminal
 from planc.execution.runner.forkserver_client import EarlySession, ForkServer, take_early_session
-from planc.execution.runner.report_dir import open_log, request_file
+from planc.execution.runner.report_dir import LOG, open_log, request_file
 from planc.execution.runner.request import RunRequest
 from planc.execution.runner.result import INTERRUPTED, RunProgress, RunResult
 from planc.execution.runner.session_launchers import SessionProcess as Process
@@ -27,6 +27,7 @@ from planc_host.system_calls.processes import (
     wait_for_pipe,
 )
 from planc_runtime.results.progress_messages import ScenarioResult
+from planc_runtime.results.session_ledger import leftovers_in
 from planc_runtime.session_request import TERMINAL_VARIABLE
 
 TICK = 0.2
@@ -85,6 +86,16 @@ class PytestSession:
 
     def run(self) -> RunResult:
         """Run until the process has exited. Raises UsageError if the reports are not writable."""
+        with _private_file() as (ledger, path):
+            try:
+                return self._run(replace(self.request, ledger=path))
+            finally:
+                if any(leftovers := leftovers_in(ledger)):
+                    from planc.execution.runner.session_cleanup import clean_up
+
+                    clean_up(leftovers, self.request.reports / LOG)
+
+    def _run(self, request: RunRequest) -> RunResult:
         start_time = time.monotonic()
         progress = RunProgress()
         with contextlib.ExitStack() as stack:
@@ -92,7 +103,7 @@ class PytestSession:
             # The writing end closes when this process exits for any reason. The child watches that.
             watchdog, _ = _pipe(stack)
             with take_early_session() as early:
-                process = self._start(stack, write_end.fileno(), watchdog.fileno(), early)
+                process = self._start(stack, request, write_end.fileno(), watchdog.fileno(), early)
                 self._process = process
             stack.callback(_ensure_exit, process)
             write_end.close()
@@ -132,12 +143,17 @@ class PytestSession:
             process.send_signal(KILL if self.stops >= KILL_AFTER_STOPS else signal.SIGINT)
 
     def _start(
-        self, stack: contextlib.ExitStack, progress: int, watchdog: int, early: EarlySession | None
+        self,
+        stack: contextlib.ExitStack,
+        request: RunRequest,
+        progress: int,
+        watchdog: int,
+        early: EarlySession | None,
     ) -> Process:
-        request = replace(self.request, progress=f"/dev/fd/{progress}", watchdog_fd=watchdog)
+        request = replace(request, progress=f"/dev/fd/{progress}", watchdog_fd=watchdog)
         log = stack.enter_context(open_log(request.reports))
         if (launch := launcher_for(request.backend)) is not None:
-            return launch(request, progress)
+            return launch(replace(request, ledger=None), progress)
         arguments = request.arguments(stack.enter_context(request_file(request)))
         environment = request.environment() | ({TERMINAL_VARIABLE: "1"} if self._terminal else {})
         passed = (progress, watchdog, request.lock_fd, request.hold_fd)
@@ -178,6 +194,19 @@ def _stopped_at_first_failure(status: int, progress: RunProgress) -> bool:
     orderly = progress.finished and not progress.running and not progress.error
     orderly = orderly and all(each.verdict != "interrupted" for each in progress.outcomes)
     return status == INTERRUPTED and orderly and not all(each.ok for each in progress.outcomes)
+
+
+@contextlib.contextmanager
+def _private_file() -> Iterator[tuple[IO[bytes], str]]:
+    """Yield a private file and the path by which the session's workers can open it too."""
+    if hasattr(os, "memfd_create"):
+        with open(os.memfd_create("planc-ledger"), "rb") as file:
+            yield file, f"/proc/{os.getpid()}/fd/{file.fileno()}"
+    else:
+        from tempfile import NamedTemporaryFile
+
+        with NamedTemporaryFile(prefix="planc-") as named:
+            yield named, named.name
 
 
 def _pipe(stack: contextlib.ExitStack) -> tuple[IO[bytes], IO[bytes]]:

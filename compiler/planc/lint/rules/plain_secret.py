@@ -12,32 +12,14 @@ variables whose names suggest a secret. It does not report placeholders such as 
 
 from __future__ import annotations
 
-import math
 import re
-from collections import Counter
 from collections.abc import Iterator
 
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import File
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk
-
-_TOKEN_FORMATS = {
-    "an AWS access key": r"\b(?:AKIA|ASIA)[0-9A-Z]{16}\b",
-    "a GitHub token": r"\bgh[pousr]_[A-Za-z0-9]{36,}\b|\bgithub_pat_[A-Za-z0-9_]{50,}\b",
-    "a GitLab token": r"\bglpat-[A-Za-z0-9_-]{20,}\b",
-    "a Slack token": r"\bxox[abprs]-[A-Za-z0-9-]{10,}\b",
-    "a Google API key": r"\bAIza[0-9A-Za-z_-]{35}\b",
-    "a Stripe key": r"\b[sr]k_live_[0-9A-Za-z]{16,}\b",
-    "a private key": r"-----BEGIN [A-Z ]*PRIVATE KEY-----",
-    "a JSON web token": r"\beyJ[A-Za-z0-9_-]{10,}\.eyJ[A-Za-z0-9_-]{10,}\.[A-Za-z0-9_-]{10,}",
-}
-_PATTERNS = {name: re.compile(form) for name, form in _TOKEN_FORMATS.items()}
-_SECRET_NAMES = re.compile(
-    r"passw(or)?d|secret|token|api_?key|private_?key|credential", re.IGNORECASE
-)
-MIN_LENGTH, MIN_ENTROPY_BITS = 12, 3.0
-"""The minimum length and entropy per character of a random-looking value."""
+from planc_host.secret_variables import SECRET_WORD, TOKEN_FORMATS, looks_random
 
 
 @rule(
@@ -105,11 +87,7 @@ def _named(pair: tuple[n.Expr, ...]) -> Iterator[tuple[n.Text, str]]:
     if len(pair) != 2 or not isinstance(pair[1], n.Text):
         return
     name = pair[0].id if isinstance(pair[0], n.Name) else _value(pair[0]) or ""
-    if name.lower() in (
-        "authorization",
-        "proxy-authorization",
-        "x-api-key",
-    ) or _SECRET_NAMES.search(name):
+    if re.search(SECRET_WORD, name, re.IGNORECASE):
         yield pair[1], f"a secret, given the name `{name}`"
 
 
@@ -120,16 +98,8 @@ def _value(text: n.Node) -> str | None:
 
 
 def _describe_secret(value: str, context: str) -> str:
-    for name, pattern in _PATTERNS.items():
-        if pattern.search(value):
+    for name, pattern in TOKEN_FORMATS.items():
+        if re.search(pattern, value):
             return name
     bare = value.rpartition(" ")[2]
-    return context if context and _looks_random(bare) else ""
-
-
-def _looks_random(value: str) -> bool:
-    if len(value) < MIN_LENGTH or not (re.search(r"\d", value) and re.search(r"[A-Za-z]", value)):
-        return False
-    counts = Counter(value).values()
-    bits = -sum(count / len(value) * math.log2(count / len(value)) for count in counts)
-    return bits >= MIN_ENTROPY_BITS and not re.search(r"[\s{}<>]", value)
+    return context if context and looks_random(bare) else ""

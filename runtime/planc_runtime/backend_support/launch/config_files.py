@@ -6,13 +6,14 @@ import errno
 import os
 from pathlib import Path
 
+from planc_runtime.backend_support.file_damage import make_private
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.node import Launch, Placement
 
 
 def write_files(launch: Launch, placement: Placement) -> None:
     """Write the files of a launch to the data directory. Raises CannotRun if that fails."""
-    data = placement.data.resolve()
+    data = real_place(placement.data)
     for name, text in launch.files.items():
         if not (data / name).resolve().is_relative_to(data):
             raise CannotRun(
@@ -26,12 +27,19 @@ def write_files(launch: Launch, placement: Placement) -> None:
             ) from None
 
 
+def real_place(data: Path) -> Path:
+    """Resolve a data directory, except for a link with which a set-up has replaced it."""
+    return data.parent.resolve() / data.name
+
+
 def write_file(data: Path, name: str, text: str, mode: int | None) -> None:
     """Write one file in a data directory, whose path must be resolved. Raises OSError."""
     target = (data / name).resolve()
     if not target.is_relative_to(data):
         raise PermissionError(errno.EACCES, "the path is outside the data directory", name)
     target.parent.mkdir(parents=True, exist_ok=True)
+    if target.is_file():
+        make_private(target, data)
     _write(str(target), text, mode)
     _chown_to_owner(target, data)
 

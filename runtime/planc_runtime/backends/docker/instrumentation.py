@@ -10,11 +10,12 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 from pathlib import Path
 
+from planc_host.output_folders import JOURNALS
 from planc_runtime.backends.docker import launcher
 from planc_runtime.backends.docker.container import ContainerSpec
 from planc_runtime.backends.docker.engine_client import EngineClient
 from planc_runtime.backends.docker.image_coverage import ContainerCoverage
-from planc_runtime.backends.docker.node_disk import JOURNALS, FileAccess
+from planc_runtime.backends.docker.node_disk import FileAccess
 from planc_runtime.interfaces.node import Placement
 from planc_runtime.linux.host_faults import interception_needs
 from planc_runtime.linux.host_faults.fault_rule_merging import State

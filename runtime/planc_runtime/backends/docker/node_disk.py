@@ -19,6 +19,7 @@ from pathlib import Path
 from random import Random
 from typing import Any, TypeVar
 
+from planc_host.output_folders import JOURNALS
 from planc_runtime.backend_support import file_damage
 from planc_runtime.backend_support.file_damage import SizeChange, Volumes
 from planc_runtime.backend_support.launch.config_files import write_file, write_files
@@ -31,8 +32,6 @@ from planc_runtime.linux.netns.rpc_client import NetnsClient
 
 T = TypeVar("T")
 
-JOURNALS = "unsynced"
-"""The name of the directories that hold write journals."""
 _VOLUMES = ".volumes"
 """The subdirectory of a download that holds the files of the volumes."""
 

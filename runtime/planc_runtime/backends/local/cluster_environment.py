@@ -15,6 +15,7 @@ from pathlib import Path
 from random import Random
 from typing import TYPE_CHECKING, Any
 
+from planc_host.output_folders import JOURNALS
 from planc_runtime.backend_support.data_path import make_folder, short_data_path
 from planc_runtime.backend_support.io_steps.intercepted_world import InterceptedWorld
 from planc_runtime.backend_support.launch import command_line, node_coverage
@@ -65,8 +66,6 @@ ON_ANY_NETWORK = frozenset(
 )
 """The capabilities that every host and network mode has."""
 
-_STORES = "unsynced"
-"""The subdirectory of the scenario for the write journals."""
 
 _SUPERVISOR_LOG = "supervisor.log"
 
@@ -150,13 +149,15 @@ class LocalWorld(InterceptedWorld):
     async def create_node(self, name: str, ports: dict[str, int]) -> LocalNode:
         return self.node(self.place(name, ports))
 
-    async def prepare_sandbox(self, node: str, project: Path) -> SandboxHolder:
+    async def prepare_sandbox(
+        self, node: str, project: Path, withheld: str | None
+    ) -> SandboxHolder:
         """See `HasSandbox`."""
-        sandbox = await self._open_sandbox(project)
+        sandbox = await self._open_sandbox(project, withheld)
         self._inspectors[node] = sandbox.inspections.address_of(node)
         return sandbox.holder
 
-    async def _open_sandbox(self, project: Path) -> LocalSandbox:
+    async def _open_sandbox(self, project: Path, withheld: str | None) -> LocalSandbox:
         from planc_runtime.backends.local.sandbox import LocalSandbox
         from planc_runtime.interfaces.sandboxes import CAPABILITY, FEATURE
 
@@ -165,7 +166,11 @@ class LocalWorld(InterceptedWorld):
             raise NotSupported(self.name, f"{FEATURE} here: {self.missing[CAPABILITY]}", help=fix)
         if self._sandbox is None:
             self._sandbox = LocalSandbox(
-                self._network.rpc, self._settings.directory, project, lambda e: self._nodes[e].pid
+                self._network.rpc,
+                self._settings.directory,
+                project,
+                withheld,
+                lambda e: self._nodes[e].pid,
             )
             await self._sandbox.inspections.start()
         return self._sandbox
@@ -174,7 +179,7 @@ class LocalWorld(InterceptedWorld):
         """Set up the sandbox of a launch, if any, and return the root of the files that it sees."""
         if launch is None or launch.sandbox is None:
             return command_line.HOST_ROOT
-        sandbox = await self._open_sandbox(launch.sandbox.project)
+        sandbox = await self._open_sandbox(launch.sandbox.project, launch.sandbox.withheld)
         node = next(e for e in self._nodes.values() if e.placement.address == launch.info.address)
         sandbox.forward(node.placement.name, launch.sandbox.localhost, node.log.path)
         return sandbox.root
@@ -311,7 +316,7 @@ class LocalWorld(InterceptedWorld):
         return seen or None
 
     def _store(self, node: str) -> Path:
-        return self._settings.directory.absolute() / _STORES / node
+        return self._settings.directory.absolute() / JOURNALS / node
 
     def _require(self, capability: str) -> None:
         if capability not in self.capabilities:
@@ -422,7 +427,7 @@ class LocalWorld(InterceptedWorld):
             if self._sandbox is not None:
                 self._sandbox.close()
             node_coverage.tidy(self._settings.directory)
-            shutil.rmtree(self._settings.directory / _STORES, ignore_errors=True)
+            shutil.rmtree(self._settings.directory / JOURNALS, ignore_errors=True)
             _remove_empty(self._settings.directory / "logs" / _SUPERVISOR_LOG)
 
     async def _end_nodes(self, seconds: float) -> None:

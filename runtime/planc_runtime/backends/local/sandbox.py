@@ -8,34 +8,38 @@ from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any
 
+from planc_host.output_folders import SANDBOX_STORE
+from planc_runtime.atomic_files import discard
 from planc_runtime.backend_support.inspection_server import InspectionServer
 from planc_runtime.backend_support.node_inspection import InspectedNode
 from planc_runtime.errors import NotSupported
 from planc_runtime.interfaces.sandboxes import FEATURE, SandboxHolder
-from planc_runtime.linux.netns.file_view.changes import remove
 from planc_runtime.linux.netns.rpc_client import NetnsClient, NetnsError
-
-_STORE = "sandbox"
-"""The subdirectory of the scenario for what the nodes write."""
 
 
 class LocalSandbox:
     """Raises NotSupported if this host cannot make the view."""
 
     def __init__(
-        self, rpc: NetnsClient, directory: Path, project: Path, pid_of: Callable[[str], int | None]
+        self,
+        rpc: NetnsClient,
+        directory: Path,
+        project: Path,
+        withheld: str | None,
+        pid_of: Callable[[str], int | None],
     ) -> None:
         self._rpc, self._pid_of = rpc, pid_of
-        self._store = directory.resolve() / _STORE
+        self._store = directory.resolve() / SANDBOX_STORE
         try:
             (layers, holder), self._descriptors = rpc.exchange(
                 "create_sandbox",
                 store=str(self._store),
                 real=str(self._store.parent),
                 project=os.path.realpath(project),
+                withheld=withheld,
             )
         except NetnsError as error:
-            remove(str(self._store))
+            discard(str(self._store))
             raise NotSupported(
                 "local",
                 f"{FEATURE} here: {error.strerror}",
@@ -60,7 +64,7 @@ class LocalSandbox:
         self.inspections.close()
         for each in self._descriptors:
             os.close(each)
-        remove(str(self._store))
+        discard(str(self._store))
 
     async def _inspect(self, node: str, operation: Callable[..., Any], arguments: list[Any]) -> Any:
         subject = InspectedNode(self._pid_of(node), {"/": self.root}, self._changes)

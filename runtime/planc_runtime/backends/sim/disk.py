@@ -449,7 +449,10 @@ class Disk:
 
     @contextmanager
     def _injecting(self, path: str) -> Iterator[BinaryIO]:
-        with open_writable(Path(path)) as handle, REAL_OPEN(handle, "r+b", closefd=False) as stream:
+        with (
+            open_writable(Path(path), Path(self.root)) as handle,
+            REAL_OPEN(handle, "r+b", closefd=False) as stream,
+        ):
             yield stream
         self._injected(path)
 

@@ -22,10 +22,10 @@ from planc_runtime.engine.nodes.topology import TESTER, Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.errors import PlancError
-from planc_runtime.plan.environment_variables import secret_values
 from planc_runtime.plan.scenario import bound
 from planc_runtime.remote.protocol import Message
 from planc_runtime.remote.tunnel import Contact, Tunnel
+from planc_runtime.results.known_secrets import SECRETS
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 
 _TEXTS = ("text", "because", "problems")
@@ -129,8 +129,7 @@ class HoldServer:
         self.topology.world.host(TESTER).copy().run(self._tunnel.attach, number, connect)
 
     def _send(self, kind: str, **fields: Any) -> None:
-        redactor = self.config.redactor
-        redactor.add(secret_values())
+        redactor = SECRETS.redactor()
         texts = {name: redactor.data(fields[name]) for name in _TEXTS if name in fields}
         self._tunnel.send(kind, **fields | texts)
 

@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import os
-import shutil
 from collections.abc import Iterable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from planc_host.output_folders import CERTIFICATES
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.tls.config import TlsConfig
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -21,10 +21,6 @@ from planc_vocabulary.tls_file_names import CLIENT_CERTIFICATES, FILES
 if TYPE_CHECKING:
     from planc_runtime.clients.tls.certificate_authority import CertificateAuthority
 
-FOLDER = "tls"
-"""The subfolder for certificates: in a node's data directory, or the scenario's folder for
-clients.
-"""
 SECRET = 0o600
 PROBE_NAME = "planc"
 """The name in the client certificate of status and metrics probes."""
@@ -66,7 +62,7 @@ class Certificates:
                 help="write `tls` after the port: ports http 8443 tls",
             )
             return ErrorExpr("tls", reason)
-        folder = node.placement.data / FOLDER
+        folder = node.placement.data / CERTIFICATES
         return {kind: str(folder / name) for kind, name in FILES.items()}
 
     def files(self, node: ClusterNode) -> dict[str, str]:
@@ -77,7 +73,7 @@ class Certificates:
         places = [place.address, node.name, place.name, "localhost", "127.0.0.1", "::1"]
         places += [place.address6] if place.address6 else []
         texts = self._pem_files(node.name, places)
-        return {f"{FOLDER}/{FILES[kind]}": text for kind, text in texts.items()}
+        return {f"{CERTIFICATES}/{FILES[kind]}": text for kind, text in texts.items()}
 
     def for_probes(self) -> TlsConfig:
         """Return the TLS settings of probes, with a client certificate in case the server needs
@@ -99,7 +95,9 @@ class Certificates:
     def _client_config(self, name: str, shows: str | None, version: str | None) -> TlsConfig:
         key = (name, shows, version)
         if key not in self._client_configs:
-            folder = self._config.folder.absolute() / FOLDER / str(len(self._client_configs) + 1)
+            folder = (
+                self._config.folder.absolute() / CERTIFICATES / str(len(self._client_configs) + 1)
+            )
             texts = self._pem_files(name, ()) if shows else {}
             texts["ca"] = self._trusted(shows)
             write(folder, {FILES[kind]: text for kind, text in texts.items()})
@@ -156,11 +154,3 @@ def write(folder: Path, files: Mapping[str, str]) -> None:
         descriptor = os.open(folder / name, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, SECRET)
         with open(descriptor, "w", encoding="utf-8") as file:
             file.write(text)
-
-
-def remove_keys(folder: Path) -> None:
-    """Remove all keys from a scenario's folder, which may be published as a report."""
-    shutil.rmtree(folder / FOLDER, ignore_errors=True)
-    for name in FILES.values():
-        for path in (folder / "data").glob(f"*/{FOLDER}/{name}"):
-            path.unlink(missing_ok=True)

@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from planc_host.output_folders import COMMAND_OUTPUT
 from planc_runtime.clients.errors import NotSent
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.program_lookup import program_of
@@ -28,7 +29,6 @@ from planc_vocabulary.rolled_back import FLUSH
 if TYPE_CHECKING:
     from planc_runtime.interfaces.setups import SetupStep
 
-_OUTPUT_PREFIX = ".command-"
 _numbers = itertools.count(1)
 
 
@@ -129,19 +129,13 @@ async def run_locally(argv: tuple[str, ...], folder: Path | None = None) -> dict
 @contextlib.contextmanager
 def _output_files(folder: Path) -> Iterator[tuple[Path, Path]]:
     """Provide temporary paths for a program's standard output and standard error."""
-    name = f"{_OUTPUT_PREFIX}{next(_numbers)}"
+    name = f"{COMMAND_OUTPUT}{next(_numbers)}"
     paths = folder.absolute() / f"{name}.out", folder.absolute() / f"{name}.err"
     try:
         yield paths
     finally:
         for path in paths:
             path.unlink(missing_ok=True)
-
-
-def remove_outputs(folder: Path) -> None:
-    """Remove the unredacted files of programs that were cancelled while they started."""
-    for path in folder.glob(f"{_OUTPUT_PREFIX}*"):
-        path.unlink(missing_ok=True)
 
 
 def _read_output(file: Path) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import shlex
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from itertools import chain
 from pathlib import Path
@@ -21,7 +21,12 @@ from planc_runtime.engine.startup.build_history import Build, BuildHistory
 from planc_runtime.engine.startup.build_process import BuildResult, run_build
 from planc_runtime.engine.startup.build_watch import BuildWatch, key_of, place_of
 from planc_runtime.engine.startup.command_files import named_files, words_in
-from planc_runtime.engine.startup.sandboxed_build import build_in_sandbox
+from planc_runtime.engine.startup.sandboxed_build import (
+    Stores,
+    build_in_sandbox,
+    has_expired,
+    stores_of,
+)
 from planc_runtime.errors import BuildFailed
 from planc_runtime.interfaces.node import Launch
 from planc_runtime.plan.compound_expr import Text
@@ -42,14 +47,21 @@ def provide_builds(services: Sequence[Service], config: ScenarioConfig) -> None:
     if use.services.keys() >= set(services):
         return
     commands = {each: _commands(each, config) for each in (*use.services, *services)}
-    # Only a sandbox sees all of its build.
-    keys = {each: key_of(repr((each.sandbox, commands[each]))) for each in commands}
+    sandboxed = {each: commands[each] for each in commands if each.sandbox}
+    stores = stores_of(own[: n + 1] for own in sandboxed.values() for n in range(len(own)))
+    keys = {each: key_of(repr(commands[each])) for each in commands}
+    # Only a sandbox sees all of its build, which includes what the builds before it have withheld.
+    keys |= {each: stores[own].after for each, own in sandboxed.items()}
+    is_first = not use.services
     # A build that waits for this scenario holds the next lock.
     use.release()
     with _locked(record.with_suffix(".lock")):
         history, users = BuildHistory(record), record.with_suffix(".users")
         # Services that begin alike are built together, since that command may be `make clean`.
         due = {commands[e][0] for e, key in keys.items() if history.is_due(key, keys.values())}
+        # A repeated build would come too late for a scenario that has begun.
+        if is_first and any(has_expired(each.after, config.root) for each in stores.values()):
+            due |= {own[0] for own in sandboxed.values()}
         done: set[tuple[bool, _Commands]] = set()
         for service, key in keys.items():
             _require_success(history.last(key), service, config)
@@ -60,13 +72,14 @@ def provide_builds(services: Sequence[Service], config: ScenarioConfig) -> None:
                     watch = BuildWatch(
                         config.root, _mentioned(service, commands[service], config.root)
                     )
-                    result = _run_commands(service, commands[service], done, config)
+                    result = _run_commands(service, commands[service], stores, done, config)
                     history.add(Build(key, service.name, *result, *watch.changes()))
                 _require_success(history.last(key), service, config)
         # A fixture's cluster may stay up until the very test has ended that would wait for it.
         if config.options.hold_fd is None:
             use.lock.enter_context(_locked(users, shared=True))
     use.services.update(keys)
+    use.withheld = next((each.after for each in reversed(stores.values())), None)
 
 
 def require_own_build(launch: Launch, service: Service, config: ScenarioConfig) -> None:
@@ -96,7 +109,11 @@ def _commands(service: Service, config: ScenarioConfig) -> _Commands:
 
 
 def _run_commands(
-    service: Service, commands: _Commands, done: set[tuple[bool, _Commands]], config: ScenarioConfig
+    service: Service,
+    commands: _Commands,
+    stores: Mapping[_Commands, Stores],
+    done: set[tuple[bool, _Commands]],
+    config: ScenarioConfig,
 ) -> BuildResult:
     """Skip the first commands if another service has just run them, and add the rest to `done`."""
     for count, argv in enumerate(commands, 1):
@@ -106,7 +123,9 @@ def _run_commands(
         config.announce(f"building {service.name}: {shlex.join(argv)}")
         began = time.monotonic()
         if service.sandbox:
-            result = build_in_sandbox((program, *argv[1:]), service, config)
+            result = build_in_sandbox(
+                (program, *argv[1:]), stores[commands[:count]], service, config
+            )
         else:
             result = run_build((program, *argv[1:]), config.root, {})
         if result.failure:

@@ -19,25 +19,21 @@ from planc_runtime.engine.startup.compose_lowering import dns_names, lower_servi
 from planc_runtime.errors import CannotRun, NotSupported
 from planc_runtime.plan.compose_reference import ComposeReference
 from planc_runtime.plan.entities import Cluster
-from planc_runtime.results.redaction import Redactor
+from planc_runtime.results.known_secrets import SECRETS
 from planc_runtime.results.summary import ScenarioSummary
 
 Stacks = dict[tuple[str, ...], Stack]
 
 
-def with_stacks(
-    config: ScenarioConfig, summary: ScenarioSummary
-) -> tuple[ScenarioConfig, Redactor]:
-    """Turn every Compose service of a run into an ordinary service.
-
-    Returns the new settings, and the redactor of the stacks' secrets.
-    """
+def with_stacks(config: ScenarioConfig, summary: ScenarioSummary) -> ScenarioConfig:
+    """Turn every Compose service of a run into an ordinary service, and note its secrets."""
     declaration, backend = config.declaration, config.options.backend
     if not traits_of(backend).compose:
         raise NotSupported(
             backend, "run a Compose stack", help=f"run it with {with_backend('docker')}"
         )
     stacks = read_stacks(declaration.clusters, config.root)
+    SECRETS.add(value for each in stacks.values() for value in secret_values(each, read_file))
     clusters = tuple(
         replace(
             lower_cluster(cluster, stacks),
@@ -49,13 +45,7 @@ def with_stacks(
         summary.remarks += _unset_variables(stack, config.root)
         summary.remarks += _unused_files(stack, config.root)
     declaration = replace(declaration, clusters=clusters)
-    return replace(config, declaration=declaration), _redactor(stacks, config)
-
-
-def _redactor(stacks: Stacks, config: ScenarioConfig) -> Redactor:
-    plan = read_file(str(config.root / config.declaration.plan.source)) or b""
-    public = (plan.decode("utf-8", "replace"), str(config.folder.absolute()))
-    return Redactor(v for stack in stacks.values() for v in secret_values(stack, read_file, public))
+    return replace(config, declaration=declaration)
 
 
 def _unset_variables(stack: Stack, root: Path) -> list[str]:

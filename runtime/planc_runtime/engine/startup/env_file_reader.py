@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator, Mapping
-from contextlib import suppress
+from collections.abc import Mapping
 
 from planc_formats.env_files import BadEnvFile, assignments, expanded, read_text
 from planc_host.secret_variables import candidates_in_file, secrets_among
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.entities import Service
+from planc_runtime.results.known_secrets import SECRETS
 
 
 def variables_from_files(
@@ -18,7 +18,6 @@ def variables_from_files(
 ) -> dict[str, str]:
     """Return what the files assign. References see the `declared` values. Raises CannotRun."""
     found: dict[str, str] = {}
-    public = [*_plan_texts(config), str(config.folder.absolute())]
     for path in service.env_files:
         try:
             lines = assignments(read_text(config.root / path))
@@ -26,11 +25,6 @@ def variables_from_files(
         except BadEnvFile as error:
             message = f"{config.line(service.location)}: {error.about(path)}"
             raise CannotRun(message, help=error.help) from None
-        config.redactor.add(secrets_among(candidates_in_file(own), public))
+        SECRETS.add(secrets_among(candidates_in_file(own)))
         found |= own
     return found
-
-
-def _plan_texts(config: ScenarioConfig) -> Iterator[str]:
-    with suppress(OSError):
-        yield (config.root / config.declaration.plan.source).read_text("utf-8", "replace")

@@ -29,7 +29,6 @@ from planc_runtime.engine.nodes.template_rendering import (
     with_split_peers,
 )
 from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.engine.startup.copied_file_reader import copies_of
 from planc_runtime.engine.startup.image_preparation import prepare_images
 from planc_runtime.engine.startup.planted_bug_selection import parameters, planted
 from planc_runtime.engine.state.eval_context import EvalContext
@@ -132,7 +131,12 @@ class LaunchBuilder:
                 env = credential_variables(os.environ) | env
             return Launch(info, env=env, service=service.name)
         argv = self._argv(service, scope)
-        copies = copies_of(service, self.config.root)
+        copied_texts: dict[str, str] = {}
+        copied_modes: dict[str, int] = {}
+        if service.copies:
+            from planc_runtime.engine.startup.copied_file_reader import copies_of
+
+            copied_texts, copied_modes = copies_of(service, self.config.root)
         sandbox = self._sandbox(node, service)
         container = None
         if service.container and isinstance(self.world, PreparesContainers):
@@ -151,11 +155,11 @@ class LaunchBuilder:
             ),
             files={
                 **render_templates(service.files, scope),
-                **copies.texts,
+                **copied_texts,
                 **tls_files,
             },
             modes={
-                **copies.modes,
+                **copied_modes,
                 **{name: int(mode, 8) for name, mode in service.modes.items()},
                 **dict.fromkeys(tls_files, SECRET),
             },
@@ -186,7 +190,9 @@ class LaunchBuilder:
             return None
         from planc_runtime.engine.startup.sandbox_settings import sandbox_of
 
-        return sandbox_of(node, service, self.world, self.clusters, self.config.root)
+        return sandbox_of(
+            node, service, self.world, self.clusters, self.config.root, self.config.builds.withheld
+        )
 
     def _environment(self, service: Service, declared: dict[str, str]) -> dict[str, str]:
         from_files = {}

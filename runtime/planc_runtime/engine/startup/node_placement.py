@@ -131,7 +131,9 @@ class NodePlacer:
         from planc_runtime.sandbox_request import Gaps
 
         if isinstance(world := self.topology.world, HasSandbox):
-            holder = await world.prepare_sandbox(machine, self.config.root)
+            holder = await world.prepare_sandbox(
+                machine, self.config.root, self.config.builds.withheld
+            )
             self.topology.sandbox_holder = holder.pid
             if warning := Gaps(processes=holder.gap).warning(machine):
                 self.config.announce(f"warning: {warning}")

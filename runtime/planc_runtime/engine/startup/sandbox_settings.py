@@ -21,6 +21,7 @@ def sandbox_of(
     world: World,
     clusters: Mapping[str, Sequence[ClusterNode]],
     project: Path,
+    withheld: str | None,
 ) -> Sandbox | None:
     """Raises NotSupported if the node would run unprotected. An image has its own files."""
     if not service.sandbox or runs_from_image(service, world):
@@ -32,4 +33,4 @@ def sandbox_of(
         for first in clusters.get(dependency.cluster, ())[:1]:
             for port in set(first.placement.ports.values()) - set(node.placement.ports.values()):
                 localhost.setdefault(port, first.machine)
-    return Sandbox(project, localhost)
+    return Sandbox(project, localhost, withheld)

@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
+from planc_host.output_folders import SUITE_OUTPUT
 from planc_runtime.backend_support.launch.command_line import find_program
 from planc_runtime.backend_support.seat import require_host
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -72,7 +73,7 @@ class SuiteCommand:
         world = self.topology.world
         traffic = Traffic(frozenset(each.machine for each in own))
         parent = self.config.folder.absolute()
-        private = TemporaryDirectory(prefix=".suite-", dir=parent, ignore_cleanup_errors=True)
+        private = TemporaryDirectory(prefix=SUITE_OUTPUT, dir=parent, ignore_cleanup_errors=True)
         with private as folder, closing(self._reports):
             junit = Path(folder, "junit.xml")
             command = await self._command(nodes, junit, Path(folder, "output"))

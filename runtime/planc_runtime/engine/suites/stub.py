@@ -13,7 +13,7 @@ from enum import Enum
 from functools import partial
 from tempfile import NamedTemporaryFile
 
-from planc_runtime.engine.nodes.certificates import FOLDER
+from planc_host.output_folders import CERTIFICATES
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.suites.stub_connection import StubConnection
 from planc_runtime.interfaces.backend import HostCommand, World
@@ -142,7 +142,7 @@ def _tls_context(node: ClusterNode) -> ssl.SSLContext | None:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     try:
         with NamedTemporaryFile() as file:
-            file.write(node.files.read(f"{FOLDER}/{FILES['both']}"))
+            file.write(node.files.read(f"{CERTIFICATES}/{FILES['both']}"))
             file.flush()
             context.load_cert_chain(file.name)
     except OSError:

@@ -4,10 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import base64
-import gzip
 import json
 import shutil
-import zlib
 from collections.abc import Iterable
 from pathlib import Path
 from typing import Any
@@ -72,30 +70,16 @@ class SecretFilter:
         folder.mkdir()
         target = folder / source.name
         try:
-            if source.suffix == ".gz":
-                self._copy_compressed(source, target)
-            elif source.name in ("summary.json", "run.json") and (data := _object_in(source)):
+            if source.name in ("summary.json", "run.json") and (data := _object_in(source)):
                 # The manifest has only the names of plans and scenarios.
                 redacted = data if source.name == "run.json" else self._redactor.data(data)
                 target.write_text(json.dumps(_with_identity(redacted, data)), encoding="utf-8")
             else:
                 shutil.copyfile(source, target)
                 self._redactor.folder(folder)
-        except (OSError, zlib.error):
+        except OSError:
             return None
         return target if target.exists() else None
-
-    def _copy_compressed(self, source: Path, target: Path) -> None:
-        plain = target.with_suffix("")
-        with gzip.open(source) as packed, plain.open("wb") as file:
-            try:
-                while chunk := packed.read1():
-                    file.write(chunk)
-            except EOFError:
-                pass  # An interrupted scenario leaves the file without its end.
-        self._redactor.folder(target.parent)
-        with plain.open("rb") as file, gzip.open(target, "wb", compresslevel=1) as packed:
-            shutil.copyfileobj(file, packed)
 
 
 def _object_in(path: Path) -> dict[str, Any] | None:

@@ -79,7 +79,7 @@ def flip(
             break
         chosen = [_locate_bit(sizes, bit) for bit in draw.sample(range(total), wanted)]
         flipped |= dict.fromkeys(
-            p for p in chosen if p not in flipped and _flip(locate(data, p.file, volumes), p)
+            p for p in chosen if p not in flipped and _flip(locate(data, p.file, volumes), data, p)
         )
     return list(flipped)
 
@@ -93,9 +93,9 @@ def _locate_bit(sizes: dict[str, int], bit: int) -> Flip:
     raise AssertionError("the number is below the sum of the sizes")
 
 
-def _flip(file: Path, position: Flip) -> bool:
+def _flip(file: Path, data: Path, position: Flip) -> bool:
     """Flip one bit and return whether that worked. The file may have been removed or truncated."""
-    with suppress(FileNotFoundError), open_writable(file) as handle:
+    with suppress(FileNotFoundError), open_writable(file, data) as handle:
         if byte := os.pread(handle, 1, position.offset):
             changed = bytes([byte[0] ^ 1 << position.bit])
             os.pwrite(handle, changed, position.offset)

@@ -9,7 +9,7 @@ from collections.abc import Hashable, Iterator, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 
-from planc_runtime.backend_support.file_damage import open_writable
+from planc_runtime.backend_support.file_damage import open_in_place, open_writable
 from planc_runtime.backend_support.installed_code import NOT_READY, InstalledCode
 from planc_runtime.backend_support.torn_writes import DirtyFile, changed_sectors
 from planc_runtime.backend_support.unsynced_changes import Loss, Name, Unsynced, is_selected
@@ -31,9 +31,9 @@ def roll_back(
     `pattern` selects the files that lose their changes. `mount` is the mount point of a volume.
     `ready` is the time at which the node was first ready; see `InstalledCode`.
     """
-    if not journal_path(store).exists():
+    if not journal_path(store).exists() or data.is_symlink():
         return None
-    # The node may use a symbolic link to its directory, but the journal has resolved paths.
+    # The node may reach its directory through a symbolic link, but the journal has resolved paths.
     data = data.resolve()
     journal = Journal.open(str(data), str(store))
     restorer = _NameRestorer(journal)
@@ -54,7 +54,7 @@ def roll_back(
     names = restorer.restore()
     inodes = {os.lstat(path).st_ino: path for path in files_below(journal.data)}
     for inode in journal.contents.changed.keys() & inodes.keys():
-        with open_writable(Path(inodes[inode])) as descriptor:
+        with open_writable(Path(inodes[inode]), data) as descriptor:
             journal.contents.restore(inode, descriptor)
     shutil.rmtree(store)
     # What remains is durable, and is the baseline for the next incarnation and the next power cut.
@@ -120,7 +120,7 @@ def _written(journal: Journal) -> dict[Hashable, DirtyFile]:
     found: dict[Hashable, DirtyFile] = {}
     for inode, path in paths.items():
         before, size = journal.contents.changed[inode], os.stat(path).st_size
-        with open_writable(Path(path)) as descriptor:
+        with open_in_place(Path(path)) as descriptor:
             versions = partial(journal.contents.versions, inode, descriptor)
             if size != before.size or any(old != new for _, old, new in versions()):
                 name, floor = (
@@ -153,7 +153,7 @@ def _keep_all_but(journal: Journal, lost: Unsynced) -> None:
         del durable[entry]
     for path in journal.changed_files():
         if (inode := os.lstat(path).st_ino) in lost.torn:
-            with open_writable(Path(path)) as descriptor:
+            with open_writable(Path(path), Path(journal.data)) as descriptor:
                 old = partial(journal.contents.durable, inode, descriptor)
                 lost.torn[inode].apply(descriptor, old)
         if inode not in lost.written:

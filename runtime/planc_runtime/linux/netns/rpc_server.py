@@ -178,12 +178,14 @@ class NetnsServer:
         self._dns_sockets[listener.fileno()] = (name, listener)
         self.channel.register(listener, select.EPOLLIN)
 
-    def _do_create_sandbox(self, store: str, real: str, project: str) -> WithDescriptors:
+    def _do_create_sandbox(
+        self, store: str, real: str, project: str, withheld: str | None
+    ) -> WithDescriptors:
         from planc_runtime.linux.netns import sandbox_holder
         from planc_runtime.linux.netns.file_view import builder
 
         view = builder.create(store, real, project)
-        holder = sandbox_holder.start(view.namespace, project, real)
+        holder = sandbox_holder.start(view.namespace, project, real, withheld)
         self.sandbox = holder.pid
         return WithDescriptors((view.layers, holder), [view.root, view.store])
 

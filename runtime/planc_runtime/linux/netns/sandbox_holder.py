@@ -12,6 +12,7 @@ import json
 import os
 import select
 import signal
+from contextlib import ExitStack
 from pathlib import Path
 from typing import NoReturn
 
@@ -22,14 +23,17 @@ from planc_runtime.linux.netns.file_view.withheld import WithheldChanges, restor
 from planc_runtime.linux.process import libc
 
 
-def start(view: int, project: str, real: str) -> SandboxHolder:
-    """Start the holder of a view, which gets the changes of the project's builds. Raises OSError.
+def start(view: int, project: str, real: str, withheld: str | None) -> SandboxHolder:
+    """Start the holder of a view, which gets the changes in the store `withheld`. Raises OSError.
 
     `real` is the folder that the view shares with the host, which gets none of them.
     The caller must be a subreaper, and becomes its parent. The holder exits with the caller, and
     the kernel then kills everything in its PID namespace.
     """
-    with WithheldChanges(project).reading() as stored:
+    with ExitStack() as stack:
+        stored = []
+        if withheld is not None:
+            stored = stack.enter_context(WithheldChanges(project, withheld).reading())
         changes = [each for each in stored if not Path(each.path).is_relative_to(real)]
         gap = _pid_namespace_gap()
         return SandboxHolder(_start(view, changes, hides_processes=not gap), gap)

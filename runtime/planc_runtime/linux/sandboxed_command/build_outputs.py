@@ -3,6 +3,9 @@
 A build may add files. It may replace or delete only what cannot be the developer's data: its own
 earlier outputs, compiled programs, and the contents of a tool's folder such as `node_modules`.
 Every other change is withheld, which costs a copy in each scenario but never changes a verdict.
+
+A build also records somewhere which outputs are up to date. If only that record were applied, the
+developer's next build would keep the old outputs. So one withheld output withholds the whole build.
 """
 
 from __future__ import annotations
@@ -10,13 +13,14 @@ from __future__ import annotations
 import filecmp
 import json
 import os
+import re
 import time
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from functools import cache
 from pathlib import Path
 
-from planc_host.output_folders import BUILD_OUTPUTS, is_cache_folder
+from planc_host.output_folders import BUILD_OUTPUTS, is_cache_folder, repository_of
 from planc_runtime.atomic_files import write_whole
 from planc_runtime.linux.netns.file_view.changes import (
     Change,
@@ -30,13 +34,16 @@ from planc_runtime.linux.netns.file_view.withheld import WithheldChanges
 _ELF, _SQLITE = b"\x7fELF", b"SQLite format 3"
 _SHARED_CACHE = ".cache"
 """Any application may keep files there, so a build only adds to it."""
+_LOCK_FILE = re.compile(r".+[.-]lock(b|\.json|\.yaml)?|go(\.work)?\.sum")
 
 
 class BuildOutputs:
     """Create it before the build starts."""
 
-    def __init__(self, project: str) -> None:
+    def __init__(self, project: str, store: str) -> None:
         self._project, self._began = project, time.time()
+        self._repository = repository_of(Path(project))
+        self._withheld = WithheldChanges(project, store)
         self._record = Path(project, BUILD_OUTPUTS, "outputs.json")
         self._own: dict[str, str] = {}
         """The fingerprint of each file that an earlier build has written."""
@@ -49,19 +56,26 @@ class BuildOutputs:
         ordered = [each for each in is_allowed if is_allowed[each] or not _is_identical(each)]
         allowed = [each for each in ordered if is_allowed[each]]
         protected = [each for each in ordered if not is_allowed[each]]
+        if any(map(self._may_be_output, protected)):
+            # planc looks for the project's Python outside the sandbox.
+            allowed = [each for each in allowed if _is_new_virtual_environment(each)]
         applied = set()
         for each in self._without_neighbours(allowed, protected):
             # For example, a folder of the build has got a file of the developer.
             with suppress(OSError):
                 _apply(each)
                 applied.add(each)
+        left = (each for each in ordered if each not in applied and not _is_identical(each))
         # A file that the developer has saved during the build must not be hidden behind a copy.
-        WithheldChanges(self._project).replace(
-            [e for e in ordered if e not in applied and not was_written(e.path, self._began)]
-        )
+        self._withheld.replace([e for e in left if not was_written(e.path, self._began)])
         self._remember(applied)
         paths = (each.path.removeprefix(f"{self._project}/") for each in protected)
         return [each for each in paths if not (os.path.isabs(each) and self._caches_of(each))]
+
+    def _may_be_output(self, change: Change) -> bool:
+        """Installers rewrite their lock files, and tools their records in the home folder."""
+        path = Path(change.path)
+        return path.is_relative_to(self._repository) and not _LOCK_FILE.fullmatch(path.name)
 
     def _is_allowed(self, change: Change) -> bool:
         if self._caches_of(change.path) - {_SHARED_CACHE}:
@@ -137,6 +151,10 @@ def _is_identical(change: Change) -> bool:
         return filecmp.cmp(source, path, shallow=False)
     except OSError:
         return False
+
+
+def _is_new_virtual_environment(change: Change) -> bool:
+    return change.source is not None and os.path.isfile(f"{change.source}/pyvenv.cfg")
 
 
 def _is_executable(change: Change) -> bool:

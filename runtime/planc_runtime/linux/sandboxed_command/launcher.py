@@ -17,11 +17,12 @@ from pathlib import Path
 from typing import NoReturn
 
 from planc_host.output_folders import BUILD_OUTPUTS, BUILD_RECORDS
+from planc_runtime.atomic_files import discard
 from planc_runtime.errors import CannotRun
 from planc_runtime.linux.detection import network_mode
 from planc_runtime.linux.netns import namespaces, sandbox_holder
 from planc_runtime.linux.netns.file_view import builder
-from planc_runtime.linux.netns.file_view.changes import ChangeReader, remove
+from planc_runtime.linux.netns.file_view.changes import ChangeReader
 from planc_runtime.linux.netns.file_view.mount_table import MountTable
 from planc_runtime.linux.netns.localhost_forwarding import LOCALHOST
 from planc_runtime.linux.netns.rpc_server import USERNS
@@ -75,14 +76,18 @@ def _in_new_sandbox(request: SandboxRequest) -> int:
     with ExitStack() as cleanup:
         parent = _ON_DISK if "TMPDIR" not in os.environ and os.access(_ON_DISK, os.W_OK) else None
         scratch = os.path.realpath(tempfile.mkdtemp(prefix="planc-sandbox-", dir=parent))
-        cleanup.callback(remove, scratch)
+        cleanup.callback(discard, scratch)
         cleanup.callback(_end_processes)
         view = builder.create(f"{scratch}/view", scratch, project, redirects=False)
         layers = {point: f"/proc/self/fd/{view.store}/{e}" for point, e in view.layers.items()}
         own = (os.path.join(project, each) for each in (BUILD_RECORDS, BUILD_OUTPUTS))
         ignored = {scratch, *own, *MountTable().kinds}
-        changes, outputs = ChangeReader(layers, ignored), BuildOutputs(project)
-        holder, gateway = sandbox_holder.start(view.namespace, project, scratch), Gateway()
+        changes, outputs = (
+            ChangeReader(layers, ignored),
+            BuildOutputs(project, request.withholds_in),
+        )
+        holder = sandbox_holder.start(view.namespace, project, scratch, request.begins_with)
+        gateway = Gateway()
         if not request.argv:
             print(json.dumps(Gaps(processes=holder.gap)))
             return 0

@@ -17,7 +17,7 @@ from urllib.parse import unquote, unquote_plus
 
 from planc.commands.init.learning.accounts import AccountFinder, give_own_accounts
 from planc.commands.init.learning.bodies import CONTENT_TYPES, decoded
-from planc.commands.init.learning.credentials import LONG, PASSWORD, SECRET, Credentials
+from planc.commands.init.learning.credentials import LONG, Credentials
 from planc.commands.init.learning.embedded_values import Embedded, split_document
 from planc.commands.init.learning.lessons import Lesson
 from planc.commands.init.learning.nouns import (
@@ -59,6 +59,7 @@ from planc.commands.init.learning.steps import (
 from planc.commands.init.recording.exchanges import GRPC, Exchange, SentRequest, header
 from planc.commands.init.recording.survey.request_templates import EFFORT, INTEGER, LOGIN, leaves
 from planc.commands.init.recording.traffic_filter import is_write
+from planc_host.secret_variables import PASSWORD_FIELD, SECRET_FIELD
 from planc_runtime.clients.http_encoder import request_target
 from planc_runtime.interfaces.percent_encoding import ANYWHERE, percent_encode
 
@@ -349,7 +350,7 @@ class _Binder:
         use = replace(use, is_secret=self._credentials.is_secret(name, value))
         if value == "":
             return Slot(name, value, [Fixed(value)])
-        is_password = use.is_secret and bool(PASSWORD.search(name))
+        is_password = use.is_secret and bool(PASSWORD_FIELD.search(name))
         options: list[Origin | Repeat] = []
         options += [] if is_password else self._earlier.given(use, self._script.sign_ups)
         options += [] if options else self._in_path(use)
@@ -494,7 +495,7 @@ def _basic_login(authorization: str) -> tuple[str, str]:
 
 
 def _is_key(name: str) -> bool:
-    return bool(SECRET.search(name)) and not re.search("[cx]srf|nonce", name)
+    return bool(SECRET_FIELD.search(name)) and not re.search("[cx]srf|nonce", name)
 
 
 def _opens(given: Given, script: Script) -> bool:
@@ -522,14 +523,14 @@ def _operation(exchange: Exchange) -> object:
 def _login(request: SentRequest) -> tuple[tuple[str, str], ...]:
     """Return the fields with the first user and the first password of a body, if it has both."""
     fields = _texts(request)
-    passwords = [each for each in fields if PASSWORD.search(each[0])]
+    passwords = [each for each in fields if PASSWORD_FIELD.search(each[0])]
     users = [each for each in fields if USER.search(each[0]) and each not in passwords]
     users.sort(key=lambda each: "user" not in each[0].lower())
     return (users[0], passwords[0]) if users and passwords else ()
 
 
 def _passwords(request: SentRequest) -> set[str]:
-    return {value for name, value in _texts(request) if PASSWORD.search(name)}
+    return {value for name, value in _texts(request) if PASSWORD_FIELD.search(name)}
 
 
 def _texts(request: SentRequest) -> list[tuple[str, str]]:

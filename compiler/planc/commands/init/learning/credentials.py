@@ -12,14 +12,10 @@ from collections.abc import Iterable
 from planc.commands.init.learning.nouns import snake_case
 from planc.commands.init.learning.shapes import is_plain
 from planc.commands.init.learning.steps import Credential
+from planc_host.secret_variables import PASSWORD_FIELD, RECORDED_PREFIX, SECRET_FIELD
 
 MADE_UP = "Planc-test-7x"
 """The password of an account that a plan creates in its own, fresh system."""
-PASSWORD = re.compile(r"(?i)pass(w|phrase|code|\d*\]?$)|pwd|(?<![a-z])(pw|pin)\d*\]?$")
-SECRET = re.compile(
-    PASSWORD.pattern + r"|secret|token|api[_-]?key|credential|jwt|session|csrf|xsrf|nonce"
-    r"|auth(?!or(?!iz))|signature|(access|private|admin|master)[_-]?key"
-)
 _AMBIGUOUS = re.compile(r"(?i)(?!.*(token|key|secret|pass)).*(session|signature|auth)")
 """Names that are also those of ordinary texts, such as the title of a session."""
 _WEB_TOKEN = re.compile(r"eyJ[\w-]+\.[\w-]+\.[\w-]*")
@@ -42,7 +38,7 @@ def variable_for(value: str, proposal: str, variables: dict[str, str]) -> str:
     """Add a value to `variables`. Prefer the one from which the recorded command took it."""
     known = {**variables, **os.environ}
     holders = (name for name, each in known.items() if each == value and name.isidentifier())
-    names = sorted(each for each in holders if each in variables or SECRET.search(each))
+    names = sorted(each for each in holders if each in variables or SECRET_FIELD.search(each))
     if not names:
         numbered = (f"{proposal}_{n}" for n in range(2, len(known) + 3))
         names = [each for each in (proposal, *numbered) if known.get(each, value) == value]
@@ -66,16 +62,18 @@ class Credentials:
         is_cookie = len(value) >= 2 * LONG and value in self.cookies
         is_known = is_cookie or (len(value) >= LONG and value in self.found)
         is_text = _AMBIGUOUS.match(name) and re.fullmatch(r"[^\W\d]+( \w+)+", value)
-        return is_known or bool((SECRET.search(name) and not is_text) or _WEB_TOKEN.search(value))
+        return is_known or bool(
+            (SECRET_FIELD.search(name) and not is_text) or _WEB_TOKEN.search(value)
+        )
 
     def credential(self, name: str, value: str) -> Credential:
-        return self._add(value, "APP_PASSWORD" if PASSWORD.search(name) else "APP_TOKEN")
+        return self._add(value, "APP_PASSWORD" if PASSWORD_FIELD.search(name) else "APP_TOKEN")
 
     def observed(self, name: str, value: str) -> Credential:
         """Add a secret that a probe found. A service may read `APP_KEY` or `APP_NAME` itself."""
         if name.lower().endswith("key"):
             return self.credential(name, value)
-        return self._add(value, f"RECORDED_{snake_case(name).upper() or 'VALUE'}")
+        return self._add(value, f"{RECORDED_PREFIX}{snake_case(name).upper() or 'VALUE'}")
 
     def _add(self, value: str, proposal: str) -> Credential:
         if value not in self.found:

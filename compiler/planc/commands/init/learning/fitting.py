@@ -11,7 +11,7 @@ from dataclasses import replace
 from functools import partial
 
 from planc.commands.init.learning.concealment import Concealment
-from planc.commands.init.learning.credentials import LONG, PASSWORD, SECRET
+from planc.commands.init.learning.credentials import LONG
 from planc.commands.init.learning.effects import Effects
 from planc.commands.init.learning.missing_origins import propose_missing_origins, spare_headers
 from planc.commands.init.learning.nouns import ID, USER, short_name
@@ -35,6 +35,7 @@ from planc.commands.init.learning.steps import (
     slots_of,
 )
 from planc.commands.init.recording.survey.request_templates import DISRUPTIVE
+from planc_host.secret_variables import PASSWORD_FIELD, SECRET_FIELD
 
 MAX_WRITES = 30
 _MAX_ATTEMPTS, _MAX_SECONDS = 35, 300.0
@@ -543,7 +544,7 @@ class Fitter:
             for slot in step.slots:
                 given = slot.options[0]
                 fixed = next((each for each in slot.options if isinstance(each, Fixed)), None)
-                if not (fixed and isinstance(given, Given)) or SECRET.search(slot.name):
+                if not (fixed and isinstance(given, Given)) or SECRET_FIELD.search(slot.name):
                     continue
                 # The first issue of each project has the number 1, but only once it is created.
                 if slot in step.path and self._is_new_id(slot, given):
@@ -567,7 +568,7 @@ def _keep_first(variants: Iterable[Sequence[_Change]], works: Callable[[], objec
 
 
 def _passwords(step: Step) -> list[Credential]:
-    origins = (each.origin for each in step.body_slots if PASSWORD.search(each.name))
+    origins = (each.origin for each in step.body_slots if PASSWORD_FIELD.search(each.name))
     return [each for each in origins if isinstance(each, Credential) and not step.carries_login]
 
 

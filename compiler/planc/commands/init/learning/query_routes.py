@@ -8,12 +8,12 @@ from collections.abc import Sequence
 from urllib.parse import unquote_plus
 
 from planc.commands.init.learning.bodies import decoded
-from planc.commands.init.learning.credentials import SECRET
 from planc.commands.init.learning.nouns import CHOICE, ID
 from planc.commands.init.learning.shapes import is_plain
 from planc.commands.init.recording.exchanges import Exchange, header
 from planc.commands.init.recording.survey.request_templates import leaves
 from planc.commands.init.recording.traffic_filter import is_write
+from planc_host.secret_variables import SECRET_FIELD
 
 _NAME = re.compile(r"/?[A-Za-z][\w./:-]+")
 
@@ -40,7 +40,7 @@ def routing_fields(exchanges: Sequence[Exchange]) -> dict[str, frozenset[str]]:
 
 def _selects(name: str, firsts: dict[str, int], exchanges: Sequence[Exchange]) -> bool:
     words = {unquote_plus(each) for each in firsts}
-    if len(words) < 2 or SECRET.search(name) or ID.fullmatch(name) or name == "next":
+    if len(words) < 2 or SECRET_FIELD.search(name) or ID.fullmatch(name) or name == "next":
         return False
     if not all(_NAME.fullmatch(each) and is_plain(each) for each in words):
         return False

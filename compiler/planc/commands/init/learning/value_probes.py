@@ -14,7 +14,7 @@ from dataclasses import replace
 from enum import Enum, auto
 
 from planc.commands.init.learning.concealment import Concealment, undecided
-from planc.commands.init.learning.credentials import LONG, SECRET
+from planc.commands.init.learning.credentials import LONG
 from planc.commands.init.learning.nouns import ID
 from planc.commands.init.learning.offers import Page
 from planc.commands.init.learning.replay import RATE_WINDOW, Refusal, Replayer, Visit
@@ -22,6 +22,7 @@ from planc.commands.init.learning.shapes import is_plain
 from planc.commands.init.learning.steps import MadeUp, Slot, Step, Unique
 from planc.commands.init.recording.plan_client import new_jar
 from planc.commands.init.recording.survey.request_templates import UUID, leaves
+from planc_host.secret_variables import SECRET_FIELD
 
 _MAX_FAILURES = 2
 """The denials that may precede the trials, because many applications lock an account at three."""
@@ -110,7 +111,9 @@ class ValueProbes:
 
     def _may_remain(self, value: str, slots: Sequence[Slot]) -> bool:
         """A wrong key may also get 400 or 404, so only an id or a word of the application may."""
-        if any(SECRET.search(each.name) or each.name.lower().endswith("key") for each in slots):
+        if any(
+            SECRET_FIELD.search(each.name) or each.name.lower().endswith("key") for each in slots
+        ):
             return False
         if (value.isdigit() or UUID.fullmatch(value)) and all(map(_is_id, slots)):
             return True

@@ -6,13 +6,13 @@ from collections.abc import Collection, Iterator
 from contextlib import ExitStack
 
 from planc.commands.init.learning.concealment import Concealment, undecided
-from planc.commands.init.learning.credentials import SECRET
 from planc.commands.init.learning.effects import Effects
 from planc.commands.init.learning.nouns import ID, VERBS, path_words
 from planc.commands.init.learning.replay import Replayer
 from planc.commands.init.learning.shapes import shape_of
 from planc.commands.init.learning.steps import Given, Step, Unique
 from planc.commands.init.recording.survey.request_templates import DISRUPTIVE
+from planc_host.secret_variables import SECRET_FIELD
 
 _MAX_TRIED = 20
 
@@ -90,7 +90,7 @@ class WritingLinks:
         has_verb = any(
             VERBS.get(each, "get") != "get" for each in (*words, *step.action.split("_"))
         )
-        tokens = (each.origin for _, each in step.query if SECRET.search(each.name))
+        tokens = (each.origin for _, each in step.query if SECRET_FIELD.search(each.name))
         has_token = any(isinstance(e, Given) and e.step not in self._script.once for e in tokens)
         if step.answer.status == 200:
             return has_verb and step.answer.text is not None and "<" not in step.answer.text

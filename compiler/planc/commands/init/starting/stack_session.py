@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import copy
+import os
 import shutil
 import time
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -17,7 +18,7 @@ from planc.execution.runner.executor import Executor
 from planc.execution.runner.purposes import LEARN
 from planc.execution.runner.pytest_supervisor import RunObserver, SilentObserver, on_stop_signal
 from planc.execution.runner.report_dir import LOG, scratch_dir
-from planc.execution.runner.request import RunRequest
+from planc.execution.runner.request import RunRequest, new_run_id
 from planc.execution.runner.result import RunProgress
 from planc.pipeline.build import Build
 from planc.pipeline.lint_driver import EditedInputs
@@ -81,6 +82,10 @@ class StackSessions:
     backend: str = "docker"
     unsaved: Mapping[str, str] = field(default_factory=dict)
     """The libraries that the plans use, and that are not written yet."""
+    variables: Mapping[str, str] = field(default_factory=dict)
+    """The secrets that the plans read, and that are not kept yet."""
+    run_id: str = field(default_factory=new_run_id)
+    """All sessions share it, so that only the first runs the builds."""
 
     @property
     def reports(self) -> Path:
@@ -111,9 +116,10 @@ class StackSessions:
                 reports=self.reports,
                 backend=self.backend,
                 exchanged=[exchange],
+                run_id=self.run_id,
             )
             executor = Executor(LEARN, root)
-            with on_stop_signal(executor.stop):
+            with on_stop_signal(executor.stop), _environment(self.variables):
                 result = executor.run(request, _SignsOfLife(self.observer))
             if result.interrupted:
                 raise KeyboardInterrupt
@@ -158,3 +164,14 @@ def exits_of(summary: ScenarioSummary, stack: Stack) -> Iterator[tuple[str, int 
     names = {plan_name(each): each for each in stack.services}
     services = {each.name: names.get(each.service.rpartition(".")[2]) for each in summary.nodes}
     yield from ((name, each.status) for each in summary.exits if (name := services.get(each.node)))
+
+
+@contextmanager
+def _environment(variables: Mapping[str, str]) -> Iterator[None]:
+    added = {name: value for name, value in variables.items() if name not in os.environ}
+    os.environ.update(added)
+    try:
+        yield
+    finally:
+        for name in added:
+            del os.environ[name]

@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-import os
-from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
 from typing import TypeVar
 
 from planc.commands.init.learning.lessons import Lesson
@@ -55,8 +54,8 @@ def _try_session(sessions: StackSessions, use: str, plan: StackPlan, plan_of: _P
 def run_lines(
     sessions: StackSessions, lines: Sequence[object], variables: Mapping[str, str]
 ) -> SessionResult:
-    with _environment(variables):
-        return sessions.run(lambda _: "\n".join(map(str, lines)))
+    sessions = replace(sessions, variables={**sessions.variables, **variables})
+    return sessions.run(lambda _: "\n".join(map(str, lines)))
 
 
 def failures_of(
@@ -119,14 +118,3 @@ def _leave_out(lesson: Lesson, index: int, reason: str) -> None:
     for write in [e for e in lesson.writes if e.step.index == index]:
         lesson.writes.remove(write)
         lesson.left_out.append((write.step.label, reason))
-
-
-@contextmanager
-def _environment(variables: Mapping[str, str]) -> Iterator[None]:
-    added = {name: value for name, value in variables.items() if name not in os.environ}
-    os.environ.update(added)
-    try:
-        yield
-    finally:
-        for name in added:
-            del os.environ[name]

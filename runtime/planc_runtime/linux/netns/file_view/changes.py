@@ -9,6 +9,7 @@ import stat
 from collections.abc import Collection, Iterator, Mapping
 from typing import NamedTuple
 
+from planc_runtime.atomic_files import discard
 from planc_runtime.linux.netns.file_view import overlay
 
 _JOURNALS = ("-wal", "-shm", "-journal", ".wal")
@@ -32,7 +33,7 @@ class Change(NamedTuple):
                 os.unlink(self.path)
             os.rename(partial, self.path)
         finally:
-            remove(partial)
+            discard(partial)
 
 
 class ChangeReader:
@@ -100,16 +101,6 @@ def was_written(path: str, since: float) -> bool:
 
 def is_folder(path: str) -> bool:
     return os.path.isdir(path) and not os.path.islink(path)
-
-
-def remove(path: str) -> None:
-    """Remove what exists of a file or a tree, even with read-only folders like Go's modules."""
-    with contextlib.suppress(OSError):
-        if is_folder(path):
-            os.chmod(path, stat.S_IRWXU)
-            for name in os.listdir(path):
-                remove(f"{path}/{name}")
-        Change(path, None).apply()
 
 
 def with_journals(path: str) -> list[str]:

@@ -1,8 +1,8 @@
-"""Store of the changes of builds that only the sandboxes of a project see.
+"""Store of the changes of a build that only the sandboxes of its own scenarios see.
 
 Nothing tells a rebuilt `dist/app.js` from an emptied `data.json`. The real files must keep both
-old versions, and the service must run the new code. Each view therefore begins with these changes.
-That includes the view of the next build, whose stamps may say that nothing needs to be done.
+old versions, and the service must run the new code. Each build command therefore has a store, with
+which the view of the next command begins, and in the end that of the nodes.
 A change expires when the real file changes, so the later write wins, as it would without a sandbox.
 """
 
@@ -13,20 +13,27 @@ import errno
 import fcntl
 import json
 import os
+import time
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from planc_host.output_folders import BUILD_OUTPUTS
-from planc_runtime.atomic_files import write_whole
-from planc_runtime.linux.netns.file_view.changes import Change, fingerprint, remove
+from planc_runtime.atomic_files import discard, write_whole
+from planc_runtime.linux.netns.file_view.changes import Change, fingerprint
 
 _INDEX = "index.json"
+_UNUSED_SECONDS = 7 * 24 * 3600
+"""Each run writes its stores again, so an older one belongs to a command that is gone."""
 
 
 class WithheldChanges:
-    def __init__(self, project: str) -> None:
+    def __init__(self, project: str, name: str) -> None:
         self._project = project
-        self._folder = os.path.join(project, BUILD_OUTPUTS, "withheld")
+        self._folder = os.path.join(project, BUILD_OUTPUTS, "withheld", name)
+
+    def has_expired(self) -> bool:
+        """Return whether any change has expired, so that the others are only half of a build."""
+        return len(list(self._current())) < len(self._rows())
 
     @contextlib.contextmanager
     def reading(self) -> Iterator[list[Change]]:
@@ -38,18 +45,21 @@ class WithheldChanges:
             yield list(self._current())
 
     def replace(self, changes: Sequence[Change]) -> None:
-        """Store the changes of a build, whose view had all earlier ones. Raises OSError."""
+        """Store the changes of a command, with those of the commands before it. Raises OSError."""
         if not changes and not os.path.isdir(self._folder):
             return
         # The copies may come from a private folder.
         os.makedirs(self._folder, 0o700, exist_ok=True)
-        write_whole(Path(self._folder).with_name(".gitignore"), "*\n")
+        write_whole(Path(self._project, BUILD_OUTPUTS, ".gitignore"), "*\n")
         with self._locked(fcntl.LOCK_EX):
             earlier = set(os.listdir(self._folder)) - {_INDEX}
             rows = [self._stored(each) for each in changes]
             write_whole(Path(self._folder, _INDEX), json.dumps(rows))
             for name in earlier:
-                remove(f"{self._folder}/{name}")
+                discard(f"{self._folder}/{name}")
+        for index in Path(self._folder).parent.glob(f"*/{_INDEX}"):
+            if time.time() - index.stat().st_mtime > _UNUSED_SECONDS:
+                discard(str(index.parent))
 
     def _stored(self, change: Change) -> tuple[str, str | None, str]:
         name = None
@@ -58,12 +68,14 @@ class WithheldChanges:
             Change(f"{self._folder}/{name}", change.source).apply()
         return change.path.removeprefix(f"{self._project}/"), name, fingerprint(change.path)
 
-    def _current(self) -> Iterator[Change]:
+    def _rows(self) -> list[tuple[str, str | None, str]]:
         try:
-            rows = json.loads(Path(self._folder, _INDEX).read_bytes())
+            return list(json.loads(Path(self._folder, _INDEX).read_bytes()))
         except (OSError, ValueError):
-            return
-        for relative, name, real in rows:
+            return []
+
+    def _current(self) -> Iterator[Change]:
+        for relative, name, real in self._rows():
             path = os.path.join(self._project, relative)
             if fingerprint(path) == real and os.path.isdir(os.path.dirname(path)):
                 yield Change(path, name and f"{self._folder}/{name}")

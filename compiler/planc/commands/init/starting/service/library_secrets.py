@@ -1,4 +1,4 @@
-"""Replacement of recorded secrets in the commands and the variables of a start library.
+"""Replacement of secrets in the commands and the variables of a start library.
 
 `--setup 'seed --password Walnut-7'` becomes `setup "seed --password {env.APP_PASSWORD}"`.
 """
@@ -17,16 +17,36 @@ from urllib.parse import quote, quote_plus
 from planc.commands.init.learning.credentials import pattern_of, variable_for
 from planc.commands.init.learning.shapes import is_plain, is_trivial
 from planc.commands.init.printing.merging.plan_items import all_of, file_item, with_edits
+from planc.commands.init.starting.service.start_options import StartOptions
 from planc.syntax import nodes as n
 from planc.syntax.printer import printed
 from planc.syntax.printer.generated_nodes import text as text_node
 from planc.syntax.printer.generated_nodes import verbatim
+from planc_host import secret_variables
 
 _SETTINGS = ("build_command", "setup", "command", "env")
 _QUOTING = r"""[\\'"]*"""
 """What a line for a shell may have between the characters of a value."""
+_PLAN_VALUE = re.compile(r"\{(node|port|peers|project|env)\b")
 _HOLE = re.compile(r"(@@\d+@@)")
 """The place of an expression. A shell needs no quotes around it."""
+
+
+def secrets_of(options: StartOptions) -> dict[str, str]:
+    """Return the secrets of the command line, by the variables from which a plan will read them."""
+    found: dict[str, str] = {}
+    for name, value in options.variables.items():
+        # A value such as `{node.name}` belongs to the plan.
+        if _PLAN_VALUE.search(value):
+            secrets = secret_variables.credentials_in(value)
+        else:
+            secrets = secret_variables.secrets_of_option(name, value)
+        for each in sorted(secrets):
+            variable_for(each, name if each == value else f"{name}_SECRET", found)
+    for line in (*options.builds, *options.setups, *options.commands):
+        for each in sorted(secret_variables.credentials_in(line)):
+            variable_for(each, "COMMAND_SECRET", found)
+    return found
 
 
 def without_secrets(library: str, secrets: Mapping[str, str]) -> tuple[str, dict[str, str]]:

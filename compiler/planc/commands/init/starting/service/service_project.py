@@ -20,7 +20,7 @@ from planc.commands.init.starting.service.first_start import (
     main_port,
 )
 from planc.commands.init.starting.service.library_printer import StartLibrary
-from planc.commands.init.starting.service.library_secrets import without_secrets
+from planc.commands.init.starting.service.library_secrets import secrets_of, without_secrets
 from planc.commands.init.starting.service.library_stack import library_stack
 from planc.commands.init.starting.service.start_options import StartOptions
 from planc.commands.init.starting.service.wiring import wire
@@ -60,6 +60,7 @@ class ServiceProject:
     def __init__(self, root: Path, options: StartOptions, *, may_add: bool) -> None:
         """`may_add` allows a plan that exists. Raises UsageError before anything starts."""
         self._root, self._options = root, options
+        self._secrets = secrets_of(options)
         config, files = project_settings(root, BACKEND)
         self._library = f"{config.plans}/{_LIBRARY}"
         self.project = StackProject(
@@ -89,7 +90,9 @@ class ServiceProject:
     def start(self, observer: RunObserver, announce: Callable[[str], None]) -> StackSessions:
         """Complete the library, and return the sessions that use it. Raises NotObserved."""
         project = self.project
-        sessions = StackSessions(self._root, project.config, observer, BACKEND)
+        sessions = StackSessions(
+            self._root, project.config, observer, BACKEND, variables=self.project.start_variables
+        )
         if self._wiring is not None:
             for each in self._wiring.notes:
                 announce(f"note: {printable(each)}")
@@ -99,14 +102,20 @@ class ServiceProject:
             except NotObserved as error:
                 lines = [str(error), *map(printable, self._wiring.addresses)]
                 raise NotObserved("\n".join(lines)) from error
-            project.files[self._library] = project.unsaved[self._library] = library.text()
-            sessions = replace(sessions, unsaved={self._library: _built(library).text()})
+            project.files[self._library] = project.unsaved[self._library] = self._text(library)
+            sessions = replace(sessions, unsaved=dict(project.unsaved))
         try:
             stack = library_stack(self._root, self._library, project.unsaved)
         except CompileError as error:
             raise NotObserved(str(error)) from error
         project.plan = StackPlan(stack, StackFacts())
         return sessions
+
+    def _text(self, library: StartLibrary) -> str:
+        """Even the first start reads the secrets as variables, so that its output masks them."""
+        text, variables = without_secrets(library.text(), self._secrets)
+        self.project.start_variables.update(variables)
+        return text
 
     def _observed(
         self, sessions: StackSessions, library: StartLibrary, announce: Callable[[str], None]
@@ -125,10 +134,10 @@ class ServiceProject:
                 raise
             # It is not set at first, because a recorded command may rely on the default port.
             announce("the service opened no port, so trying again with PORT set")
-            library, ports = with_port, self._ports(sessions, _built(with_port))
+            library, ports = with_port, self._ports(sessions, with_port)
         if lacks_port and library is not with_port and main_port(ports).number >= FIRST_RANDOM_PORT:
             announce(f"port {main_port(ports).number} may be random, so trying again with PORT set")
-            library, ports = with_port, self._ports(sessions, _built(with_port))
+            library, ports = with_port, self._ports(sessions, with_port)
         for name, some in ports.items():
             for each in some[:1]:
                 answer = f"and answers GET {each.path} with {each.status}" * bool(each.path)
@@ -143,7 +152,7 @@ class ServiceProject:
             scenario = f'scenario "the service starts" {{\ntimeout 30min\nexpect {step}\n}}'
             return f'plan "Survey"\n{self.project.use}\n{scenario}\n'
 
-        unsaved = {self._library: library.text()}
+        unsaved = {self._library: self._text(library)}
         result = replace(sessions, unsaved=unsaved).run(plan, library.names)
         ports, logs = result.answer, f"its log is below {sessions.reports}"
         if not result.has_passed and result.summary and result.summary.exits:
@@ -177,7 +186,7 @@ class ServiceProject:
         project, path = self.project, self._library
         assert project.plan is not None
         text = project.files.get(path) or (self._root / path).read_text(encoding="utf-8-sig")
-        secrets = kept_secrets(self._root) | project.plan.facts.secrets
+        secrets = kept_secrets(self._root) | project.start_variables | project.plan.facts.secrets
         hidden, variables = without_secrets(text, secrets)
         if variables and self._must_stay(path):
             names = ", ".join(f"{{env.{each}}}" for each in variables)
@@ -186,7 +195,7 @@ class ServiceProject:
             )
         elif variables:
             project.files[path] = project.unsaved[path] = hidden
-        project.start_variables = variables
+        project.start_variables |= variables
 
     def remember(self, written: Mapping[str, str]) -> None:
         """Keep copies, by which a later call with other options can see that nothing is edited."""
@@ -202,11 +211,6 @@ class ServiceProject:
                 if path in written:
                     copy = self._root / _COPIES / posixpath.basename(path)
                     copy.write_bytes(written[path].encode())
-
-
-def _built(library: StartLibrary) -> StartLibrary:
-    """The first start has run the builds, which the others need not repeat."""
-    return replace(library, options=replace(library.options, builds=()))
 
 
 def _described(ended: ExitSummary, logs: str) -> str:

@@ -1,4 +1,4 @@
-"""Portable paths for the folders of scenarios and for everything in them.
+"""The last step for a scenario's folder, after which a CI server may publish it.
 
 One path that a store of CI artifacts cannot read or hold makes it reject a whole report, and it
 follows links, which could publish files of the host.
@@ -9,36 +9,38 @@ from __future__ import annotations
 import hashlib
 import json
 import os
-import re
 import stat
 import sys
 from contextlib import suppress
 from pathlib import Path
 
-from planc_host.output_folders import portable_path
+from planc_host.output_folders import CERTIFICATES, MAX_NAME_LENGTH, WORKING_FILES, portable_path
+from planc_runtime.atomic_files import discard
+from planc_runtime.results.redaction import Redactor
+from planc_vocabulary.tls_file_names import FILES
 
 CHANGES = "changed-paths.jsonl"
 """The file of a scenario that says how to restore what `make_portable` has changed."""
 _MAX_NAME_BYTES = 255
-_MAX_NAME_LENGTH = 100
-_PORTABLE_NAME = re.compile(
-    r"([A-Za-z_][A-Za-z0-9_]*)(?:\[([A-Za-z0-9_.-]+)\])?((?:\+[A-Za-z0-9_-]+)*)"
-)
-"""A test name that is safe on all file systems, with an optional case and variant suffixes."""
 
 
-def file_name(name: str, *, ignores_case: bool = False) -> str:
-    """Return a portable file name. A long or unusual name gets a digest as its suffix.
+def seal(folder: Path, redactor: Redactor) -> bool:
+    """Remove working files and keys, mask the secrets, and return whether there were any.
 
-    So does one with capitals if the file system ignores case, since rows may differ only in those.
+    Nothing may be writing to the folder.
     """
-    is_distinct = not ignores_case or name == name.lower()
-    if is_distinct and len(name) <= _MAX_NAME_LENGTH and (simple := _PORTABLE_NAME.fullmatch(name)):
-        function, case, variant = simple.groups()
-        return f"{function}-{case}{variant}" if case else f"{function}{variant}"
-    sanitized = re.sub(r"[^A-Za-z0-9_.-]+", "-", name).strip("-.") or "scenario"
-    digest = hashlib.sha256(name.encode("utf-8", "surrogatepass")).hexdigest()[:8]
-    return f"{sanitized[:_MAX_NAME_LENGTH]}-{digest}"
+    with suppress(FileNotFoundError):
+        for name in os.listdir(folder):
+            if name.startswith(WORKING_FILES):
+                discard(str(folder / name))
+    for certificates in (folder / "data").glob(f"*/{CERTIFICATES}"):
+        # A set-up may have linked the developer's own certificates there.
+        if certificates.resolve().is_relative_to(folder.resolve()):
+            for name in FILES.values():
+                discard(str(certificates / name))
+    # This comes first, because a folder that cannot be read would not be redacted.
+    make_portable(folder)
+    return redactor.folder(folder)
 
 
 def make_portable(folder: Path) -> None:
@@ -104,6 +106,8 @@ class _Repair:
             self._remove(path, kind=kinds.get(stat.S_IFMT(found.st_mode), "device"))
 
     def _open_up(self, path: Path, found: os.stat_result, bits: int) -> None:
+        if stat.S_ISREG(found.st_mode) and found.st_nlink > 1:
+            return  # Its other name may be the developer's.
         if found.st_mode & bits != bits:
             path.chmod(stat.S_IMODE(found.st_mode) | bits)
             self._record(path, "mode", mode=f"{stat.S_IMODE(found.st_mode):04o}")
@@ -111,8 +115,7 @@ class _Repair:
         is_private = not found.st_mode & stat.S_IROTH
         if sys.platform != "win32" and is_private and os.geteuid() == 0:
             owner = os.stat(os.curdir).st_uid
-            is_shared = stat.S_ISREG(found.st_mode) and found.st_nlink > 1
-            if owner not in (0, found.st_uid) and not is_shared:
+            if owner not in (0, found.st_uid):
                 with suppress(OSError):
                     os.chown(path, owner, -1, follow_symlinks=False)
                     self._record(path, "owner", owner=found.st_uid)
@@ -120,7 +123,7 @@ class _Repair:
     def _rename(self, path: Path, name: str) -> Path:
         while len(name.encode()) > _MAX_NAME_BYTES or os.path.lexists(path.with_name(name)):
             digest = hashlib.sha256(name.encode()).hexdigest()[:8]
-            name = f"{name.encode()[:_MAX_NAME_LENGTH].decode(errors='ignore')}-{digest}"
+            name = f"{name.encode()[:MAX_NAME_LENGTH].decode(errors='ignore')}-{digest}"
         renamed = path.rename(path.with_name(name))
         self._record(renamed, "renamed", name=path.name)
         return renamed

@@ -1,0 +1,155 @@
+"""A secret from any source is in no output, in any escaping, and ordinary values stay readable."""
+
+import json
+import os
+import random
+import shutil
+from pathlib import Path
+
+import pytest
+
+from planc_host.kept_secrets import kept_secrets, secrets_file
+from support import launch, sandboxes
+from support.outputs import texts_below
+
+pytestmark = [pytest.mark.system, pytest.mark.only_on("Linux")]
+folder = sandboxes.folder
+
+SOURCES = ("plan", "named", "private", "nested", "inherited", "url", "kept", "login", "shared")
+ORDINARY = {
+    "AUTH_PORT": "48213",
+    "TOKEN_EXPIRY": "2031-04-05",
+    "STARTS": "2031-04-06T10:00:00Z",
+    "JWT_ALGORITHM": "HS256",
+    "GIT_AUTHOR_NAME": "Example Team",
+    "SSH_AUTH_SOCK": "/run/ssh-x8f3k2ab/agent",
+}
+PLAN = """plan "Leaks"
+service app {
+  SETTING
+  command "python3 {project}/leaky_service.py {node.ip} {project}/../values.json"
+  env from "settings"
+  env GIVEN = "{env.HANDOVER} {env.KEPT} {env.AUTH_PORT}"
+  ports http 8000
+  ready tcp on http within 60s
+}
+cluster c { nodes 1 of app }
+client entry over http on port http {
+  enter(other name) GET "/enter/{name}" returns text
+}
+client own over http on port http {
+  auth call entry.enter("login")
+  page() GET "/" returns text
+}
+client common over http on port http {
+  auth once call entry.enter("shared")
+  page() GET "/" returns text
+}
+scenario "it leaks" {
+  call common.page() on n1
+  let page = call own.page() on n1
+  ENDING
+}
+"""
+KILL = "import os\ndef kill(): os.kill(int(os.environ['SESSION']), 9)\n"
+
+
+class LeakyProject:
+    def __init__(self, folder, seed, ending, setting=""):
+        draw = random.Random(seed)
+        # No escaping changes these parts, so that a plain search finds what a mask has missed.
+        self.marks = {each: f"Zq{draw.getrandbits(64):016x}" for each in SOURCES}
+        odd = {name: "".join(draw.sample("'\"%&<{/+=ö", 5)) for name in SOURCES}
+        odd |= dict.fromkeys(("url", "login", "shared"), "-")
+        values = {name: f"x{odd[name]}{mark}" for name, mark in self.marks.items()}
+        self.root = folder / "project"
+        files = {
+            "../values.json": json.dumps(values | ORDINARY),
+            "planc.yaml": "backend: local\npytest: project\n",
+            "conftest.py": "import os\nos.environ['SESSION'] = str(os.getpid())\n",
+            "plans/p.plan": PLAN.replace("ENDING", ending).replace("SETTING", setting),
+            "plans/steps.py": KILL,
+            "settings": f"LICENCE={values['named']}\n",
+            ".env.example": "SIGNING=\n",
+            ".env": "".join(
+                f"{k}={v}\n" for k, v in (ORDINARY | {"SIGNING": values["private"]}).items()
+            ),
+            "apps/api/.env.local": f"export MAIL_PASS={values['nested']}\r\n",
+            secrets_file(self.root): json.dumps({"KEPT": values["kept"]}),
+        }
+        self.root.mkdir()
+        for name, text in files.items():
+            (self.root / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.root / name).write_text(text, "utf-8")
+        shutil.copy(Path(__file__).with_name("leaky_service.py"), self.root)
+        self.variables = (
+            os.environ
+            | ORDINARY
+            | {
+                "HANDOVER": values["plan"],
+                "BILLING_SECRET_KEY": values["inherited"],
+                "BROKER": f"amqp://app:{values['url']}@broker.invalid",
+            }
+        )
+
+    def run(self, command):
+        done = launch.module(*command.split(), cwd=self.root, env=self.variables)
+        outputs = {"terminal": done.stdout + done.stderr}
+        for name in ("reports", "generated", ".planc"):
+            outputs |= texts_below(self.root / name)
+        leaks = [
+            (e, place) for place, text in outputs.items() for e in SOURCES if self.marks[e] in text
+        ]
+        assert leaks == []
+        log = outputs.get(self.root / "reports/p/scenarios/test_it_leaks/logs/n1.log", "")
+        assert "****" in log, outputs["terminal"]
+        assert [each for each in ORDINARY.values() if each not in log] == []
+        return done.returncode, outputs
+
+
+@pytest.mark.parametrize("seed", range(2))
+@pytest.mark.parametrize(
+    "command", ["planc run -v", "pytest plans --planc-backend=local --junitxml=reports/own.xml"]
+)
+def test_no_output_has_a_secret(folder, seed, command):
+    project = LeakyProject(folder, f"{seed} {command}", 'expect page == "nothing"')
+
+    status, outputs = project.run(command)
+
+    assert status == 1
+    assert "this line is packed" in outputs[project.root / "reports/p/index.html"]
+
+
+@pytest.mark.parametrize("command", ["planc run", "planc run -n 2"])
+def test_the_command_cleans_up_after_a_killed_session(folder, command):
+    setting = "sandbox\nsetup \"sh -c 'echo more >>dev.db'\""
+    project = LeakyProject(folder, command, 'python "steps:kill"()\nwait 10min', setting)
+    (project.root / "dev.db").write_text("rows of the developer")
+
+    status, outputs = project.run(command)
+
+    assert status != 0
+    assert [place for place, text in outputs.items() if "rows of the developer" in text] == []
+
+
+@pytest.mark.parametrize(
+    "kind", [(), ("--nodes=3", "--env=PORT={port.http}")], ids=["service", "cluster"]
+)
+def test_init_keeps_the_secrets_of_its_options_outside_the_project(folder, kind):
+    secrets = ["made'up-6t2y8u4p", "madeup-9d4k1x", "x9Yk3LmQ7pZr2Wv", "madeup-3h7n5c"]
+    variables = {
+        "PAYMENT_SECRET_KEY": secrets[0],
+        "MAIL_URL": f"smtp://app:{secrets[1]}@mail.invalid",
+        "HOOK": f"https://hooks.invalid/{secrets[2]}",
+        **ORDINARY,
+    }
+    options = [f"--env={name}={value}" for name, value in variables.items()]
+    command = f"env API_TOKEN={secrets[3]} sh -c 'env; exec python3 -m http.server 8000'"
+
+    done = launch.planc("init", *kind, *options, "--command", command, cwd=folder)
+
+    assert done.returncode == 0, done.stdout + done.stderr
+    text = "".join([done.stdout, done.stderr, *texts_below(folder).values()])
+    assert [each for each in secrets if each[-6:] in text] == []
+    assert [each for each in ORDINARY.values() if each not in text] == []
+    assert set(kept_secrets(folder).values()) == {*secrets[:2], variables["HOOK"], secrets[3]}
