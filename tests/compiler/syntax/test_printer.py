@@ -143,7 +143,7 @@ def test_a_run_gets_the_same_values(tmp_path: Path) -> None:
     plan = "\n".join(['plan "p"', 'scenario "s" {', *lines, "}"])
     (tmp_path / "values.plan").write_text(format_source(plan), encoding="utf-8")
     (tmp_path / "planc.yaml").write_text("backend: sim\npytest: isolated\n")
-    env = {**os.environ, "PYTHONPATH": str(HERE)}
+    env = {**os.environ, "PYTHONPATH": f"{HERE}{os.pathsep}{HERE.parents[1]}"}
     done = launch.planc("run", "values.plan", cwd=tmp_path, env=env)
     assert done.returncode == 0, (done.stdout + done.stderr)[-3000:]
 
