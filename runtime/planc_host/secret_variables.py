@@ -62,7 +62,8 @@ _ORDINARY = re.compile(
     re.IGNORECASE,
 )
 """Values that logs are full of, such as a port, an address, a duration or a date."""
-_SHORT_WORD = re.compile(r"[A-Za-z][a-z]{0,10}|.{0,5}")
+_SHORT_WORD = re.compile(r"[A-Za-z][a-z]{0,6}|.{0,5}")
+_CERTAIN_NAME = re.compile(rf"(?i){SECRET_WORD}|(pass|pwd?|key|salt|auth|pin)$")
 _PROSE = re.compile(r"[A-Za-z][a-z]{0,15}([ _][A-Za-z][a-z]{0,15}){0,3}")
 _AMOUNT_NAME = re.compile(r"(?i)(.*_)?(port|ttl|timeout|expir\w+|lifetime|age|size|seconds|ms)")
 _PLACE_NAME = re.compile(r"(?i)(.*_)?(dir|directory|folder|path|file|root|home|sock)|(old)?pwd")
@@ -115,9 +116,12 @@ def is_session_token(value: object) -> bool:
 
 def credentials_in(text: str) -> set[str]:
     """Return the secrets inside a longer text, such as a URL, a connection string or a command."""
+    found = set(_URL_CREDENTIAL.findall(text))
+    for name, value in CREDENTIAL_IN_TEXT.findall(text):
+        # `artisan jwt:secret` names a task, and `http://token:8080` a port.
+        if not (name.endswith(":") or _PATH.fullmatch(value) or _ORDINARY.fullmatch(value)):
+            found.add(value)
     # `${DB_PASSWORD}` and `{node.name}` only refer to a value.
-    named = (each["value"] for each in CREDENTIAL_IN_TEXT.finditer(text))
-    found = {*named, *_URL_CREDENTIAL.findall(text)}
     return {each for each in found if _is_distinctive(each) and not each.startswith(("$", "{"))}
 
 
@@ -156,12 +160,12 @@ def secrets_of_option(name: str, value: str) -> set[str]:
 
 @lru_cache(maxsize=1)
 def inherited_secrets(variables: tuple[tuple[str, str], ...]) -> frozenset[str]:
-    """A shell has many unrelated variables, so a word such as that of `CACHE_KEY=main` stays."""
+    """A shell has many unrelated variables, such as `CACHE_KEY=main` or `AUTH_SERVICE=auth-api`."""
     found = set()
     for name, value in variables:
         for each in secrets_of_variable(name, value):
-            is_password = each != value or re.search(rf"(?i)(?:{SECRET_WORD}|pass|pwd)$", name)
-            if not _SHORT_WORD.fullmatch(each) or (is_password and len(each) >= MIN_OTHER_LENGTH):
+            is_certain = each != value or _CERTAIN_NAME.search(name)
+            if not _SHORT_WORD.fullmatch(each) and (is_certain or not _is_words(each)):
                 found.add(each)
     return frozenset(found)
 

@@ -5,9 +5,12 @@ from __future__ import annotations
 import fnmatch
 import os
 import stat
+from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager, suppress
 from dataclasses import replace
+from functools import cached_property
+from itertools import chain
 from pathlib import Path
 from random import Random
 from typing import NamedTuple
@@ -98,39 +101,46 @@ def _sizes(data: Path, pattern: str) -> dict[str, int]:
     return sizes
 
 
-def make_private(path: Path, data: Path) -> None:
-    """Replace a file of a data directory with a copy if it also has a name elsewhere.
+class PrivateFiles:
+    """The files of a data directory, for writes that only their node may see.
 
-    After `cp -al`, that name is the developer's. Links within the node keep sharing one file.
+    After `cp -al`, a file has a second name, which is the developer's. Such a file is replaced
+    with a copy first. Links within the node keep sharing one file. Use a new object for each fault.
     """
-    status = path.lstat()
-    # A container cannot link a volume's file to one of this host.
-    if status.st_nlink == 1 or not path.is_relative_to(data):
-        return
-    names = _names_of(status, data)
-    in_journal = _names_of(status, data.resolve().parent.parent / JOURNALS)
-    if len(names) + len(in_journal) >= status.st_nlink:
-        return
-    with editing_copy(path) as copy:
-        for other in names - {path}:
-            other.unlink()
-            other.hardlink_to(copy)
 
+    def __init__(self, data: Path) -> None:
+        self._data = data
 
-def _names_of(file: os.stat_result, folder: Path) -> set[Path]:
-    found = set()
-    for parent, _, names in os.walk(folder):
-        for name in names:
-            with suppress(FileNotFoundError):
-                if os.path.samestat(os.lstat(f"{parent}/{name}"), file):
-                    found.add(Path(parent, name))
-    return found
+    def open(self, path: Path) -> AbstractContextManager[int]:
+        self.detach(path)
+        return open_in_place(path)
 
+    def detach(self, path: Path) -> None:
+        status = path.lstat()
+        # A container cannot link a volume's file to one of this host.
+        if status.st_nlink == 1 or not path.is_relative_to(self._data):
+            return
+        names = self._names[status.st_dev, status.st_ino]
+        if len(names) >= status.st_nlink:
+            return
+        in_node = {each for each in names if each.is_relative_to(self._data)}
+        with editing_copy(path) as copy:
+            for other in in_node - {path}:
+                other.unlink()
+                other.hardlink_to(copy)
+            self._names[status.st_dev, copy.stat().st_ino] = in_node
 
-def open_writable(path: Path, data: Path) -> AbstractContextManager[int]:
-    """Open a file for a write that only its node may see."""
-    make_private(path, data)
-    return open_in_place(path)
+    @cached_property
+    def _names(self) -> dict[tuple[int, int], set[Path]]:
+        """The names of each file in the node, and in the journal that can undo its deletion."""
+        found = defaultdict(set)
+        journals = self._data.resolve().parent.parent / JOURNALS
+        for parent, _, names in chain(os.walk(self._data), os.walk(journals)):
+            for path in (Path(parent, name) for name in names):
+                with suppress(FileNotFoundError):
+                    status = path.lstat()
+                    found[status.st_dev, status.st_ino].add(path)
+        return found
 
 
 @contextmanager
@@ -158,7 +168,7 @@ def damage(
     spared: Collection[str] = (),
 ) -> list[SizeChange]:
     """Damage every file in `data` whose relative path matches, and return the sizes read back."""
-    result = []
+    result, files = [], PrivateFiles(data)
     for name, before in matching_files(data, pattern, volumes).items():
         if name in spared:
             continue
@@ -167,7 +177,7 @@ def damage(
             if remaining is None:
                 file.unlink()
             else:
-                with open_writable(file, data) as handle:
+                with files.open(file) as handle:
                     os.ftruncate(handle, remaining)
                     remaining = os.fstat(handle).st_size
             result.append(SizeChange(name, before, remaining))

@@ -29,7 +29,7 @@ def seal(folder: Path, redactor: Redactor) -> bool:
 
     Nothing may be writing to the folder.
     """
-    with suppress(FileNotFoundError):
+    with suppress(OSError):
         for name in os.listdir(folder):
             if name.startswith(WORKING_FILES):
                 discard(str(folder / name))

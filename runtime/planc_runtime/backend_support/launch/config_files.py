@@ -6,7 +6,7 @@ import errno
 import os
 from pathlib import Path
 
-from planc_runtime.backend_support.file_damage import make_private
+from planc_runtime.backend_support.file_damage import PrivateFiles
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.node import Launch, Placement
 
@@ -39,7 +39,7 @@ def write_file(data: Path, name: str, text: str, mode: int | None) -> None:
         raise PermissionError(errno.EACCES, "the path is outside the data directory", name)
     target.parent.mkdir(parents=True, exist_ok=True)
     if target.is_file():
-        make_private(target, data)
+        PrivateFiles(data).detach(target)
     _write(str(target), text, mode)
     _chown_to_owner(target, data)
 

@@ -27,7 +27,7 @@ from pathlib import Path
 from typing import BinaryIO, NoReturn
 
 from planc_runtime.backend_support.disk_errors import DiskErrors, error_state
-from planc_runtime.backend_support.file_damage import SizeChange, open_writable
+from planc_runtime.backend_support.file_damage import PrivateFiles, SizeChange
 from planc_runtime.backend_support.unsynced_changes import Loss, Name, Unsynced
 from planc_runtime.backends.sim.directory_durability_model import (
     Entries,
@@ -450,7 +450,7 @@ class Disk:
     @contextmanager
     def _injecting(self, path: str) -> Iterator[BinaryIO]:
         with (
-            open_writable(Path(path), Path(self.root)) as handle,
+            PrivateFiles(Path(self.root)).open(Path(path)) as handle,
             REAL_OPEN(handle, "r+b", closefd=False) as stream,
         ):
             yield stream

@@ -26,7 +26,10 @@ def private_values(root: Path, plan_folder: Path, *, searches_below: bool) -> It
     folders = {root, *(each for each in (start, *start.parents) if each.is_relative_to(top))}
     if searches_below:
         folders.update(islice(_source_folders(root), _MAX_FOLDERS))
-    for entry in (each for folder in folders for each in _entries(folder)):
+    entries = [each for folder in folders for each in _entries(folder)]
+    # Stack traces and coverage data need the names of the project's folders.
+    public = {each.name for each in folders}
+    for entry in entries:
         # A password manager can provide the file as a pipe, which would block.
         if (
             _DOTENV.fullmatch(entry.name)
@@ -37,7 +40,7 @@ def private_values(root: Path, plan_folder: Path, *, searches_below: bool) -> It
             from planc_formats.env_files import valid_assignments
 
             for line in valid_assignments(Path(entry)):
-                yield from secrets_in_private_file(line.name, line.value)
+                yield from secrets_in_private_file(line.name, line.value) - public
 
 
 def _source_folders(root: Path) -> Iterator[Path]:

@@ -10,7 +10,7 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
-from planc_runtime.backend_support.file_damage import Volumes, locate, matching_files, open_writable
+from planc_runtime.backend_support.file_damage import PrivateFiles, Volumes, locate, matching_files
 from planc_runtime.interfaces.fault_evidence import Evidence, installed, skipped
 from planc_runtime.interfaces.node import Placement
 
@@ -72,6 +72,7 @@ def flip(
     Return the flips that were read back. The list is empty if no matching file has content.
     """
     flipped: dict[Flip, None] = {}
+    files = PrivateFiles(data)
     for _ in range(_MAX_ATTEMPTS):
         sizes = {k: v for k, v in matching_files(data, pattern, volumes).items() if k not in spared}
         total = sum(sizes.values()) * 8
@@ -79,7 +80,7 @@ def flip(
             break
         chosen = [_locate_bit(sizes, bit) for bit in draw.sample(range(total), wanted)]
         flipped |= dict.fromkeys(
-            p for p in chosen if p not in flipped and _flip(locate(data, p.file, volumes), data, p)
+            p for p in chosen if p not in flipped and _flip(locate(data, p.file, volumes), files, p)
         )
     return list(flipped)
 
@@ -93,9 +94,9 @@ def _locate_bit(sizes: dict[str, int], bit: int) -> Flip:
     raise AssertionError("the number is below the sum of the sizes")
 
 
-def _flip(file: Path, data: Path, position: Flip) -> bool:
+def _flip(file: Path, files: PrivateFiles, position: Flip) -> bool:
     """Flip one bit and return whether that worked. The file may have been removed or truncated."""
-    with suppress(FileNotFoundError), open_writable(file, data) as handle:
+    with suppress(FileNotFoundError), files.open(file) as handle:
         if byte := os.pread(handle, 1, position.offset):
             changed = bytes([byte[0] ^ 1 << position.bit])
             os.pwrite(handle, changed, position.offset)

@@ -9,7 +9,7 @@ from collections.abc import Hashable, Iterator, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 
-from planc_runtime.backend_support.file_damage import open_in_place, open_writable
+from planc_runtime.backend_support.file_damage import PrivateFiles, open_in_place
 from planc_runtime.backend_support.installed_code import NOT_READY, InstalledCode
 from planc_runtime.backend_support.torn_writes import DirtyFile, changed_sectors
 from planc_runtime.backend_support.unsynced_changes import Loss, Name, Unsynced, is_selected
@@ -53,8 +53,9 @@ def roll_back(
     lost += sum(each.lost_bytes for each in unsynced.torn.values())
     names = restorer.restore()
     inodes = {os.lstat(path).st_ino: path for path in files_below(journal.data)}
+    private = PrivateFiles(data)
     for inode in journal.contents.changed.keys() & inodes.keys():
-        with open_writable(Path(inodes[inode]), data) as descriptor:
+        with private.open(Path(inodes[inode])) as descriptor:
             journal.contents.restore(inode, descriptor)
     shutil.rmtree(store)
     # What remains is durable, and is the baseline for the next incarnation and the next power cut.
@@ -151,9 +152,10 @@ def _keep_all_but(journal: Journal, lost: Unsynced) -> None:
     restored = lost.entries_to_restore({each: (-each[0], durable[each]) for each in durable})
     for entry in durable.keys() - restored:
         del durable[entry]
+    private = PrivateFiles(Path(journal.data))
     for path in journal.changed_files():
         if (inode := os.lstat(path).st_ino) in lost.torn:
-            with open_writable(Path(path), Path(journal.data)) as descriptor:
+            with private.open(Path(path)) as descriptor:
                 old = partial(journal.contents.durable, inode, descriptor)
                 lost.torn[inode].apply(descriptor, old)
         if inode not in lost.written:

@@ -32,8 +32,12 @@ class WithheldChanges:
         self._folder = os.path.join(project, BUILD_OUTPUTS, "withheld", name)
 
     def has_expired(self) -> bool:
-        """Return whether any change has expired, so that the others are only half of a build."""
-        return len(list(self._current())) < len(self._rows())
+        """Return whether a change in the project has expired, which leaves half of a build."""
+        return any(
+            fingerprint(f"{self._project}/{path}") != real
+            for path, _, real in self._rows()
+            if not os.path.isabs(path)
+        )
 
     @contextlib.contextmanager
     def reading(self) -> Iterator[list[Change]]:
