@@ -110,8 +110,10 @@ def looks_random(value: str) -> bool:
     return -sum(each * math.log2(each) for each in shares) >= _MIN_ENTROPY_BITS
 
 
-def is_session_token(value: object) -> bool:
-    return isinstance(value, str) and _SESSION_TOKEN.fullmatch(value) is not None
+def session_token(value: object) -> str | None:
+    """Return the token in a login's result, without a scheme such as `Bearer` or a line end."""
+    words = value.split(maxsplit=2) if isinstance(value, str) else []
+    return words[-1] if len(words) in (1, 2) and _SESSION_TOKEN.fullmatch(words[-1]) else None
 
 
 def credentials_in(text: str) -> set[str]:

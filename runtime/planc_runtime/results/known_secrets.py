@@ -43,9 +43,9 @@ class KnownSecrets:
         if isinstance(given, Mapping | list):
             for each in given.values() if isinstance(given, Mapping) else given:
                 self.add_login(each)
-        elif secret_variables.is_session_token(given) and given not in self._of_logins:
-            self._of_logins.append(given)
-            LEDGER.write(Entry.LOGIN, [given])
+        elif (token := secret_variables.session_token(given)) and token not in self._of_logins:
+            self._of_logins.append(token)
+            LEDGER.write(Entry.LOGIN, [token])
 
     def redactor(self) -> Redactor:
         """Return a redactor for the secrets that are known by now. Do not add to it."""

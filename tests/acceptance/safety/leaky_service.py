@@ -17,6 +17,8 @@ TEXT = "\n".join(escape(value) for escape in ESCAPINGS for value in VALUES.value
 class Handler(BaseHTTPRequestHandler):
     def do_GET(self):
         body = VALUES.get(self.path.removeprefix("/enter/"), TEXT).encode()
+        if self.path == "/enter/shared":
+            body = b"Token " + body
         self.send_response(200)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()

@@ -41,10 +41,13 @@ scenario "it answers" { expect call counters.read("k") on n1 has value == 0 }
 """
 
 
-def variables(mode):
+def run(folder, mode, *arguments, **variables):
     if mode == "root" and os.geteuid() != 0:
         pytest.skip("this mode needs root")
-    return os.environ | {"PLANC_NETWORK_MODE": mode}
+    # Root never gets this mode, in which it could not change to a service's user.
+    user = sandboxes.ORDINARY_USER if mode == "userns" and os.geteuid() == 0 else None
+    settings = sandboxes.as_user(user, folder, PLANC_NETWORK_MODE=mode, **variables)
+    return launch.planc("run", *arguments, cwd=folder, **settings)
 
 
 def summaries(folder):
@@ -75,7 +78,7 @@ def test_linked_files_survive_faults_and_redaction(folder, mode):
         )
     before = state(folder / "own")
 
-    done = launch.planc("run", cwd=folder, env=variables(mode))
+    done = run(folder, mode)
 
     assert state(folder / "own") == before
     verdicts = [each.verdict for each in summaries(folder)]
@@ -103,7 +106,7 @@ def test_no_inherited_setting_leads_to_the_developers_server(folder, mode, setti
         "PGSERVICEFILE": str(folder / "services"),
     }
     with socket.create_server((stores.HOST, 5432)) as own:
-        done = launch.planc("run", "p.plan", cwd=folder, env=variables(mode) | inherited)
+        done = run(folder, mode, "p.plan", **inherited)
 
         assert select.select([own], [], [], 0)[0] == []
     assert done.returncode == 0, done.stdout + done.stderr

@@ -51,6 +51,7 @@ scenario "it leaks" {
   ENDING
 }
 """
+RECORD = """sh -c 'curl -s "$PLANC_URL/api.json"'"""
 KILL = "import os\ndef kill(): os.kill(int(os.environ['SESSION']), 9)\n"
 
 
@@ -133,7 +134,9 @@ def test_the_command_cleans_up_after_a_killed_session(folder, command):
 
 
 @pytest.mark.parametrize(
-    "kind", [(), ("--nodes=3", "--env=PORT={port.http}")], ids=["service", "cluster"]
+    "kind",
+    [("--record", RECORD), ("--nodes=3", "--env=PORT={port.http}")],
+    ids=["service", "cluster"],
 )
 def test_init_keeps_the_secrets_of_its_options_outside_the_project(folder, kind):
     secrets = ["made'up-6t2y8u4p", "madeup-9d4k1x", "x9Yk3LmQ7pZr2Wv", "madeup-3h7n5c"]
@@ -143,6 +146,7 @@ def test_init_keeps_the_secrets_of_its_options_outside_the_project(folder, kind)
         "HOOK": f"https://hooks.invalid/{secrets[2]}",
         **ORDINARY,
     }
+    (folder / "api.json").write_text("{}")
     options = [f"--env={name}={value}" for name, value in variables.items()]
     command = f"env API_TOKEN={secrets[3]} sh -c 'env; exec python3 -m http.server 8000'"
 

@@ -29,7 +29,12 @@ from planc.commands.init.recording.traffic_filter import (
     exchange_of,
 )
 from planc.commands.init.starting.stack_facts import has_containers
-from planc.commands.init.starting.stack_session import NotObserved, StackSessions, exits_of
+from planc.commands.init.starting.stack_session import (
+    NotObserved,
+    StackSessions,
+    exits_of,
+    exported,
+)
 from planc.errors import UsageError
 from planc.execution.live.held_cluster import POLL, HeldCluster
 from planc.execution.live.holder import Holder
@@ -100,10 +105,15 @@ def _keep_up(sessions: StackSessions, declarations: str, stack: Stack, recorder:
     # The message of a failure names logs, which must outlast this command.
     reports = root / ".planc" / "recording"
     shutil.rmtree(reports, ignore_errors=True)
-    request = RunRequest(root=root, backend=sessions.backend, reports=reports)
+    request = RunRequest(
+        root=root, backend=sessions.backend, reports=reports, run_id=sessions.run_id
+    )
     holder = Holder(Executor(HOLD, root), recorder.attend)
     try:
-        result = keep_up(plan, holder, request, config, lambda *_: nullcontext(), sessions.observer)
+        with exported(sessions.variables):
+            result = keep_up(
+                plan, holder, request, config, lambda *_: nullcontext(), sessions.observer
+            )
     finally:
         if recorder.has_begun:  # The application may have logged a password.
             shutil.rmtree(reports, ignore_errors=True)

@@ -119,7 +119,7 @@ class StackSessions:
                 run_id=self.run_id,
             )
             executor = Executor(LEARN, root)
-            with on_stop_signal(executor.stop), _environment(self.variables):
+            with on_stop_signal(executor.stop), exported(self.variables):
                 result = executor.run(request, _SignsOfLife(self.observer))
             if result.interrupted:
                 raise KeyboardInterrupt
@@ -167,7 +167,7 @@ def exits_of(summary: ScenarioSummary, stack: Stack) -> Iterator[tuple[str, int 
 
 
 @contextmanager
-def _environment(variables: Mapping[str, str]) -> Iterator[None]:
+def exported(variables: Mapping[str, str]) -> Iterator[None]:
     added = {name: value for name, value in variables.items() if name not in os.environ}
     os.environ.update(added)
     try:

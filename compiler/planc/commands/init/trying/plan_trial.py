@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import replace
 from typing import TypeVar
 
 from planc.commands.init.learning.lessons import Lesson
 from planc.commands.init.printing.draft import Check, ExploredCall, Line, Moment, Probe
 from planc.commands.init.printing.stack_plan import StackPlan
 from planc.commands.init.starting.stack_facts import StackFacts
-from planc.commands.init.starting.stack_session import SessionResult, StackSessions
+from planc.commands.init.starting.stack_session import SessionResult, StackSessions, exported
 from planc_runtime.results.summary import ExpectationSummary
 from planc_runtime.results.verdict_rule import Result
 
@@ -54,8 +53,8 @@ def _try_session(sessions: StackSessions, use: str, plan: StackPlan, plan_of: _P
 def run_lines(
     sessions: StackSessions, lines: Sequence[object], variables: Mapping[str, str]
 ) -> SessionResult:
-    sessions = replace(sessions, variables={**sessions.variables, **variables})
-    return sessions.run(lambda _: "\n".join(map(str, lines)))
+    with exported(variables):
+        return sessions.run(lambda _: "\n".join(map(str, lines)))
 
 
 def failures_of(
