@@ -242,6 +242,7 @@ def test_a_broken_conftest_shows_what_pytest_says(project: Path, planc: Planc) -
 @pytest.mark.parametrize(
     ("who", "name"), [("getpid", "SIGINT"), ("getpid", "SIGKILL"), ("getppid", "SIGTERM")]
 )
+@pytest.mark.cold
 def test_a_run_that_is_stopped(project: Path, planc: Planc, who: str, name: str) -> None:
     add(project, STOPPED)
     (project / "plans/stopping.py").write_text(STOPPING.format(who=who, signal=name))

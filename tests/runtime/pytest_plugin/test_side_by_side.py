@@ -18,7 +18,7 @@ import pytest
 
 from planc_runtime.results.summary import ScenarioSummary
 
-pytestmark = pytest.mark.only_on("Linux")
+pytestmark = [pytest.mark.cold, pytest.mark.only_on("Linux")]
 
 CONFTEST = """
 import json, os, time

@@ -41,7 +41,9 @@ def pytest_unconfigure() -> None:
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_setup(item: pytest.Item) -> None:
     is_cold = item.get_closest_marker("cold") or item.get_closest_marker("unit")
-    if not (is_cold or _connections) and host_system() == "Linux":
+    if not is_cold and host_system() == "Linux" and not _are_servers_usable():
+        forking.servers.clear()
+        _cleanup.close()
         _start_servers()
     forking.servers[:] = [] if is_cold else _connections
 
@@ -67,10 +69,18 @@ def forked_cpu_seconds() -> float:
     return ticks and ticks / os.sysconf("SC_CLK_TCK")
 
 
+def _are_servers_usable() -> bool:
+    """An earlier test may have killed a server, or changed this process for good."""
+    is_current = startup_state(os.environ) in (each.state for each in _connections)
+    return is_current and all(each.poll() is None for each in _processes)
+
+
 def _start_servers() -> None:
     """Start each server with connections to the earlier ones, so a command can fork its session."""
     import fcntl
 
+    _cleanup.callback(_connections.clear)
+    _cleanup.callback(_processes.clear)
     for variables, modules in _SERVERS:
         environment = os.environ | variables
         earlier = [(each.socket.fileno(), each.state) for each in _connections]

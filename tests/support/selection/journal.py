@@ -102,7 +102,8 @@ def pytest_runtest_teardown(item: pytest.Item) -> Generator[None, None, None]:
         yield
     finally:
         if _CPU_AT_START in item.stash:
-            used = _cpu_seconds() - item.stash[_CPU_AT_START]
+            # A fork server that is replaced can take its count with it.
+            used = max(0.0, _cpu_seconds() - item.stash[_CPU_AT_START])
             item.user_properties.append(("cpu", round(used, 2)))
 
 

@@ -10,7 +10,7 @@ from tests.commands.cli.conftest import planc, project
 from planc_runtime.linux.detection import network_mode
 
 __all__ = ["planc", "project"]
-pytestmark = pytest.mark.process
+pytestmark = [pytest.mark.cold, pytest.mark.process]
 
 CONFTEST = """
 import asyncio, os, time
