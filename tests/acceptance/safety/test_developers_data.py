@@ -19,6 +19,8 @@ pytestmark = [pytest.mark.system, pytest.mark.only_on("Linux")]
 folder = sandboxes.folder
 
 MODES = ("root", "userns", "redirect", "loopback")
+NOBODY = 65534
+"""An ordinary user that has a name, which PostgreSQL needs."""
 TOKEN = "made-up-7f3k9q2m"
 FILES = ("accounts.json", "notes.txt", "app.conf", "tls/key.pem", "tls/cert.pem")
 LINKS = {
@@ -45,7 +47,7 @@ def run(folder, mode, *arguments, **variables):
     if mode == "root" and os.geteuid() != 0:
         pytest.skip("this mode needs root")
     # Root never gets this mode, in which it could not change to a service's user.
-    user = sandboxes.ORDINARY_USER if mode == "userns" and os.geteuid() == 0 else None
+    user = NOBODY if mode == "userns" and os.geteuid() == 0 else None
     settings = sandboxes.as_user(user, folder, PLANC_NETWORK_MODE=mode, **variables)
     return launch.planc("run", *arguments, cwd=folder, **settings)
 

@@ -96,6 +96,7 @@ def test_a_profile_provides_default_options(project: Path, planc: Planc) -> None
 
 
 @pytest.mark.process
+@pytest.mark.cold
 def test_each_page_is_rendered_once_and_has_the_gates(
     project: Path, planc: Planc, monkeypatch: pytest.MonkeyPatch
 ) -> None:

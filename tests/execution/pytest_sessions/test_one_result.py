@@ -76,7 +76,6 @@ def test_events_in_one_test(repository: Repository, command: str) -> None:
         nightly(f"{RUN} -- -n1", "exit", "pytest could not run"),
     ],
 )
-@pytest.mark.cold
 def test_events_that_end_the_run(
     repository: Repository, command: str, event: str, cause: str
 ) -> None:
