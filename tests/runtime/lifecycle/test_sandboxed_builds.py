@@ -159,13 +159,64 @@ def test_a_plan_sees_only_what_its_own_builds_have_withheld(folder):
     assert served_pages(project, [], [second]) == [["real"], ["real", "second"]]
 
 
-def test_a_build_continues_with_what_the_last_release_has_withheld(folder):
+def error_of(project, plan):
+    (project.root / "error.plan").write_text(plan)
+    done = launch.planc("run", "error.plan", "--on", "local", cwd=project.root)
+    assert done.returncode != 0, done.stdout
+    return " ".join(done.stdout.split())
+
+
+def test_what_the_last_release_has_withheld_is_built_again_or_named(folder):
     project = Project(folder, None)
     project.outside("echo old >page")
     project.store = ""
     project.build("echo built >page")
 
-    assert served_pages(project, ["true"], []) == [["built"], ["old"]]
+    assert served_pages(project, ["echo again >page"], []) == [["again"], ["old"]]
+    assert "page may be stale" in error_of(project, PLAN.replace("BUILDS", 'build command "true"'))
+    project.outside("echo clean >page; rm -r .planc/built")
+    assert served_pages(project, ["true"]) == [["clean"]]
+
+
+TWO_USERS = """plan "p"
+service app {
+  sandbox
+  build command "sh -c 'echo new >page'"
+  command "tail -f page"
+}
+service other {
+  SETTINGS
+}
+cluster c {
+  nodes 1 of app
+  nodes 1 of other as m1
+}
+workload suite on c { command "cat page" }
+scenario "s" {
+  STEP
+  expect ready(n1)
+}
+"""
+
+
+@pytest.mark.parametrize(
+    ("settings", "step", "error"),
+    [
+        (['command "tail -f {project}/page"'], "", "service 'other' would use the old page"),
+        (['command "sleep 600"'], "run suite", "the workload suite would use the old page"),
+        (
+            ["sandbox", """build command "sh -c 'echo own >page'\"""", 'command "tail -f page"'],
+            "",
+            "wrote page, which the build of service 'other' has replaced",
+        ),
+    ],
+)
+def test_no_command_gets_the_wrong_version_of_a_withheld_file(folder, settings, step, error):
+    project = Project(folder, None)
+    project.outside("echo old >page")
+    plan = TWO_USERS.replace("SETTINGS", "\n".join(settings)).replace("STEP", step)
+
+    assert error in error_of(project, plan)
 
 
 def test_a_withheld_file_from_elsewhere_is_named_and_cannot_be_committed(project, folder):

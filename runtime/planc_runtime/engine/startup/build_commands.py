@@ -19,13 +19,16 @@ from planc_runtime.engine.nodes.template_rendering import commands_in, render_ar
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.build_history import Build, BuildHistory
 from planc_runtime.engine.startup.build_process import BuildResult, run_build
-from planc_runtime.engine.startup.build_watch import BuildWatch, key_of, place_of
+from planc_runtime.engine.startup.build_watch import BuildWatch, digest_of, key_of, place_of
 from planc_runtime.engine.startup.command_files import named_files, words_in
-from planc_runtime.engine.startup.sandboxed_build import (
+from planc_runtime.engine.startup.sandboxed_build import build_in_sandbox
+from planc_runtime.engine.startup.withheld_builds import (
     Stores,
-    build_in_sandbox,
     has_expired,
+    require_no_leftovers,
+    require_real_files,
     stores_of,
+    withheld_files,
 )
 from planc_runtime.errors import BuildFailed
 from planc_runtime.interfaces.node import Launch
@@ -73,25 +76,40 @@ def provide_builds(services: Sequence[Service], config: ScenarioConfig) -> None:
                         config.root, _mentioned(service, commands[service], config.root)
                     )
                     result = _run_commands(service, commands[service], stores, done, config)
-                    history.add(Build(key, service.name, *result, *watch.changes()))
+                    written, only_adds = watch.changes()
+                    if service.sandbox:
+                        written |= _withheld_digests(key, config.root)
+                    history.add(Build(key, service.name, *result, written, only_adds))
                 _require_success(history.last(key), service, config)
         # A fixture's cluster may stay up until the very test has ended that would wait for it.
         if config.options.hold_fd is None:
             use.lock.enter_context(_locked(users, shared=True))
     use.services.update(keys)
     use.withheld = next((each.after for each in reversed(stores.values())), None)
+    if stores:
+        require_no_leftovers(config)
 
 
 def require_own_build(launch: Launch, service: Service, config: ScenarioConfig) -> None:
-    """Raise BuildFailed if another service of the scenario has replaced a node's program."""
-    history, key = BuildHistory(_record(config)), config.builds.services[service]
-    for file in named_files(launch, service, config.root):
+    """Raise BuildFailed if a node would run an old program, or that of another service."""
+    built, named = config.builds.services, named_files(launch, service, config.root)
+    if not service.sandbox:
+        require_real_files(named, f"service {service.name!r}", config)
+    if service not in built or len(built) == 1:
+        return
+    history, key = BuildHistory(_record(config)), built[service]
+    for file in named:
         if other := history.replacer(key, key_of(place_of(file))):
             raise BuildFailed(
                 f"{_subject(service, config)} wrote {os.path.relpath(file, config.root)}, which "
                 f"the build of service {other.service!r} has replaced",
                 help="let each build write to a path of its own",
             )
+
+
+def _withheld_digests(store: str, root: Path) -> dict[str, str]:
+    files = withheld_files(store, root)
+    return {key_of(path): digest_of(copy) if copy else "" for path, copy in files.items()}
 
 
 def _record(config: ScenarioConfig) -> Path:

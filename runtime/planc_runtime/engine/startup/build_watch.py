@@ -10,7 +10,6 @@ from contextlib import suppress
 from pathlib import Path
 
 from planc_host.output_folders import (
-    BUILD_OUTPUTS,
     is_in_scenario_folder,
     is_private_folder,
     is_report_directory,
@@ -27,11 +26,10 @@ class BuildWatch:
     def changes(self) -> tuple[dict[str, str], bool]:
         """Return a digest of each written or deleted file by its key, and whether all are new."""
         changed = {path for path, _ in self._before.items() ^ set(self._stamps())}
-        return {key_of(each): _digest(each) for each in changed}, changed.isdisjoint(self._before)
+        return {key_of(each): digest_of(each) for each in changed}, changed.isdisjoint(self._before)
 
     def _stamps(self) -> Iterator[tuple[str, tuple[int, ...]]]:
-        withheld = self._root / BUILD_OUTPUTS / "withheld"
-        for path in (*self._others, *_files(self._root), *_files(withheld)):
+        for path in (*self._others, *_files(self._root)):
             with suppress(OSError):
                 if not stat.S_ISDIR((status := os.lstat(path)).st_mode):
                     yield path, (status.st_ino, status.st_size, status.st_ctime_ns)
@@ -60,7 +58,7 @@ def _is_skipped(folder: Path) -> bool:
     return is_private_folder(folder) or is_report_directory(folder) or is_in_scenario_folder(folder)
 
 
-def _digest(path: str) -> str:
+def digest_of(path: str) -> str:
     with suppress(OSError):
         if os.path.islink(path):
             return key_of(os.readlink(path))

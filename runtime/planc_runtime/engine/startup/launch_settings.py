@@ -179,7 +179,7 @@ class LaunchBuilder:
             user="" if service.user is None else render_template(service.user, scope),
         )
         launch = _with_args(launch, service, plant, scope)
-        if service in self.config.builds.services and len(self.config.builds.services) > 1:
+        if self.config.builds.services:
             from planc_runtime.engine.startup.build_commands import require_own_build
 
             require_own_build(launch, service, self.config)

@@ -4,20 +4,19 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from typing import NamedTuple, TypeVar
 
 from planc_host.output_folders import BUILD_OUTPUTS, repository_of
-from planc_host.platform_support import LINUX, ON_LOCAL, host_system
+from planc_host.platform_support import ON_LOCAL
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.nodes.template_rendering import render_template
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.build_process import BuildResult, run_build
-from planc_runtime.engine.startup.build_watch import key_of
 from planc_runtime.engine.startup.env_file_reader import variables_from_files
+from planc_runtime.engine.startup.withheld_builds import Stores
 from planc_runtime.errors import NotSupported, PlancError
 from planc_runtime.interfaces.sandboxes import FEATURE
 from planc_runtime.plan.entities import Service
@@ -30,34 +29,6 @@ note: a build in the sandbox reaches no database and no server of this host
   if it needs your own package mirror, set {SERVERS_VARIABLE}=HOST:PORT"""
 _DATA_URL = re.compile(r"(?!http|socks)[a-z][\w+]+:\S")
 _SHOWN_FILES = 3
-_OF_RELEASE_8 = ""
-"""The one store of release 0.8.0. The real files may say that the outputs in it are up to date."""
-
-T = TypeVar("T")
-
-
-class Stores(NamedTuple):
-    """The names of the stores of withheld changes before and after a build command."""
-
-    before: str
-    after: str
-
-
-def stores_of(steps: Iterable[T]) -> dict[T, Stores]:
-    """Name each store after all commands up to it, whose changes it includes."""
-    found, before = {}, _OF_RELEASE_8
-    for step in dict.fromkeys(steps):
-        found[step] = Stores(before, f"commands/{key_of(repr((before, step)))}")
-        before = found[step].after
-    return found
-
-
-def has_expired(store: str, root: Path) -> bool:
-    if host_system() != LINUX:
-        return False
-    from planc_runtime.linux.netns.file_view.withheld import WithheldChanges
-
-    return WithheldChanges(str(root.resolve()), store).has_expired()
 
 
 def build_in_sandbox(

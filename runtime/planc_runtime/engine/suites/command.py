@@ -123,6 +123,12 @@ class SuiteCommand:
         except CannotRun as error:
             advice = "install it, or write its path from the project's root"
             raise CannotRun(error.message, help=_SHELL_HELP if "=" in name else advice) from None
+        if self.config.builds.withheld is not None:
+            from planc_runtime.engine.startup.command_files import words_in
+            from planc_runtime.engine.startup.withheld_builds import require_real_files
+
+            named = [root / word for word in words_in([program, *arguments])]
+            require_real_files(named, what, self.config)
         arguments = await self._reports.prepare(program, arguments, junit)
         settings = str(root), str(output), ",".join(hidden_variables(env))
         output.touch()  # noqa: ASYNC240

@@ -19,7 +19,7 @@ from pathlib import Path
 
 from planc_host.output_folders import BUILD_OUTPUTS
 from planc_runtime.atomic_files import discard, write_whole
-from planc_runtime.linux.netns.file_view.changes import Change, fingerprint
+from planc_runtime.linux.netns.file_view.changes import Change, fingerprint, is_folder
 
 _INDEX = "index.json"
 _UNUSED_SECONDS = 7 * 24 * 3600
@@ -47,6 +47,19 @@ class WithheldChanges:
             return
         with self._locked(fcntl.LOCK_SH):
             yield list(self._current())
+
+    def files(self) -> dict[str, str | None]:
+        """Return the copy of each changed file by its real path, also inside a new folder."""
+        found: dict[str, str | None] = {}
+        with self.reading() as changes:
+            for path, copy in changes:
+                if copy is None or not is_folder(copy):
+                    found[path] = copy
+                    continue
+                for parent, _, names in os.walk(copy):
+                    real = path + parent.removeprefix(copy)
+                    found |= {f"{real}/{name}": f"{parent}/{name}" for name in names}
+        return found
 
     def replace(self, changes: Sequence[Change]) -> None:
         """Store the changes of a command, with those of the commands before it. Raises OSError."""
