@@ -33,6 +33,7 @@ class RunBudget:
         return cls(**values)
 
 
-def encode(settings: Mapping[str, object]) -> str:
-    """Return the value of the variable for the settings of planc.yaml."""
-    return ",".join(f"{name}={value}" for name, value in settings.items())
+def variables(settings: Mapping[str, object]) -> dict[str, str]:
+    """Return the environment for the `budget` of planc.yaml. YAML reads `off` as false."""
+    text = ",".join(f"{name}={value or OFF}" for name, value in settings.items())
+    return {VARIABLE: text} if text else {}

@@ -20,7 +20,9 @@ STRESS_RUNS = 8
 """The first version that measures in a declared run, and provokes races in a stress run."""
 BOTH_SIDES = 9
 """The first version whose stress run works on each side of a partition."""
-CURRENT = 9
+CONFIRMS = 10
+"""The first version that confirms a repeated final read, and an `eventually` after a fault."""
+CURRENT = 10
 VERSIONS = range(FIRST, CURRENT + 1)
 SEED_ADVICE = f"write `simulator {CURRENT}` below it, or `simulator {FIRST}` to keep a saved run"
 

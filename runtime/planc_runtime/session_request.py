@@ -28,6 +28,11 @@ _PREFIX = "planc_"
 """The prefix of the attributes of `config.option` that hold the fields."""
 
 
+def stack_backend_for(default: str) -> str | None:
+    """Return the backend of a scenario with a Compose stack, unless the default has containers."""
+    return "docker" if default in ("sim", "local") else None
+
+
 class IndexedTest(TypedDict):
     """What the compiler knows of a scenario's only test."""
 
@@ -142,7 +147,7 @@ class SessionRequest:
             setattr(options, _PREFIX + name, value)
 
     @staticmethod
-    def from_options(options: object) -> SessionRequest:
+    def from_options(options: object, default_backend: str = "sim") -> SessionRequest:
         """Build the request from `config.option`."""
         values: dict[str, Any] = {
             each.name: value
@@ -151,7 +156,8 @@ class SessionRequest:
         }
         values["reports"] = Path(values.get("reports", SessionRequest.reports))
         if "backend" not in values:
-            values["stack_backend"] = "docker"
+            values["backend"] = default_backend
+            values["stack_backend"] = stack_backend_for(default_backend)
         return SessionRequest(**values)
 
 

@@ -109,6 +109,8 @@ class _ScenarioChecker:
             and known[0].stack
         ):
             return [model for each in known if isinstance(model := each.model, m.Cluster)]
+        for call in self.calls():
+            found += [each for each in self.clusters_for(call, found) if each not in found]
         if found or not (self.calls() or services):
             return found
         if len(known) == 1 and isinstance(model := known[0].model, m.Cluster):
@@ -125,6 +127,26 @@ class _ScenarioChecker:
                 else "declare one: cluster NAME { nodes 3 of SERVICE }",
             )
         return []
+
+    def clusters_for(self, call: m.ClientCall, used: list[m.Cluster]) -> list[m.Cluster]:
+        """Return the only cluster with the port of a call and its dependencies, if needed."""
+        names = self.resolver.names
+        client = names.model(call.client.key)
+        if call.on is not None or not isinstance(client, m.Client) or client.port is None:
+            return []
+        port = client.port
+
+        def has_port(cluster: m.Cluster) -> bool:
+            services = (names.model(member.service.key) for member in cluster.members)
+            return any(isinstance(e, m.Service) and e.accepts_port(port) for e in services)
+
+        # Any node may listen on a number that it does not declare.
+        if any(map(has_port, self.with_stacks(used))) or (used and port.isdecimal()):
+            return []
+        declared = (symbol.model for symbol in self.file.clusters)
+        fitting = [each.key for each in declared if isinstance(each, m.Cluster) and has_port(each)]
+        started = dependencies_of(fitting, names.registry) if len(fitting) == 1 else []
+        return [each for each in started if isinstance(each, m.Cluster)]
 
     def with_stacks(self, clusters: list[m.Cluster]) -> list[m.Cluster]:
         """Return the newest version of each cluster, and all other clusters of their stacks."""

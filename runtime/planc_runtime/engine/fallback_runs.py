@@ -14,6 +14,7 @@ from pathlib import Path
 
 from planc_runtime.engine.scenario_folder import writing
 from planc_runtime.faults.trigger_fallback import TriggerFallback
+from planc_runtime.results.repetition_rule import Doubt, Finished, next_run
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.result_kinds import ResultKind
 
@@ -28,7 +29,7 @@ def run_with_fallback(
     summary, folder = run(first := TriggerFallback())
     missed = first.neighbours
     lacks_fault = any(each.kind is ResultKind.FAULT_NOT_APPLIED for each in summary.reasons)
-    if not (summary.verdict is _INCONCLUSIVE and lacks_fault and missed):
+    if not (lacks_fault and missed and next_run(Finished(summary.verdict, {Doubt.MISSED_STEP}))):
         return summary, folder
     if stranded := [fault for fault, steps in missed.items() if not steps]:
         summary.remarks[:0] = (

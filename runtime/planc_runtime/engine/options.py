@@ -61,6 +61,8 @@ class Options:
     """The folder of the run's `Seat`, if other scenarios may run beside it."""
     has_xfail_mark: bool = False
     """True if pytest may excuse a failure of the scenario, whatever the plan says."""
+    lacks_opt_in: bool = False
+    """True if only planc.yaml names a backend that needs an option, so that nothing may run."""
 
     @property
     def plants(self) -> list[str]:

@@ -20,6 +20,7 @@ from planc_runtime.engine.state.run_notes import IS_REFUSAL
 from planc_runtime.engine.verdicts.finished_run import FinishedRun
 from planc_runtime.history.verdict import Result
 from planc_runtime.results.progress_messages import Phase
+from planc_runtime.results.repetition_rule import Doubt, Finished, next_run
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.additions import Added
 from planc_vocabulary.result_kinds import Routine
@@ -52,10 +53,8 @@ class RepeatedRuns:
     parameters: Mapping[str, Any]
     new_summary: Callable[[], ScenarioSummary]
 
-    def with_pairs_if_overloaded(self, first: FinishedRun) -> FinishedRun:
+    def with_pairs(self, first: FinishedRun) -> FinishedRun:
         """Provoke races with clumps that a limiter or a pool is more likely to accept."""
-        if first.notes.deferred or not _may_be_overloaded(first):
-            return first
         reset_folder(self.config.folder)
         second = self._run(replace(self.config, run=Run.STRESS, pairs_only=True))
         because = first.summary.because.partition("\n")[0]
@@ -105,7 +104,8 @@ class RepeatedRuns:
         failures = [each for each in summary.expectations if each.result is Result.FAILED]
         loads = [each for run in runs for each in run.notes.refused]
         loads = [each for each in loads if each.refusal not in self.config.usual_refusals]
-        if not (loads and failures and all(IS_REFUSAL in each.data for each in failures)):
+        are_refusals = loads and failures and all(IS_REFUSAL in each.data for each in failures)
+        if not (are_refusals and next_run(Finished(summary.verdict, {Doubt.ONLY_REFUSALS}))):
             return set()
         folder, options = self.config.folder, self.config.options
         # A mutation or a held cluster needs this very run, and a running system keeps its damage.
@@ -140,12 +140,6 @@ class RepeatedRuns:
 
     def _run(self, config: ScenarioConfig) -> FinishedRun:
         return run_once(config, self.parameters, self.new_summary())
-
-
-def _may_be_overloaded(stress: FinishedRun) -> bool:
-    """Return whether the result of a stress run may rest on requests that were turned away."""
-    excused, strict = (stress.binding_verdict(overloaded=each) for each in (True, False))
-    return stress.has_verdict and stress.notes.turned_away > 0 and excused is not strict
 
 
 def _supersede(discarded: ScenarioSummary, summary: ScenarioSummary, remark: str) -> None:

@@ -29,6 +29,7 @@ from planc_runtime.engine.verdicts.finished_run import FinishedRun
 from planc_runtime.errors import NotSupported
 from planc_runtime.history.verdict import Result
 from planc_runtime.plan.scenario import ScenarioDeclaration
+from planc_runtime.results.repetition_rule import Doubt, Finished, next_run
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.results.verdict_rule import AS_EXPECTED
 from planc_runtime.session_request import ANY_CHECK
@@ -101,17 +102,20 @@ def _joined(
     if is_same and not traits_of(options.backend).simulated:
         return first.summary, [first]
     repeats = RepeatedRuns(config, parameters, new_summary)
-    first = repeats.with_pairs_if_overloaded(first)
-    if not _needs_declared_run(first, runs, config):
+    if _may_be_overloaded(first) and _is_unsettled(first.summary, Doubt.TURNED_AWAY):
+        first = repeats.with_pairs(first)
+    if not (
+        _leaves_checks_open(first, runs, config) and _is_unsettled(first.summary, Doubt.LEFT_OPEN)
+    ):
         return first.summary, [first]
     set_aside(folder, Run.STRESS, alias_of(folder, options))
     config = first.with_failures(config)
     second = run_once(config, parameters, new_summary())
     has_leftovers = second.notes.began_with_data and not first.notes.began_with_data
-    if has_leftovers and second.summary.verdict is not ScenarioVerdict.PASSED:
+    if has_leftovers and _is_unsettled(second.summary, Doubt.LEFTOVERS):
         second = repeats.with_fresh_keys(second, config)
     summary = join(first, second)
-    if first.notes.deferred and summary.verdict is not ScenarioVerdict.FAILED:
+    if first.notes.deferred and _is_unsettled(summary, Doubt.DEFERRED_OUTAGE):
         first = repeats.with_patience(first, fresh_keys=has_leftovers)
         summary = join(first, second)
     if summary.run is Run.STRESS:
@@ -119,6 +123,16 @@ def _joined(
     with writing(folder):
         summary.write(folder)
     return summary, [first, second]
+
+
+def _is_unsettled(summary: ScenarioSummary, doubt: Doubt) -> bool:
+    return next_run(Finished(summary.verdict, {doubt})) is not None
+
+
+def _may_be_overloaded(stress: FinishedRun) -> bool:
+    """Return whether the result of a stress run may rest on requests that were turned away."""
+    excused, strict = (stress.binding_verdict(overloaded=each) for each in (True, False))
+    return stress.notes.turned_away > 0 and not stress.notes.deferred and excused is not strict
 
 
 def _can_repeat(config: ScenarioConfig) -> bool:
@@ -137,10 +151,10 @@ def _needs_overlaps(control: str | None) -> bool:
     return False
 
 
-def _needs_declared_run(stress: FinishedRun, runs: tuple[Run, ...], config: ScenarioConfig) -> bool:
+def _leaves_checks_open(stress: FinishedRun, runs: tuple[Run, ...], config: ScenarioConfig) -> bool:
     summary, notes, options = stress.summary, stress.notes, config.options
     was_aborted = any(each.kind is ResultKind.ABORTED for each in summary.expectations)
-    if not stress.has_verdict or (was_aborted and (notes.is_running_system or len(runs) == 1)):
+    if was_aborted and (notes.is_running_system or len(runs) == 1):
         return False
     binding = stress.binding_verdict(overloaded=notes.turned_away > 0)
     if binding is ScenarioVerdict.FAILED and notes.is_running_system:

@@ -82,6 +82,8 @@ def run_once(
         check_backend_allowed(declaration, options.backend)
         if HUNT_ADVISORY in declaration.tags and not options.ignore_xfail:
             raise Excluded("it is an advisory of a hunt; `-- --runxfail` runs it")
+        if options.lacks_opt_in:
+            raise _without_opt_in(options.backend)
         backend = find_backend(options.backend)
         ProjectRoot.current = config.root
         _collect_secrets(config)
@@ -201,6 +203,15 @@ def _coverage_of(
     from planc_runtime.engine.coverage_measurement import CoverageMeasurement
 
     return CoverageMeasurement(declaration, folder)
+
+
+def _without_opt_in(backend: str) -> NotSupported:
+    hosts = " --planc-allow-host HOST" if backend == "external" else ""
+    return NotSupported(
+        backend,
+        "run under a bare `pytest`, because its faults reach real servers",
+        help=f"allow that with `--planc-backend {backend}{hosts}`, or use `planc run`",
+    )
 
 
 def _budget() -> run_budget.RunBudget:

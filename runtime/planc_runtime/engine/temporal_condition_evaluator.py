@@ -12,6 +12,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import contextvars
+import itertools
 import math
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
@@ -128,7 +129,9 @@ class Conditions:
         began = clock()
         quiet = False if is_plain(condition) else None
         last = await sample_condition(condition, self.context, self.observations, since, quiet)
+        was_false = False
         while not last.holds:
+            was_false = was_false or last.holds is False
             remaining = began + within - clock()
             if remaining <= 0:
                 if quiet is False:
@@ -138,7 +141,7 @@ class Conditions:
                 async with asyncio.timeout(remaining):
                     await self.context.observed()
             last = await sample_condition(condition, self.context, self.observations, since, quiet)
-        return clock() - began, last
+        return clock() - began, replace(last, follows_false=was_false)
 
     async def _retry_call(
         self, condition: CallCondition, within: float, since: float
@@ -151,10 +154,10 @@ class Conditions:
         pause = _CALL_RETRY_INTERVAL
         with contextlib.suppress(TimeoutError):
             async with asyncio.timeout(within):
-                while True:
+                for attempt in itertools.count():
                     last = await self.sample_call(condition, since)
                     if last.holds:
-                        return self.context.now() - began, last
+                        return self.context.now() - began, replace(last, follows_false=attempt > 0)
                     await asyncio.sleep(pause)
                     pause = min(2 * pause, _LONGEST_BACKOFF) if self.backs_off else pause
         return None, last
@@ -212,10 +215,21 @@ class Conditions:
             sample = await sample_condition(condition, self.context, self.observations, began)
         return sample
 
-    async def eventually(self, condition: Any, within: float) -> Verdict:
-        """Check that a condition becomes true in time."""
+    async def eventually(self, condition: Any, within: float) -> tuple[Verdict, Sample]:
+        """Check that a condition becomes true in time. Also return the last sample."""
         began = self.context.now()
         after, last, dead = await self.unless_in_vain(condition, within, began)
+        return await self._verdict_of_wait(condition, within, began, after, last, dead), last
+
+    async def _verdict_of_wait(
+        self,
+        condition: Any,
+        within: float,
+        began: float,
+        after: float | None,
+        last: Sample,
+        dead: str,
+    ) -> Verdict:
         wanted = f"true within {within:g} s: {describe(condition)}"
         if after is not None and last.doubt:
             return not_rejected(last, wanted)

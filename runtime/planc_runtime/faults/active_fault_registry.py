@@ -92,6 +92,8 @@ class ActiveFaults:
     """Every fault of the scenario so far, including those that have been healed."""
     armed: ArmedFaults = field(init=False)
     """The faults that wait for a step."""
+    before_disturbance: Callable[[], None] = lambda: None
+    """Notes the state of the nodes that a fault is about to change."""
     before_healing: Callable[[], None] = lambda: None
     """Enters the crashes that faults have caused, if no poll has seen them yet."""
     listeners: list[Callable[[ActiveFault], bool]] = field(default_factory=list)

@@ -442,6 +442,8 @@ class FaultInjector:
 
     async def _apply_and_record(self, fault: Fault, targets: Targets, rng: Random) -> ActiveFault:
         since = self._context.now()
+        if fault.kind not in HEALING_FAULTS:
+            self._faults.before_disturbance()
         if fault.kind == "drain":
             targets = with_colocated(targets, self._topology)
         applying: Awaitable[Sequence[FaultHandle]]

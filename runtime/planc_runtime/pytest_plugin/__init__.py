@@ -85,7 +85,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         "--planc-backend",
         default=None,
         metavar="NAME",
-        help="the backend: sim (default), local, docker (default for Compose) or a plug-in",
+        help="the backend (default: that of planc.yaml, unless it is external or kubernetes)",
     )
     option("--planc-seed", type=int, default=None, metavar="N", help="the seed for every scenario")
     option(
@@ -183,7 +183,8 @@ def pytest_configure(config: pytest.Config) -> None:
         config.pluginmanager.register(FolderListings())
     else:
         _load_compiler_plugin(config.pluginmanager)
-    if request_of(config).backend != "sim" and config.getoption("maxschedchunk", 1) is None:
+    has_queues = config.getoption("tx", None) and config.getoption("maxschedchunk", 1) is None
+    if has_queues and request_of(config, config.rootpath).backend != "sim":
         # Hand out tests one at a time. A pytest-xdist worker that still had a queue when the
         # exclusive scenarios begin would alternate with them and run its queue alone.
         config.option.maxschedchunk = 1

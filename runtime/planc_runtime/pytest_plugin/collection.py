@@ -184,7 +184,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         kept = set(matching)
         config.hook.pytest_deselected(items=[item for item in items if item not in kept])
         items[:] = matching
-    if hasattr(config, "workerinput") and request.backend != "sim":
+    if hasattr(config, "workerinput") and request_of(config, config.rootpath).backend != "sim":
         # Exclusive scenarios run last, so that workers do not wait for each other repeatedly.
         items.sort(key=lambda item: item.get_closest_marker(EXCLUSIVE) is not None)
 

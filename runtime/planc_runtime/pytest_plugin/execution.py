@@ -17,10 +17,10 @@ from typing import TYPE_CHECKING, Any
 import pytest
 from _pytest.skipping import xfailed_key
 
-from planc_host.startup_tuning import resume_collections
+from planc_host.startup_tuning import resume_collections, session_variables
 from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE
 from planc_runtime.pytest_plugin.project_outputs import is_started_by_planc
-from planc_runtime.pytest_plugin.report_folders import plan_of
+from planc_runtime.pytest_plugin.report_folders import plan_of, settings_of
 from planc_runtime.pytest_plugin.scenario_items import (
     DECLARATION,
     NOTE,
@@ -34,6 +34,7 @@ from planc_runtime.pytest_plugin.scenario_items import (
 from planc_runtime.pytest_plugin.session import (
     SESSION,
     Session,
+    names_backend,
     request_of,
     shared_folder_of_workers,
 )
@@ -46,6 +47,8 @@ if TYPE_CHECKING:
     from planc_runtime.results.summary import ScenarioSummary
 
 _SUMMARY: pytest.StashKey[ScenarioSummary | None] = pytest.StashKey()
+_NEED_OPT_IN = ("external", "kubernetes")
+"""Their faults leave this host, which nobody expects of a bare `pytest`."""
 _FOLDER = pytest.StashKey[str]()
 RESULT_AHEAD: pytest.StashKey[Callable[[], ScenarioSummary]] = pytest.StashKey()
 """Returns or raises the result of a scenario that has run ahead of its test."""
@@ -155,13 +158,28 @@ def run_item(
     plan = plan_of(item)
     assert plan is not None
     try:
-        # Commands and planc.yaml are found from the working directory, which `planc run` also sets.
-        with _naming_patches(item, declaration, options.backend), chdir(plan.root):
+        with (
+            _naming_patches(item, declaration, options.backend),
+            _in_project(item.config, plan.root),
+        ):
             summary = item.stash[_SUMMARY] = _run_in_turn(item, declaration, options)
     except PlancError as error:
         text = "\n".join(filter(None, (error.message, error.help)))
         raise pytest.fail.Exception(text, pytrace=False) from None
     return summary
+
+
+@contextmanager
+def _in_project(config: pytest.Config, root: Path) -> Iterator[None]:
+    """Give a scenario the working directory and the environment that `planc run` gives it."""
+    from planc_vocabulary import run_budget
+
+    with chdir(root), pytest.MonkeyPatch.context() as patch:
+        if not is_started_by_planc(config):
+            budget = run_budget.variables(settings_of(root).get("budget") or {})
+            for name, value in (session_variables() | budget).items():
+                patch.setenv(name, value)
+        yield
 
 
 def _run_in_turn(
@@ -239,11 +257,13 @@ def options_of(item: pytest.Function, declaration: ScenarioDeclaration) -> Optio
 
     session = item.config.pluginmanager.get_plugin(SESSION)
     assert isinstance(session, Session)
-    request, plan = request_of(item.config), plan_of(item)
+    plan = plan_of(item)
     assert plan is not None
+    request = request_of(item.config, plan.root)
     control = request.control_for(f"{declaration.plan.source}::{test_name(item)}")
     return Options(
         backend=(uses_compose(declaration.clusters) and request.stack_backend) or request.backend,
+        lacks_opt_in=request.backend in _NEED_OPT_IN and not names_backend(item.config),
         seed=request.seed,
         simulator=request.simulator,
         reports=session.reports_of(plan),

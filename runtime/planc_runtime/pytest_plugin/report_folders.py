@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import os
 from collections import Counter
-from collections.abc import Iterable
-from contextlib import suppress
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from functools import lru_cache
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -58,14 +58,13 @@ def report_folders(
     return {plan: folder / homes.get(plan, "") for plan, folder in folders.items()}
 
 
-@lru_cache
 def _configured_in(root: Path) -> Path:
-    """Return the `reports` of a project. The compiler reports the errors of an invalid file."""
-    import yaml
+    return Path(os.path.normpath(root / str(settings_of(root).get("reports", _DEFAULT))))
 
-    for name in ("planc.yaml", "planc.yml"):
-        with suppress(OSError, ValueError, yaml.YAMLError):
-            settings = yaml.safe_load((root / name).read_text("utf-8-sig"))
-            if isinstance(settings, dict) and isinstance(settings.get("reports"), str):
-                return Path(os.path.normpath(root / settings["reports"]))
-    return root / _DEFAULT
+
+@lru_cache
+def settings_of(root: Path) -> Mapping[str, Any]:
+    """Return the settings of a project, which stay the same during a session."""
+    from planc_runtime.project_settings import read_settings
+
+    return read_settings(root)

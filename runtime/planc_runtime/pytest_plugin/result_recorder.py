@@ -7,7 +7,7 @@ verdict into a pass.
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -45,7 +45,7 @@ class ResultRecorder:
     def __init__(
         self,
         tests: Mapping[Path, CollectedTest],
-        backend: str,
+        backend_of: Callable[[CollectedTest], str],
         announce: Callable[[ScenarioResult], None],
     ) -> None:
         self._entries = {str(folder): _Entry(test, folder) for folder, test in tests.items()}
@@ -53,8 +53,12 @@ class ResultRecorder:
         self._repetitions: dict[object, list[_Entry]] = defaultdict(list)
         for each in self._entries.values():
             self._repetitions[each.test.case].append(each)
-        self._backend = backend
+        self._backend_of = backend_of
         self._announce = announce
+        self.has_run_a_test = False
+        """Whether any test of the session, scenario or not, has got another result than a skip."""
+        self.backend_skips = Counter[str]()
+        """The reasons for which the engine has skipped scenarios."""
 
     @property
     def notices(self) -> list[str]:
@@ -76,6 +80,8 @@ class ResultRecorder:
 
     def add(self, report: pytest.TestReport) -> bool:
         """Take a report before pytest counts it, and return whether it is about a scenario."""
+        if report.when == "call" and (not report.skipped or hasattr(report, "wasxfail")):
+            self.has_run_a_test = True
         note = note_of(report)
         entry = self._entries.get(note.folder) or self._by_id.get(report.nodeid)
         if entry is None:
@@ -144,6 +150,8 @@ class ResultRecorder:
     def _conclude(self, entry: _Entry) -> None:
         summary = self._summary(entry)
         summary.earlier_attempts = entry.earlier_attempts
+        if summary.verdict is ScenarioVerdict.SKIPPED:
+            self.backend_skips[summary.because] += 1
         if entry.reports.keys() - _PHASES:
             from planc_runtime.results.known_secrets import SECRETS
             from planc_runtime.results.sealing import seal
@@ -157,7 +165,12 @@ class ResultRecorder:
     def _summary(self, entry: _Entry) -> ScenarioSummary:
         test = entry.test
         return ScenarioSummary.find(entry.folder) or ScenarioSummary.model_validate(
-            {**test.fields, "test": test.name, "repeat": test.repeat, "backend": self._backend}
+            {
+                **test.fields,
+                "test": test.name,
+                "repeat": test.repeat,
+                "backend": self._backend_of(test),
+            }
         )
 
     def _store(self, entry: _Entry, summary: ScenarioSummary) -> None:

@@ -10,7 +10,10 @@ from typing import NamedTuple
 
 from planc_runtime.backend_support.file_reads import may_have_been_read
 from planc_runtime.backend_support.seat import Cause, Seat
+from planc_runtime.engine.options import Options
 from planc_runtime.history.verdict import Result
+from planc_runtime.plan.scenario import ScenarioDeclaration
+from planc_runtime.results.repetition_rule import Doubt, Finished, NextRun, next_run
 from planc_runtime.results.summary import DiscardedRun, Reason, ScenarioSummary, ScenarioVerdict
 from planc_runtime.results.verdict_rule import Ending, set_verdict
 from planc_vocabulary.result_kinds import ResultKind, Routine
@@ -56,9 +59,22 @@ class RunRecord:
         failures = (ScenarioVerdict.FAILED, ScenarioVerdict.ERROR)
         return (summary := self.summary) is not None and summary.verdict in failures
 
-    def outlasts(self, departure: Departure) -> bool:
-        """Return whether an evicted run had already violated safety, so that its failure stands."""
-        return departure.has_early_violation and self.has_failed
+    def discard_if_evicted(
+        self, departure: Departure, declaration: ScenarioDeclaration, options: Options
+    ) -> NextRun | None:
+        """Return the run that replaces one which the guard has stopped, or None if that counts."""
+        if departure.cause is None or departure.reason is None:
+            return None
+        summary, is_marked = self.summary, bool(declaration.xfail) or options.has_xfail_mark
+        finished = Finished(
+            summary.verdict if summary else ScenarioVerdict.INTERRUPTED,
+            {Doubt.NEEDS_HOST if departure.cause is Cause.NEEDS_HOST else Doubt.SHARED_HOST},
+            is_certain=departure.has_early_violation,
+            is_known_bug=is_marked and not options.ignore_xfail,
+        )
+        if (following := next_run(finished)) is not None:
+            self.discard(departure.reason, was_killed=not departure.has_early_violation)
+        return following
 
     def annotate(self, departure: Departure, eviction: str | None) -> None:
         """Add what the guard knows to a run that counts. `eviction` ended the run before it."""

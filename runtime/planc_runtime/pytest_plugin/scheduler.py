@@ -37,7 +37,6 @@ from planc_host.host_load import HostLoad
 from planc_host.startup_tuning import resume_collections
 from planc_host.system_calls.resources import usable_cpus
 from planc_host.temporary_folders import parent_of_tmpdirs, run_tmpdir
-from planc_runtime.backend_support.seat import Cause
 from planc_runtime.backends.catalog import BUILT_IN, traits_of
 from planc_runtime.engine.options import Options
 from planc_runtime.engine.overload.cpu_waits import SLOWED_SHARE
@@ -60,6 +59,7 @@ from planc_runtime.pytest_plugin.scenario_items import declaration_of, may_be_sk
 from planc_runtime.pytest_plugin.session import Session
 from planc_runtime.pytest_plugin.starved_runs import have_competed, lack_of_cpu
 from planc_runtime.results.progress_messages import Phase, ScenarioAdvanced, decode
+from planc_runtime.results.repetition_rule import NextRun
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.session_request import TMPDIR_VARIABLE
 from planc_vocabulary.scenario_facts import Feature
@@ -261,8 +261,10 @@ class Scheduler:
         if run.void_because:
             was_killed = departure.cause is not None and not departure.has_early_violation
             self._discard(item, run.void_because, was_killed=was_killed)
-        elif departure.cause and not self._outlasts_eviction(run, departure):
-            self._evict(item, departure)
+        elif following := record.discard_if_evicted(
+            departure, imported_declaration(item), _options(item)
+        ):
+            self._repeat(item, departure, following)
         else:
             self._held[item] = run
             record.annotate(departure, eviction)
@@ -272,16 +274,11 @@ class Scheduler:
         self._admission.release(run.slot)
         run.resources.close()
 
-    def _outlasts_eviction(self, run: _Run, departure: Departure) -> bool:
-        """A known bug is repeated, because later scenarios need its data in order to pass."""
-        is_known = imported_declaration(run.item).xfail or run.item.get_closest_marker("xfail")
-        return self._records[run.item].outlasts(departure) and not is_known
-
-    def _evict(self, item: pytest.Function, departure: Departure) -> None:
+    def _repeat(self, item: pytest.Function, departure: Departure, following: NextRun) -> None:
         assert departure.reason is not None
         self._void_after(item)
-        self._discard(item, departure.reason, was_killed=not departure.has_early_violation)
-        if departure.cause is Cause.NEEDS_HOST:
+        self._session.expect_restart(item)
+        if following is NextRun.ALONE_AND_GUARDED:
             self._evictions[item] = departure.reason
         else:
             self._repeated_alone.add(item)

@@ -20,7 +20,12 @@ from planc_runtime import parent_watchdog
 from planc_runtime.errors import PlancError
 from planc_runtime.pytest_plugin.duplicates import remove_duplicates
 from planc_runtime.pytest_plugin.project_outputs import is_started_by_planc
-from planc_runtime.pytest_plugin.report_folders import PlanInProject, plan_of, report_folders
+from planc_runtime.pytest_plugin.report_folders import (
+    PlanInProject,
+    plan_of,
+    report_folders,
+    settings_of,
+)
 from planc_runtime.pytest_plugin.scenario_items import (
     CollectedTest,
     declaration_of,
@@ -43,6 +48,7 @@ _COLLECTED = "planc_collected"
 _SHARED = "planc_shared"
 _FIXTURE_PLUGIN = "planc.fixture.plugin"
 _HAS_CLUSTER = "planc_has_cluster"
+_SHOWN_SKIPS = 5
 _NOT_REACHED = "the run ended before it began"
 _Key = tuple[str, PlanInProject]
 """A node id with its plan. Node ids outside the rootdir may not be unique."""
@@ -60,8 +66,16 @@ class _Choice(StrEnum):
         return self in (_Choice.NOW, _Choice.OTHER_PHASE)
 
 
-def request_of(config: pytest.Config) -> SessionRequest:
-    return SessionRequest.from_options(config.option)
+def request_of(config: pytest.Config, root: Path | None = None) -> SessionRequest:
+    """Return the session's request. Unless an option names the backend, each project does."""
+    if root is None or names_backend(config):
+        return SessionRequest.from_options(config.option)
+    default = settings_of(root).get("backend", SessionRequest.backend)
+    return SessionRequest.from_options(config.option, str(default))
+
+
+def names_backend(config: pytest.Config) -> bool:
+    return config.option.planc_backend is not None
 
 
 def shared_folder_of_workers(config: pytest.Config) -> str | None:
@@ -75,6 +89,7 @@ class Session:
 
     def __init__(self, config: pytest.Config) -> None:
         self._config = config
+        config.add_cleanup(settings_of.cache_clear)
         self._is_worker = hasattr(config, "workerinput")
         own_id = getattr(config, "workerinput", {}).get("testrunuid", os.urandom(8).hex())
         self.run_id: str = self._request.run_id or own_id
@@ -229,7 +244,9 @@ class Session:
         path = Path(tempfile.gettempdir(), f"planc-collected-{os.urandom(8).hex()}.json")
         node.workerinput[_COLLECTED] = str(path)
         self._config.add_cleanup(lambda: path.unlink(missing_ok=True))
-        if node.workerinput["workercount"] > 1 and self._request.backend != "sim":
+        # Only the workers will see which projects have plans, and what their backends are.
+        is_simulated = names_backend(self._config) and self._request.backend == "sim"
+        if node.workerinput["workercount"] > 1 and not is_simulated:
             node.workerinput[_SHARED] = self._shared_folder
 
     @cached_property
@@ -305,13 +322,15 @@ class Session:
                 # A session that is killed must still have accounted for every scenario.
                 self._record_omitted(reports)
         by_folder = {self._folder_of(each, request): each for each in tests}
-        self._recorder = ResultRecorder(by_folder, request.backend, self._emit)
+        self._recorder = ResultRecorder(by_folder, self._backend_of, self._emit)
         self._unstarted = {each.node_id: each for each in tests}
         first = str(next(iter(selected), request.reports))
-        self._emit(
-            progress_messages.SessionStarted(len(tests), request.backend, request.seed, first)
-        )
+        backend = self._backend_of(tests[0])
+        self._emit(progress_messages.SessionStarted(len(tests), backend, request.seed, first))
         self._recorder.add_uncollected()
+
+    def _backend_of(self, test: CollectedTest) -> str:
+        return request_of(self._config, test.plan.root).backend
 
     def _lock(self, reports: Path) -> None:
         """Lock a report directory, or switch to a side directory if another run holds it."""
@@ -417,6 +436,11 @@ class Session:
         if status == pytest.ExitCode.OK and not recorder.is_ok:
             self._correction = "a scenario did not pass, although pytest counted no failure"
             return pytest.ExitCode.TESTS_FAILED
+        # A command has a status of its own for this, and its session may be one phase or shard.
+        is_untested = recorder.backend_skips and not recorder.has_run_a_test
+        if status == pytest.ExitCode.OK and is_untested and not is_started_by_planc(self._config):
+            self._correction = "every selected test was skipped, so this run does not succeed"
+            return pytest.ExitCode.TESTS_FAILED
         return status
 
     def _record_omitted(self, reports: Path) -> None:
@@ -451,6 +475,11 @@ class Session:
             self._indexes.append(assemble(directory.folder).index)
 
     def pytest_terminal_summary(self, terminalreporter: pytest.TerminalReporter) -> None:
+        if self._recorder and (skips := self._recorder.backend_skips):
+            title = f"planc: scenarios that their backend did not run: {skips.total()}"
+            terminalreporter.write_sep("=", title, yellow=True, bold=True)
+            for reason, count in skips.most_common(_SHOWN_SKIPS):
+                terminalreporter.write_line(f"[{count}] {reason}", yellow=True)
         if self._correction:
             terminalreporter.write_line(f"planc: {self._correction}", red=True)
         for remark in self._recorder.notices if self._recorder else ():

@@ -1,4 +1,4 @@
-"""The rule for repeating a scenario that lacked CPU time beside others.
+"""The signs that a scenario lacked CPU time beside others.
 
 A pass is repeated for the same lack as a failure, or a smaller one. Otherwise a bug that shows in
 only some runs would get a second chance to hide.
@@ -10,8 +10,8 @@ from planc_runtime.engine.overload.cpu_waits import SLOWED_SHARE, STARVED_SHARE
 from planc_runtime.engine.state.run_notes import SLOW_READING
 from planc_runtime.engine.verdicts.overload_correction import REACHED
 from planc_runtime.history.verdict import Concern, Result
+from planc_runtime.results.repetition_rule import Doubt, Finished, next_run
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
-from planc_runtime.results.verdict_rule import JUDGED
 from planc_vocabulary.result_kinds import ResultKind
 
 _OWN_EXITS = (ResultKind.UNEXPECTED_EXIT, ResultKind.CRASH_LOOP)
@@ -21,7 +21,7 @@ _CONTENTION = 0.25
 
 def lack_of_cpu(summary: ScenarioSummary, cpu_wait: float) -> str:
     """Return the lack of CPU time that may explain a result, or "" if the result stands."""
-    if _is_inexcusable(summary) or summary.verdict not in (*JUDGED, ScenarioVerdict.ERROR):
+    if not next_run(Finished(summary.verdict, {Doubt.STARVED}, _is_inexcusable(summary))):
         return ""
     if cpu_wait > (STARVED_SHARE if _bears_short_waits(summary) else SLOWED_SHARE):
         return f"it waited for a CPU in {cpu_wait:.0%} of its time beside other scenarios"

@@ -51,8 +51,6 @@ from planc.execution.runner.result import NO_TESTS, RunResult, record_errors
 from planc.execution.runner.selection import ScenarioFilter, Selection, at_least
 from planc.execution.runner.source_snapshot import SourceSnapshot
 from planc.execution.runner.stack_backend import (
-    DOCKER,
-    WITHOUT_CONTAINERS,
     default_backends,
     unavailable_stacks,
 )
@@ -63,6 +61,7 @@ from planc.project.requirements_catalogue import read_catalogue
 from planc_host.platform_support import with_backend
 from planc_host.report_dir_lock import ReportDir
 from planc_runtime.results.quality_gate_results import GateResults, GateVerdict
+from planc_runtime.session_request import stack_backend_for
 
 if TYPE_CHECKING:
     import argparse
@@ -224,9 +223,7 @@ class _Run:
             reports=self.directory.folder,
             lock_fd=self.directory.lock,
             backend=options.on,
-            stack_backend=None
-            if options.backend_chosen or options.on not in WITHOUT_CONTAINERS
-            else DOCKER,
+            stack_backend=None if options.backend_chosen else stack_backend_for(options.on),
             seed=options.seed,
             simulator=options.simulator,
             plant=options.plant,
@@ -327,7 +324,7 @@ class _Run:
         skipped = unavailable_stacks(self.compiled, result.outcomes)
         if not skipped:
             return status
-        is_excluded = self.options.backend_chosen and self.options.on in WITHOUT_CONTAINERS
+        is_excluded = self.options.backend_chosen and stack_backend_for(self.options.on)
         fix = f"use {with_backend('docker')}" if is_excluded else "the reasons are above"
         sys.stdout.flush()
         print(f"warning: Compose scenarios were skipped ({skipped}); {fix}", file=sys.stderr)

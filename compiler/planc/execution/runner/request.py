@@ -49,8 +49,7 @@ class RunRequest(SessionRequest):
         if self.purpose.settings is Settings.NONE:
             # The variable may name options of the disabled plug-ins.
             overrides |= {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTEST_ADDOPTS": ""}
-        if budget := load_config(self.root).budget:
-            overrides[run_budget.VARIABLE] = run_budget.encode(budget)
+        overrides |= run_budget.variables(load_config(self.root).budget)
         if self.python_path:
             inherited = os.environ.get("PYTHONPATH", "")
             overrides["PYTHONPATH"] = os.pathsep.join(filter(None, (*self.python_path, inherited)))

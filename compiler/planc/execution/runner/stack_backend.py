@@ -5,18 +5,19 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
+from planc_runtime.session_request import stack_backend_for
+
 if TYPE_CHECKING:
     from planc.project.project import Compiled
     from planc_runtime.results.progress_messages import ScenarioResult
 
 DOCKER = "docker"
-WITHOUT_CONTAINERS = ("sim", "local")
 
 
 def default_backends(compiled: Compiled, default: str) -> list[str]:
     """Return the backends that some plans need if the user has chosen none, the default first."""
     has_stack = [each.has_stack for plan in compiled.plans for each in plan.scenarios]
-    if default not in WITHOUT_CONTAINERS or not any(has_stack):
+    if not stack_backend_for(default) or not any(has_stack):
         return [default]
     return [DOCKER] if all(has_stack) else [default, DOCKER]
 

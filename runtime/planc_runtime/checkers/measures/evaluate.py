@@ -19,7 +19,7 @@ from planc_runtime.checkers.measures.time_slice_metrics import measure_part
 from planc_runtime.history import History, Operation, Timeline, Window
 from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.operation_kinds import FLOW, REQUEST, kind_of
-from planc_runtime.history.windows import NO_RESPONSE
+from planc_runtime.history.windows import NO_RESPONSE, WindowKind
 from planc_vocabulary.measures import MEASURES_BY_LABEL, METRIC
 
 MEASURES = tuple(label for label in MEASURES_BY_LABEL if label != METRIC)
@@ -65,6 +65,10 @@ def measure(
         history if shared is None else shared,
     )
     found = _evaluate(name, inputs)
+    is_plain_run = window.kind is WindowKind.ALL and not timeline.faults
+    is_zero_rate = implementation.by_completion and found.value == 0
+    if is_plain_run and is_zero_rate and any(o.succeeded for o in operations):
+        return no_measurement(row.unit, "every operation outlasted the load; lengthen the `run`")
     if implementation.counts_refusals:
         found = _with_doubtful_refusals(name, inputs, found)
     if implementation.worst is not None and timeline.lacks_responses(operations, window):

@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 
 from planc_runtime.engine.calls.default_cluster import DefaultCluster
 from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES
-from planc_runtime.engine.clients.factory import ClientFactory, served_by
+from planc_runtime.engine.clients.factory import ClientFactory, may_choose_node, served_by
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.eval_context import EvalContext
@@ -31,8 +31,7 @@ class ReplicaFinder:
         if step.kind != "call":
             return {}
         client = step.arguments[0]
-        # A session that no login can renew may exist on only one node.
-        if client.route == "leader" or (client.cookies and client.token is None):
+        if not may_choose_node(client):
             return {}
         if len(nodes := served_by(client, self._cluster(step))) < 2:
             return {}

@@ -406,6 +406,11 @@ def served_by(client: Client, nodes: Sequence[ClusterNode]) -> list[ClusterNode]
     return [node for node in with_port if program_of(node.service) == kind]
 
 
+def may_choose_node(client: Client) -> bool:
+    """Return whether any node may serve a client. A session without a login may exist on one."""
+    return client.route != "leader" and not (client.cookies and client.token is None)
+
+
 def program_of(service: Service) -> object:
     """Return the identity of a service's program: its command up to the first option."""
     if service.python is not None and service.python not in STAND_INS:

@@ -1,19 +1,24 @@
-"""Retry loop that repeats a failing check of the final reads until replicas have had time to
-converge.
+"""The repetition of final reads that fail a check, until replicas have had time to converge.
+
+One good read after a bad one may only have met a healthy replica. The replicas have therefore
+caught up only when a series of reads, at one node after another, has no bad one.
 """
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Callable, Hashable
+from collections.abc import AsyncIterator, Awaitable, Callable, Hashable
 from dataclasses import dataclass, replace
+from typing import NamedTuple
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.engine.evidence.final_reads import FinalReads
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.state.wait_extender import WaitExtender
 from planc_runtime.history.verdict import Result, Verdict
+from planc_vocabulary.simulator_versions import CONFIRMS
 
 CONVERGENCE = 10.0
 """Seconds that replicas get to agree, and a queue to deliver."""
@@ -23,6 +28,9 @@ loading its data.
 """
 _FIRST_PAUSE = 0.05
 _LONGEST_PAUSE = 2.0
+_GOOD_READS = 32
+"""The length of that series. It misses one bad replica of three in 2 of a million attempts."""
+_READ_GAP = 0.03
 
 
 async def retries(
@@ -51,6 +59,29 @@ async def retries(
             yield
 
 
+class CatchUp(NamedTuple):
+    """The course of the repetitions after a bad final read."""
+
+    seconds: float
+    relapses: int
+    """How often a bad read followed a good one."""
+    is_replicated: bool
+
+    def added_to(self, verdict: Verdict) -> Verdict:
+        if verdict.result is not Result.FAILED:
+            lag = f"the first final reads were behind, and caught up after {self.seconds:.1f} s"
+            return replace(verdict, measured=f"{verdict.measured}; {lag}")
+        evidence = list(verdict.evidence)
+        if self.relapses:
+            evidence.append("some repeated reads were good, but a bad one followed each time")
+        if self.is_replicated:
+            evidence.append(
+                f"the final reads were repeated for {self.seconds:.1f} s; "
+                "if the nodes need longer to converge, `wait` before the expectation"
+            )
+        return replace(verdict, evidence=evidence)
+
+
 @dataclass(frozen=True, slots=True)
 class Convergence:
     """Checker wrapper that repeats failing final reads."""
@@ -62,24 +93,54 @@ class Convergence:
 
     async def converged(self, check: Callable[[], Verdict]) -> Verdict:
         """Return the verdict of a check, and repeat the final reads for as long as they fail it."""
-        verdict, began = check(), self.topology.world.now()
+        verdict = check()
         keys = earlier = self._suspect_keys(verdict)
         if not keys:
             return verdict
-        async for _ in retries(self.topology, self.extender):
-            # A checker may report only the first of many keys that are behind.
-            await self.final_reads.read_again(keys if keys & earlier else None)
+        from planc_runtime.engine.evidence.confirming_reads import ConfirmingReads
+
+        confirming = ConfirmingReads(self.final_reads)
+
+        def holds() -> bool:
+            nonlocal verdict, keys, earlier
+            confirming.suspects |= keys
             verdict = check()
             keys, earlier = self._suspect_keys(verdict), keys
-            if not keys:
-                return verdict
-        if len(self.topology.nodes()) == 1:
-            return verdict
-        waited = (
-            f"the final reads were repeated for {self.topology.world.now() - began:.1f} s; "
-            "if the nodes need longer to converge, `wait` before the expectation"
-        )
-        return replace(verdict, evidence=[*verdict.evidence, waited])
+            return not keys
+
+        async def repeat() -> bool:
+            # A checker may report only the first of many keys that are behind.
+            await self.final_reads.read_again(keys if keys & earlier else None)
+            return holds()
+
+        async def confirm(turn: int) -> bool:
+            has_new_answer = await confirming.read(turn)
+            return not has_new_answer or holds()
+
+        return (await self.catch_up(repeat, confirm)).added_to(verdict)
+
+    async def catch_up(
+        self, repeat: Callable[[], Awaitable[bool]], confirm: Callable[[int], Awaitable[bool]]
+    ) -> CatchUp:
+        """Repeat bad reads until a series is good. Both functions read, and say if it is good."""
+        now, nodes = self.topology.world.now, len(self.topology.nodes())
+        began, relapses = now(), 0
+        turns = max(_GOOD_READS, nodes) if is_at_least(CONFIRMS, self.final_reads.config) else 0
+        async for _ in retries(self.topology, self.extender):
+            if not await repeat():
+                continue
+            good_after = now() - began
+            for turn in range(turns):
+                await asyncio.sleep(_READ_GAP)
+                if not await confirm(turn):
+                    relapses += 1
+                    break
+            else:
+                self.extender.summary.remarks.append(
+                    f"acknowledged data was missing from the final reads for {good_after:.1f} s"
+                )
+                return CatchUp(good_after, relapses, is_replicated=nodes > 1)
+        return CatchUp(now() - began, relapses, is_replicated=nodes > 1)
 
     def _suspect_keys(self, verdict: Verdict) -> set[Hashable]:
         """Return the keys of a failure that depends on final reads."""

@@ -18,7 +18,7 @@ from planc_runtime.checkers.realtime_order import changed_nothing
 from planc_runtime.clients.connect import connect
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.engine.clients.call_recording import complete_operation
-from planc_runtime.engine.clients.factory import ClientFactory
+from planc_runtime.engine.clients.factory import ClientFactory, may_choose_node
 from planc_runtime.engine.clients.not_found_tracker import AbsentKeys, is_not_found
 from planc_runtime.engine.loads.key_reservation_policy import (
     ReservedKeys,
@@ -132,12 +132,7 @@ class FinalReads:
         answered = [
             o for o in self.oplog.history if o.f == "final_read" and o.outcome is Outcome.OK
         ]
-        load_readers = [
-            (self._reader(each), self._written(each)) for each in self._executed_workloads()
-        ]
-        for reader, arguments in (*load_readers, *self._call_readers()):
-            if reader is None:
-                continue
+        for reader, arguments in self.readers():
             written = {canonical(args[0] if args else None): args for args in arguments}
             own = [o for o in answered if o.cluster == reader.cluster_tag.name]
             asked = {(canonical(o.key), o.node) for o in own}
@@ -148,6 +143,13 @@ class FinalReads:
                     if (key, node) in asked and (keys is None or key is None or key in keys)
                 ]
                 await reader.read(wanted, node, retry_for=0.0)
+
+    def readers(self) -> Iterator[tuple[_Reader, list[_Arguments]]]:
+        """Yield each reader of the main history, with the arguments for the written keys."""
+        for workload in self._executed_workloads():
+            if (reader := self._reader(workload)) is not None:
+                yield reader, self._written(workload)
+        yield from self._call_readers()
 
     def _reader(self, workload: Workload) -> _Reader | None:
         client = self.reserved_keys.reader_of(workload)
@@ -218,8 +220,11 @@ class FinalReads:
         writes = (o for o in self.oplog.history if o.workload == workload.name and o.f not in reads)
         return list(dict.fromkeys((operation.key,) for operation in writes if operation.args))
 
-    async def read_called(self) -> list[History]:
-        """Read back the keys that only calls wrote; return their history, one for each cluster."""
+    async def read_called(self, turn: int | None = None) -> list[History]:
+        """Read back the keys that only calls wrote; return their history, one for each cluster.
+
+        A `turn` of a confirmation selects the node, and makes only one attempt.
+        """
         found = []
         for cluster, call_history in list(self.oplog.call_histories.items()):
             loads = [each for each in self._executed_workloads() if each.on.name == cluster]
@@ -266,6 +271,11 @@ class FinalReads:
                     stream = ("final reads of calls", write.index)
                     reader = self._reader_on(cluster, readers[key], history, stream)
                     reader = reader.beginning_at(write.node)
+                    if turn is not None:
+                        nodes = reader.replicas
+                        node = nodes[turn % len(nodes)] if nodes else None
+                        await reader.read([(write.key,)], node, retry_for=0.0)
+                        continue
                     await reader.read([(write.key,)], retry_for=deadline - self.phases.now())
                     # A 404 shows a loss only if the read can find keys, which the probe tests.
                     unproven = (
@@ -305,6 +315,16 @@ class _Reader:
     history: History
     stream: tuple[Any, ...]
     """The name of its random stream."""
+
+    @property
+    def replicas(self) -> list[str]:
+        """The nodes at which the client may read, or none if it has to find a certain one."""
+        if not may_choose_node(self.client):
+            return []
+        nodes = self.client_factory.topology.nodes_of(self.cluster_tag.name or "")
+        running = {node.name for node in nodes if node.running}
+        usable = (each for each in self.endpoints if not (each.is_replica and each.is_replica()))
+        return [each.node for each in usable if each.node in running]
 
     def beginning_at(self, node: str | None) -> _Reader:
         """Return a reader that tries a given node first."""

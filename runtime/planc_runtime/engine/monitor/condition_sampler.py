@@ -57,6 +57,8 @@ class Sample:
     quotes: Sequence[Quote] = ()
     calls: Sequence[CallOutcome] = ()
     """The outcomes of the calls that the condition has made."""
+    follows_false: bool = False
+    """True if the wait that has ended with this sample has seen the condition false."""
 
     @property
     def examples(self) -> list[Exchange]:

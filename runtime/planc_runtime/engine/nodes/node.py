@@ -5,10 +5,10 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import math
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple, cast
 
 from planc_runtime.clients.http_parser import HttpResponse as HttpResponse
 from planc_runtime.clients.tls.config import TlsConfig
@@ -79,6 +79,22 @@ class NodeListener:
     """See `Observations.changed`."""
     reports_role: Callable[[ClusterNode, str | None], None] = lambda node, role: None
     """See `GroupNames.follow_role`."""
+
+
+class NodeMoment(NamedTuple):
+    """What a condition can read of a node without a request, at one time."""
+
+    process: Node
+    status: Any
+    role: str | None
+
+
+class _FrozenProcess:
+    def __init__(self, process: Node) -> None:
+        self._process, self.state, self.exit_status = process, process.state, process.exit_status
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(self._process, name)
 
 
 class ClusterNode:
@@ -322,6 +338,19 @@ class ClusterNode:
         self._listener.reports_role(self, role)
         self._status, self._role, self.last_role = status, role, role
         return changed
+
+    def moment(self) -> NodeMoment:
+        return NodeMoment(cast(Node, _FrozenProcess(self.node)), self._status, self._role)
+
+    @contextlib.contextmanager
+    def as_of(self, moment: NodeMoment) -> Iterator[None]:
+        """Show an earlier state, also through a `let` that holds this node. Never await inside."""
+        present = NodeMoment(self.node, self._status, self._role)
+        self.node, self._status, self._role = moment
+        try:
+            yield
+        finally:
+            self.node, self._status, self._role = present
 
     def record_changes(self, now: float) -> None:
         """Record which fields differ from the last reported status, also across restarts."""

@@ -92,6 +92,7 @@ class RoundChecks(QuickChecks):
         """Watch each open check for the rest of its time. The latest of a kind stands for all."""
         if self._recorder.has_ended_early:
             return
+        await super().end_body()
         latest = {_identity(each.expectation): each for each in self._open}
         results = self._recorder.summary.expectations
         earlier = len(results)

@@ -17,6 +17,8 @@ from random import Random
 from typing import Any
 from urllib.parse import unquote
 
+import h11
+
 from planc_runtime.engine.nodes.picklable_snapshots import MockSnapshot
 from planc_runtime.engine.nodes.template_rendering import (
     number,
@@ -26,6 +28,7 @@ from planc_runtime.engine.nodes.template_rendering import (
 )
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.startup.mock_connection import InvalidResponse, MockConnection, Response
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.errors import CannotRun
@@ -37,7 +40,6 @@ from planc_runtime.plan.scope import Missing, Scope
 
 PORT = 8080
 """The default port on a simulated host. Real backends choose a free port."""
-_MAX_HEADER_BYTES = 64 * 1024
 
 
 class MockServer:
@@ -121,54 +123,39 @@ class MockServer:
             ).placement
             self.address, self.port = placement.address, placement.ports["http"]
         try:
-            self._server = await asyncio.start_server(
-                self._serve, self.address, self.port, limit=_MAX_HEADER_BYTES
-            )
+            self._server = await asyncio.start_server(self._serve, self.address, self.port)
         except OSError as error:
             where = f"{self.address}:{self.port}"
             raise CannotRun(f"mock {self._mock.name!r} cannot listen on {where}: {error}") from None
 
     async def _serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        with contextlib.suppress(OSError, EOFError, ValueError):
-            while await self._exchange(reader, writer):
-                pass
+        connection = MockConnection(reader, writer)
+        try:
+            with contextlib.suppress(OSError, EOFError, ValueError):
+                while await self._exchange(connection, writer):
+                    pass
+        except h11.RemoteProtocolError as error:
+            self._recorder.note(f"the mock {self.name} got an invalid request: {error}")
         with contextlib.suppress(OSError, RuntimeError):
             writer.close()
 
-    async def _exchange(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> bool:
-        try:
-            request, keep_alive = await read_request(reader)
-        except asyncio.IncompleteReadError:
-            return False
+    async def _exchange(self, connection: MockConnection, writer: asyncio.StreamWriter) -> bool:
+        request = await connection.read_request()
         request["at"] = self._context.now()
         self.requests.append(request)
         try:
-            answer = await self._answer(request)
-        except Missing as missing:
+            if (response := await self._answer(request)) is None:
+                writer.transport.abort()
+                return False
+            return await connection.send(response)
+        except (Missing, InvalidResponse) as error:
             request_line = f"{request['method']} {request['path']}"
-            message = f"the mock {self.name} cannot answer {request_line}: {missing.message}"
+            message = f"the mock {self.name} cannot answer {request_line}: {error}"
             self._recorder.note(message)
-            answer = _error_response(500, message)
-        if answer is None:
-            writer.transport.abort()
-            return False
-        status, headers, body, content_length = answer
-        lines = [f"HTTP/1.1 {status} {'OK' if status < 400 else 'Error'}"]
-        lines += [f"{name}: {value}" for name, value in headers.items()]
-        lines += [
-            f"content-length: {content_length}",
-            f"connection: {'keep-alive' if keep_alive else 'close'}",
-        ]
-        writer.write("\r\n".join([*lines, "", ""]).encode("latin-1", "replace") + body)
-        await writer.drain()
-        return keep_alive and len(body) == content_length
+            return await connection.send(_error_response(500, message))
 
-    async def _answer(
-        self, request: Mapping[str, Any]
-    ) -> tuple[int, dict[str, str], bytes, int] | None:
-        """Return the status, headers, body and declared length of a response, or None to send
-        none.
-        """
+    async def _answer(self, request: Mapping[str, Any]) -> Response | None:
+        """Return the response, or None to send none."""
         scope = self._context.scope()
         for route in self._mock.routes:
             names = matched(route, request)
@@ -182,7 +169,7 @@ class MockServer:
                 status, headers, body = rendered(reply, inner)
                 # A truncated body lacks at least one byte.
                 end = None if reply.cut is None else min(int(len(body) * reply.cut), len(body) - 1)
-                return status, headers, body[:end], len(body)
+                return Response(status, headers, body, end)
         message = f"the mock {self._mock.name} has no {request['method']} {request['path']}"
         return _error_response(404, message)
 
@@ -200,9 +187,8 @@ class MockServer:
         return unweighted[min(turn, len(unweighted) - 1)]
 
 
-def _error_response(status: int, message: str) -> tuple[int, dict[str, str], bytes, int]:
-    body = message.encode()
-    return status, {"content-type": "text/plain"}, body, len(body)
+def _error_response(status: int, message: str) -> Response:
+    return Response(status, {"content-type": "text/plain"}, message.encode())
 
 
 def matched(route: MockRoute, request: Mapping[str, Any]) -> dict[str, str] | None:
@@ -231,41 +217,6 @@ def rendered(reply: MockReply, scope: Scope) -> tuple[int, dict[str, str], bytes
         headers,
         b"" if reply.text is None else render_template(reply.text, scope).encode(),
     )
-
-
-async def read_request(reader: asyncio.StreamReader) -> tuple[dict[str, Any], bool]:
-    """Read one request. Return its fields and whether the connection stays open."""
-    head = (await reader.readuntil(b"\r\n\r\n")).decode("latin-1").split("\r\n")
-    method, target, version = head[0].split(" ")
-    pairs = (line.partition(":") for line in head[1:] if line)
-    headers = {name.strip().lower(): value.strip() for name, _, value in pairs}
-    body = await _read_body(reader, headers)
-    path, _, query = target.partition("?")
-    text = body.decode("utf-8", "replace")
-    try:
-        parsed = json.loads(text)
-    except ValueError:
-        parsed = None
-    request = {
-        "method": method.upper(),
-        "path": path,
-        "query": query,
-        "headers": headers,
-        "text": text,
-        "json": parsed,
-    }
-    return request, version == "HTTP/1.1" and headers.get("connection", "").lower() != "close"
-
-
-async def _read_body(reader: asyncio.StreamReader, headers: Mapping[str, str]) -> bytes:
-    if "chunked" not in headers.get("transfer-encoding", "").lower():
-        return await reader.readexactly(int(headers.get("content-length", 0)))
-    chunks = []
-    while size := int((await reader.readline()).partition(b";")[0], 16):
-        chunks.append((await reader.readexactly(size + 2))[:size])
-    while (await reader.readline()).strip():
-        pass  # Skip the trailers.
-    return b"".join(chunks)
 
 
 @dataclass(eq=False, repr=False)

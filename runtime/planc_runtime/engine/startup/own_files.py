@@ -3,23 +3,17 @@
 from __future__ import annotations
 
 import os
-from contextlib import suppress
 from pathlib import Path
 
-import yaml
-
-_CONFIGS = ("planc.yaml", "planc.yml")
+from planc_runtime.project_settings import FILES, read_settings
 
 
 class OwnFiles:
     def __init__(self, root: Path) -> None:
-        settings = {}
-        for name in reversed(_CONFIGS):
-            with suppress(OSError, ValueError, TypeError, yaml.YAMLError):
-                settings = dict(yaml.safe_load((root / name).read_text("utf-8-sig")))
+        settings = read_settings(root)
         plans = Path(os.path.normpath(root / str(settings.get("plans", "plans"))))
         # `planc init` writes the .gitignore, or asks for lines in it.
-        self._files = {root / name for name in (*_CONFIGS, ".gitignore")}
+        self._files = {root / name for name in (*FILES, ".gitignore")}
         self._plans = f"{plans}{os.sep}"
         # A folder that is not configured, or that contains the plans, may hold the application.
         named = (settings[each] for each in ("generated", "reports") if each in settings)

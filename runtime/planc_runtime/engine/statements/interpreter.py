@@ -118,6 +118,7 @@ class Interpreter:
 
     async def end_body(self) -> None:
         """Complete what the last statement has left open."""
+        await self._steps.late_effects.finish()
 
     async def explain_failed_step(self) -> None:
         """Look for the violation behind a step that has ended the body."""
@@ -135,6 +136,7 @@ class Interpreter:
         self._monitors.clear()
 
     async def close(self) -> None:
+        self._steps.late_effects.close()
         for _, task in self._monitors:
             task.cancel()
         await self._executor.close()
@@ -212,7 +214,7 @@ class Interpreter:
     async def python(self, ref: str, *args: Any) -> Expr:
         location = caller_location()
         self._recorder.emit_step(location, f"python {ref}")
-        return NamedValue(await self._executor.python(ref, args), None, location)
+        return NamedValue(await self._steps.python(ref, args), None, location)
 
     async def cluster(self, name: str, *members: Nodes, **settings: Any) -> Cluster:
         declared = declaration_builders.cluster(name, *members, **settings)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import itertools
 import math
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Awaitable, Callable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -22,6 +22,7 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_notes import RecoveryBound
 from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.statements.late_effects import LateEffects
 from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator
@@ -73,7 +74,9 @@ class StepRunner:
         evaluator: ExpectationEvaluator,
         missed_deadlines: MissedDeadlines,
         new_leak_checks: Callable[[], LeakChecks],
+        late_effects: LateEffects,
     ) -> None:
+        self.late_effects = late_effects
         self._new_leak_checks = new_leak_checks
         self._leak_checks: LeakChecks | None = None
         self._context = context
@@ -100,7 +103,7 @@ class StepRunner:
                 await self.request(step, must=True)
             case "python":
                 reference, *args = step.arguments
-                await self._executor.python(reference, args)
+                await self.python(reference, args)
             case "wait":
                 await self.wait(step.arguments[0])
             case "wait_until":
@@ -108,7 +111,9 @@ class StepRunner:
             case "mark":
                 self.mark(step.arguments[0])
             case "eventually":
-                await self.eventually(step.location, step.arguments[0], options["within"])
+                await self.eventually(
+                    step.location, step.arguments[0], options["within"], in_block=True
+                )
             case "stays":
                 await self.stays(step.location, step.arguments[0], options["seconds"])
             case "expect":
@@ -125,6 +130,7 @@ class StepRunner:
 
     def finish(self, *, completed: bool) -> None:
         """Record the verdicts that had to wait for the end of the body."""
+        self.late_effects.close()
         if self._leak_checks and completed:
             self._leak_checks.finish()
         elif self._leak_checks:
@@ -140,8 +146,13 @@ class StepRunner:
         self._phases.marks[mark_name] = self._context.now()
         self._recorder.emit("mark", name=mark_name)
 
+    async def python(self, reference: str, args: Sequence[Any]) -> Any:
+        self.late_effects.note_step(None)
+        return await self._executor.python(reference, args)
+
     async def request(self, step: Step, *, must: bool) -> Expr:
         """Execute a `call`, `http` or `exec` step on every node that it names."""
+        self.late_effects.note_step(step)
         with self._controls.calls_of(step.location, examined=not must):
             answers = await self._fanout.on_each_node(step, partial(self._request_one, must=must))
         if len(answers) == 1:
@@ -182,23 +193,35 @@ class StepRunner:
 
     async def wait_until(self, condition: Any, within: Any) -> None:
         seconds = check_limit(limits.TIME_BOUND, number(within, self._context.scope()))
+        self.late_effects.note_calls_in(condition)
         async with self._symptoms.limiting(None, condition, seconds):
             await self._conditions.wait_until(condition, seconds)
         self._symptoms.forget(condition)
 
     async def eventually(
-        self, location: SourceLocation | None, condition: Any, within: Any
+        self,
+        location: SourceLocation | None,
+        condition: Any,
+        within: Any,
+        *,
+        in_block: bool = False,
     ) -> None:
         seconds = check_limit(limits.TIME_BOUND, number(within, self._context.scope()))
         statement_text = f"eventually within {seconds:g}s {describe(condition)}"
-        with self._controls.check(location, condition):
-            async with self._symptoms.limiting(location, condition, seconds):
-                check = self._conditions.eventually(condition, seconds)
-                verdict = await self._checked(location, check)
+
+        def record(verdict: Verdict) -> None:
             # A check that follows many incidents has one line for all of them.
             if verdict.result is Result.FAILED and (incident := self._faults.last_incident()):
                 verdict = replace(verdict, measured=f"after {incident}: {verdict.measured}")
             self._recorder.record_expectation(location, statement_text, verdict, Concern.LIVENESS)
+
+        with self._controls.check(location, condition):
+            async with self._symptoms.limiting(location, condition, seconds):
+                check = self.late_effects.eventually(
+                    location, condition, seconds, record, may_wait=not in_block
+                )
+                verdict = await self._checked(location, check)
+            record(verdict)
         self._symptoms.note(condition, seconds, self._recorder.summary.expectations[-1])
         if verdict.result is Result.FAILED:
             self._missed_deadlines.add(self._recorder.summary.expectations[-1], condition, seconds)
@@ -222,6 +245,7 @@ class StepRunner:
         *,
         in_block: bool = False,
     ) -> None:
+        self.late_effects.note_calls_in(expectation)
         if isinstance(expectation, LevelsOff):
             self._leak_checks = self._leak_checks or self._new_leak_checks()
             # Waiting would shift the timeline of a block.

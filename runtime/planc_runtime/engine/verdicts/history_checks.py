@@ -11,7 +11,7 @@ from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.durability_coverage_check import Evidence, Fault
 from planc_runtime.checkers.sessions.across_restarts import OF_SESSIONS, in_sessions
 from planc_runtime.checkers.verdicts import vacuous
-from planc_runtime.engine.evidence.convergence_retries import Convergence, retries
+from planc_runtime.engine.evidence.convergence_retries import CatchUp, Convergence
 from planc_runtime.engine.evidence.final_reads import FinalReads
 from planc_runtime.engine.evidence.queue_drain import QueueDrain
 from planc_runtime.engine.nodes.cluster_links import lone_nodes
@@ -250,12 +250,9 @@ class HistoryChecks:
             return Verdict(Result.INCONCLUSIVE, unavailable, wanted.describe())
         verdicts = [self._check_call_durability(each) for each in call_histories]
         if any(verdict.result is Result.FAILED for verdict in verdicts):
-            async for _ in retries(self.topology, self.convergence.extender):
-                call_histories = await self.final_reads.read_called()
-                verdicts = [self._check_call_durability(each) for each in call_histories]
-                if all(verdict.result is not Result.FAILED for verdict in verdicts):
-                    break
+            call_histories, catch_up = await self._caught_up_calls()
             verdicts = [self._check_call_durability(e, is_last=True) for e in call_histories]
+            verdicts = [catch_up.added_to(worst(*verdicts))]
         keys = {canonical(operation.key) for each in call_histories for operation in each}
 
         def of_loads() -> History:
@@ -274,6 +271,20 @@ class HistoryChecks:
         histories = [of_loads(), *call_histories]
         verdict = durable_across(worst(*verdicts), histories, self._faults())
         return self._durable_in_each_cluster(verdict, histories)
+
+    async def _caught_up_calls(self) -> tuple[list[History], CatchUp]:
+        """Repeat the final reads of what calls wrote, and return the histories that count."""
+        counted: list[History] = []
+
+        async def is_good(turn: int | None = None) -> bool:
+            histories = await self.final_reads.read_called(turn)
+            results = {self._check_call_durability(each).result for each in histories}
+            # A node that does not answer a confirmation takes nothing away.
+            if turn is None or Result.FAILED in results:
+                counted[:] = histories
+            return Result.FAILED not in results
+
+        return counted, await self.convergence.catch_up(is_good, is_good)
 
     def _durable_in_each_cluster(self, verdict: Verdict, histories: list[History]) -> Verdict:
         """Require evidence from each cluster's own data if clients write to several."""

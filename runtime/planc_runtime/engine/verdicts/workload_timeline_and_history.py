@@ -10,7 +10,7 @@ from typing import Any
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history.history import History
-from planc_runtime.history.operation_kinds import SUBSCRIBERS
+from planc_runtime.history.operation_kinds import REQUEST, SUBSCRIBERS, kind_of
 from planc_runtime.history.windows import Intervals, Load, Timeline
 from planc_runtime.plan.scope import Missing
 
@@ -44,9 +44,11 @@ def timeline_of(workload: str | None, phases: RunPhases, *, until_heal: bool = F
 def _spans(name: str, phases: RunPhases, until_heal: bool) -> Iterator[tuple[float, float]]:
     """Yield the spans in which a workload ran, including a run in progress.
 
-    A span begins when the first operation is due, which excludes the setup of the clients.
+    A span begins when the first operation is due, which excludes the setup of the clients. The
+    requests with which the last flows finish do not lengthen it.
     """
-    due = sorted(o.intended for o in phases.measured_history if o.workload == name)
+    own = (o for o in phases.measured_history if o.workload == name)
+    due = sorted(o.intended for o in own if kind_of(o) != REQUEST)
     last = 0.0
     for block in phases.measured_blocks:
         for load in block.loads:

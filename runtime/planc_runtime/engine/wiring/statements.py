@@ -15,9 +15,11 @@ from planc_runtime.engine.recovery.healing import Healings
 from planc_runtime.engine.recovery.retries import Retries
 from planc_runtime.engine.startup.cluster_launcher import ClusterLauncher
 from planc_runtime.engine.startup.start_waiter import StartWaiter
+from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.statements.abort_monitor import AbortMonitor
 from planc_runtime.engine.statements.backlog_drain import BacklogDrain
 from planc_runtime.engine.statements.known_symptoms import KnownSymptoms
+from planc_runtime.engine.statements.late_effects import LateEffects
 from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
 from planc_runtime.engine.statements.run_block import BlockRunner
 from planc_runtime.engine.statements.search_loop_factory import Searches
@@ -32,6 +34,7 @@ from planc_runtime.engine.wiring.startup import build_launcher, build_startup
 from planc_runtime.engine.wiring.state import RunState
 from planc_runtime.faults.injector import FaultInjector
 from planc_runtime.interfaces.targets import InjectsThroughHooks
+from planc_vocabulary.simulator_versions import CONFIRMS
 
 if TYPE_CHECKING:
     from planc_runtime.engine.suites.runner import SuiteRunner
@@ -58,6 +61,9 @@ def build_statements(
     oplog, phases, faults, conditions = run.oplog, run.phases, run.faults, checks.conditions
     symptoms = KnownSymptoms(config, recorder, lambda: count_turned_away(oplog, phases, faults))
     missed_deadlines = MissedDeadlines(config, conditions, faults, symptoms)
+    late_effects = LateEffects(conditions, faults, phases, run.time_limit)
+    if is_at_least(CONFIRMS, config):
+        faults.before_disturbance = late_effects.note_fault
     steps = StepRunner(
         context,
         recorder,
@@ -71,6 +77,7 @@ def build_statements(
         checks.evaluator,
         missed_deadlines,
         checks.leaks,
+        late_effects,
     )
     startup = build_startup(run, monitoring, requests)
     injectors = _injectors(run, requests, evidence, checks, steps, startup.upgrader)

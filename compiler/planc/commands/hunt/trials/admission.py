@@ -22,7 +22,10 @@ from planc_host.host_admission import (
 )
 from planc_host.host_load import Reading
 from planc_host.system_calls.resources import usable_cpus
+from planc_runtime.results.repetition_rule import Doubt, Finished, next_run
+from planc_runtime.results.summary import ScenarioVerdict
 
+_VERDICTS = {verdict.value: verdict for verdict in ScenarioVerdict}
 _SEPARATE_CLUSTERS = ("local", "docker")
 """The backends that start a separate cluster on this host for each run."""
 
@@ -54,17 +57,22 @@ class Admission(HostAdmission):
                 return TrialResult(NOT_STARTED)
             result = start()
             slot.is_overloaded = result.is_overloaded
+        doubts = set()
         if scenario is not None:
             # Until a run has ended, the others that execute may have started their clusters.
             if result.failed_to_start and self._can_start.get(scenario, slot.peak > 1):
-                on_failed_start(result)
-                return self._start_again(start, cancelled, scenario, result)
-            self._record_start(scenario, result)
-        is_crowded = may_repeat and slot.peak > 1 and result.is_overloaded
-        # No lack of CPU time excuses a violation of safety.
-        is_certain = any(each.concern == SAFETY for each in result.violations)
-        if not is_crowded or is_certain or result.verdict in ("passed", "interrupted", "skipped"):
+                doubts.add(Doubt.FAILED_START)
+            else:
+                self._record_start(scenario, result)
+        if may_repeat and slot.peak > 1 and result.is_overloaded:
+            doubts.add(Doubt.STARVED)
+        is_unsafe = any(each.concern == SAFETY for each in result.violations)
+        verdict = _VERDICTS.get(result.verdict, ScenarioVerdict.ERROR)
+        if not next_run(Finished(verdict, doubts, is_certain=is_unsafe, is_trial=True)):
             return result
+        if scenario is not None and Doubt.FAILED_START in doubts:
+            on_failed_start(result)
+            return self._start_again(start, cancelled, scenario, result)
         repeated = self.run(start, cancelled, alone=True, may_repeat=False)
         is_finished = repeated.verdict not in ("interrupted", NOT_STARTED)
         if repeated.violations or (is_finished and not result.violations):

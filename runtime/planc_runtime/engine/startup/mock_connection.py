@@ -1,0 +1,113 @@
+"""The HTTP/1.1 connection of a mock, whose messages h11 reads and writes."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import string
+from typing import Any, NamedTuple
+from urllib.parse import quote
+
+import h11
+
+_MAX_HEAD_BYTES = 64 * 1024
+_WITHOUT_BODY = (204, 304)
+
+
+class Response(NamedTuple):
+    status: int
+    headers: dict[str, str]
+    body: bytes
+    cut_at: int | None = None
+    """The number of bytes of the body after which the connection ends."""
+
+
+class InvalidResponse(Exception):
+    """The plan declares a status or a header that HTTP does not allow."""
+
+
+class MockConnection:
+    """Its methods raise OSError, EOFError or h11.RemoteProtocolError if the client misbehaves."""
+
+    def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        self._reader, self._writer = reader, writer
+        self._http = h11.Connection(h11.SERVER)
+        self._method = ""
+
+    async def read_request(self) -> dict[str, Any]:
+        """Return the fields that a plan can read of the next request."""
+        data = self._http.trailing_data[0]
+        while b"\r\n\r\n" not in data and len(data) <= _MAX_HEAD_BYTES:
+            data += await self._receive()
+        self._http = http = h11.Connection(h11.SERVER, _MAX_HEAD_BYTES)
+        http.receive_data(_repaired(data))
+        head = await self._next_event()
+        if http.they_are_waiting_for_100_continue:
+            self._writer.write(http.send(h11.InformationalResponse(status_code=100, headers=[])))
+        body = bytearray()
+        while isinstance(event := await self._next_event(), h11.Data):
+            body += event.data
+        self._method = head.method.decode()
+        return _fields(head, body.decode("utf-8", "replace"))
+
+    async def send(self, response: Response) -> bool:
+        """Return whether the connection stays open. Raises InvalidResponse before it writes."""
+        http, status, headers = self._http, response.status, dict(response.headers)
+        body = b"" if status in _WITHOUT_BODY else response.body
+        if self._method == "HEAD":
+            headers.setdefault("content-length", str(len(body)))
+            body = b""
+        else:
+            headers["content-length"] = str(len(body))
+        headers.setdefault("connection", "keep-alive")
+        try:
+            encoded = [
+                (name, text.strip().encode("latin-1", "replace")) for name, text in headers.items()
+            ]
+            reason = "OK" if status < 400 else "Error"
+            head = h11.Response(status_code=status, headers=encoded, reason=reason)
+        except (h11.LocalProtocolError, UnicodeError) as error:
+            raise InvalidResponse(str(error)) from None
+        data = http.send(head)
+        if sent := body[: response.cut_at]:
+            data += http.send(h11.Data(sent))
+        if sent == body:
+            data += http.send(h11.EndOfMessage())
+        self._writer.write(data)
+        await self._writer.drain()
+        return http.our_state is h11.DONE
+
+    async def _next_event(self) -> Any:
+        while (event := self._http.next_event()) is h11.NEED_DATA:
+            self._http.receive_data(await self._receive())
+        return event
+
+    async def _receive(self) -> bytes:
+        if data := await self._reader.read(2 * _MAX_HEAD_BYTES):
+            return data
+        raise EOFError
+
+
+def _repaired(data: bytes) -> bytes:
+    """Accept a hand-written request without `Host`, or with a path that is not encoded."""
+    line, newline, rest = data.partition(b"\r\n")
+    has_host = b"\r\nhost:" in data.partition(b"\r\n\r\n")[0].lower()
+    line = quote(line, safe=f" {string.punctuation}").encode()
+    return line + (b"" if has_host else b"\r\nhost:") + newline + rest
+
+
+def _fields(head: h11.Request, text: str) -> dict[str, Any]:
+    path, _, query = head.target.decode().partition("?")
+    try:
+        parsed = json.loads(text)
+    except ValueError:
+        parsed = None
+    given = (header for header in head.headers if header != (b"host", b""))
+    return {
+        "method": head.method.decode().upper(),
+        "path": path,
+        "query": query,
+        "headers": {name.decode(): value.decode("latin-1") for name, value in given},
+        "text": text,
+        "json": parsed,
+    }
