@@ -102,6 +102,7 @@ renew: $(VENV)/.for-test
 	for source in planc_grammar planc.lint planc.vocabulary planc.vocabulary.backends planc.diagnostics.codes; do \
 	    $(BIN)/python -m $$source.reference docs/reference || exit 1; done
 	$(BIN)/python -m planc.vocabulary.incident_library runtime/planc_libraries
+	$(BIN)/python -m planc.pipeline.bundled_modules
 	$(BIN)/planc compile plans
 	sed -i '/^| row/,$$d' plans/catalogue.md
 	$(BIN)/planc list --rows --format markdown >>plans/catalogue.md

@@ -26,11 +26,12 @@ jobs:
         with:
           fetch-depth: 0              # planc diff needs the merge base
 
+      # TODO: install the programs that your plans start. `planc check --on local` names the missing ones.
+
       - id: planc
         uses: OWNER/planc@main        # replace with your copy of planc: OWNER/REPO@REF, or ./vendor/planc
         with:
-          'on': sim
-          fail-on: weaker
+          fail-on: unproven           # stops each change that may weaken a test
           arguments: --coverage       # adds the table of code coverage to the comment
           hunt: 5m                    # it needs a scenario with a `run`
 

@@ -11,10 +11,10 @@ PLAN = planc.plan(
     tags=["mariadb", "isolation"],
     severity="medium",
     about="MariaDB's repeatable read reads a snapshot but writes to the newest rows, so it loses updates.",
-    version=4,
+    version=5,
 )
 
-mariadb = planc.library("../_planc/mariadb.py")
+mariadb = planc.library("@planc/mariadb.plan")
 anomalies = planc.library("systems/anomalies.py")
 
 # > let dirty_reads = ["aborted read", "intermediate read", "circular rea...
@@ -92,7 +92,6 @@ db = planc.cluster(
         mariadb.registers,
         mariadb.sessions,
     ],
-    facts=planc.facts(features=["check", "expectation"]),
 )
 # ^
 @planc.cases(
@@ -111,4 +110,5 @@ async def test_scenario(
 ) -> None:
 
     # > play anomalies over sessions at level showing happens
+    # facts: check, expectation
     await s.play(anomalies.anomalies, mariadb.sessions, at=level, showing=happens)

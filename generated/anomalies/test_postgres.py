@@ -10,10 +10,10 @@ PLAN = planc.plan(
     source="plans/anomalies/postgres.plan",
     tags=["postgres", "isolation"],
     severity="medium",
-    version=4,
+    version=5,
 )
 
-postgres = planc.library("../_planc/postgres.py")
+postgres = planc.library("@planc/postgres.plan")
 anomalies = planc.library("systems/anomalies.py")
 
 # > let snapshots = ["write skew", "write skew by key", "write skew of a ...
@@ -72,7 +72,6 @@ db = planc.cluster(
         postgres.registers,
         postgres.sessions,
     ],
-    facts=planc.facts(features=["check", "expectation"]),
 )
 # ^
 @planc.cases(
@@ -92,7 +91,9 @@ async def test_scenario(
 ) -> None:
 
     # > play anomalies over sessions at level showing happens
+    # facts: check, expectation
     await s.play(anomalies.anomalies, postgres.sessions, at=level, showing=happens)
 
     # > play locks over sessions at level showing with_locks
+    # facts: check, expectation
     await s.play(anomalies.locks, postgres.sessions, at=level, showing=with_locks)

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["queue", "disk"],
     severity="high",
     about="With -f 0, beanstalkd syncs its log before it responds. With its defaults, a power loss drops the latest jobs.",
-    version=4,
+    version=5,
 )
 
 beanstalkd = planc.library("systems/beanstalkd.py")
@@ -54,37 +54,38 @@ workers = planc.workload(
     timeout=40.0,
     only_on=["local", "docker"],
     user_code=[beanstalkd.jobs],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["at-least-once", "exactly-once"],
-        faults=["crash", "lose_unsynced", "start"],
-        workloads=["producers", "workers"],
-    ),
 )
 async def test_jobs_survive_a_server_crash_and_a_power_loss(s: planc.Scenario) -> None:
 
     # > run producers for 4s {
+    # facts: workload=producers
     async with s.run(producers, seconds=4.0) as run:
         # > at 1s crash n1 for 500ms
+        # facts: fault=crash
         run.at(
             1.0,
             planc.crash(planc.node(work, "n1"), seconds=planc.quantity("500ms")),
         )
 
     # > lose unsynced writes of n1
+    # facts: fault=lose_unsynced
     await s.do(planc.lose_unsynced(planc.node(work, "n1")))
 
     # > start n1
+    # facts: fault=start
     await s.do(planc.start(planc.node(work, "n1")))
 
     # > run workers for 4s
+    # facts: workload=workers
     async with s.run(workers, seconds=4.0):
         pass
 
     # > expect history is at-least-once
+    # facts: check, expectation, history, property=at-least-once
     await s.expect(planc.history().is_("at-least-once"))
 
     # > expect history is exactly-once
+    # facts: check, expectation, history, property=exactly-once
     await s.expect(planc.history().is_("exactly-once"))
 
 
@@ -98,34 +99,35 @@ async def test_jobs_survive_a_server_crash_and_a_power_loss(s: planc.Scenario) -
     timeout=40.0,
     only_on=["local", "docker"],
     user_code=[beanstalkd.jobs],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["at-least-once"],
-        faults=["fill_disk", "lose_unsynced", "start"],
-        workloads=["producers", "workers"],
-    ),
 )
 async def test_a_server_with_a_full_disk_refuses_jobs_until_space_is_freed(
     s: planc.Scenario,
 ) -> None:
 
     # > run producers for 4s {
+    # facts: workload=producers
     async with s.run(producers, seconds=4.0) as run:
         # > at 1s fill disk of n1 for 1s
+        # facts: fault=fill_disk
         run.at(1.0, planc.fill_disk(planc.node(work, "n1"), seconds=1.0))
 
     # > expect n1.running
+    # facts: check, expectation
     await s.expect(planc.node(work, "n1")["running"])
 
     # > lose unsynced writes of n1
+    # facts: fault=lose_unsynced
     await s.do(planc.lose_unsynced(planc.node(work, "n1")))
 
     # > start n1
+    # facts: fault=start
     await s.do(planc.start(planc.node(work, "n1")))
 
     # > run workers for 4s
+    # facts: workload=workers
     async with s.run(workers, seconds=4.0):
         pass
 
     # > expect history is at-least-once
+    # facts: check, expectation, history, property=at-least-once
     await s.expect(planc.history().is_("at-least-once"))

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="cache team",
     tags=["cache", "measures"],
     severity="low",
-    version=4,
+    version=5,
 )
 
 cache = planc.library("systems/cache.py")
@@ -89,38 +89,17 @@ counters = planc.workload(
         "docker": "its limits of milliseconds need simulated time; real processes compete for the CPU",
     },
     user_code=["checks:every_read_was_written"],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "python"],
-        properties=[
-            "linearizable",
-            "monotonic-reads",
-            "monotonic-writes",
-            "read-your-writes",
-            "sequential",
-            "writes-follow-reads",
-        ],
-        measures=[
-            "availability",
-            "downtime",
-            "error rate",
-            "goodput",
-            "latency",
-            "send lag",
-            "share",
-            "throughput",
-        ],
-        faults=["slow"],
-        workloads=["steady"],
-    ),
 )
 async def test_responses_are_fast_steady_and_complete(s: planc.Scenario) -> None:
 
     # > run steady for 16s {
+    # facts: workload=steady
     async with s.run(steady, seconds=16.0) as run:
         # > at 3s mark "quiet"
         run.at(3.0, planc.do_mark("quiet"))
 
         # > at 4s slow links of n1 by 20ms for 2s
+        # facts: fault=slow
         run.at(
             4.0,
             planc.slow(
@@ -134,30 +113,37 @@ async def test_responses_are_fast_steady_and_complete(s: planc.Scenario) -> None
         run.at(15.0, planc.do_mark("end"))
 
     # > expect p50 latency < 10ms
+    # facts: expectation, measure=latency
     await s.expect(planc.latency("p50") < planc.quantity("10ms"))
 
     # > expect p99 latency before faults < 10ms
+    # facts: expectation, measure=latency
     await s.expect(
         planc.latency("p99", window=planc.before_faults()) < planc.quantity("10ms"),
     )
 
     # > expect p99.9 latency of read on steady <= 1s
+    # facts: expectation, measure=latency
     await s.expect(planc.latency("p99.9", of="read", on=steady) <= 1.0)
 
     # > expect mean latency outside faults < 10ms
+    # facts: expectation, measure=latency
     await s.expect(
         planc.latency("mean", window=planc.outside_faults()) < planc.quantity("10ms"),
     )
 
     # > expect max latency during faults >= 20ms
+    # facts: expectation, measure=latency
     await s.expect(
         planc.latency("max", window=planc.during_faults()) >= planc.quantity("20ms"),
     )
 
     # > expect throughput >= 90/s
+    # facts: expectation, measure=throughput
     await s.expect(planc.throughput() >= 90.0)
 
     # > expect goodput before faults within 20% of 100/s
+    # facts: expectation, measure=goodput
     await s.expect(
         planc.near(
             planc.goodput(window=planc.before_faults()),
@@ -167,9 +153,11 @@ async def test_responses_are_fast_steady_and_complete(s: planc.Scenario) -> None
     )
 
     # > expect error rate < 1%
+    # facts: expectation, measure=error rate
     await s.expect(planc.error_rate() < planc.quantity("1%"))
 
     # > expect availability between "quiet" and "end" >= 99%
+    # facts: expectation, measure=availability
     await s.expect(
         planc.availability(
             window=planc.between_marks("quiet", "end"),
@@ -178,12 +166,15 @@ async def test_responses_are_fast_steady_and_complete(s: planc.Scenario) -> None
     )
 
     # > expect downtime == 0s
+    # facts: expectation, measure=downtime
     await s.expect(planc.downtime() == 0.0)
 
     # > expect send lag < 5ms
+    # facts: expectation, measure=send lag
     await s.expect(planc.send_lag() < planc.quantity("5ms"))
 
     # > expect share of requests per node within 1% of 100%
+    # facts: expectation, measure=share
     await s.expect(
         planc.near(
             planc.share_of_requests(),
@@ -193,29 +184,37 @@ async def test_responses_are_fast_steady_and_complete(s: planc.Scenario) -> None
     )
 
     # > expect history of steady is linearizable as key-value
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history(steady).is_("linearizable", model="key-value"))
 
     # > expect history is sequential
+    # facts: check, expectation, history, property=sequential
     await s.expect(planc.history().is_("sequential"))
 
     # > expect history is read-your-writes
+    # facts: check, expectation, history, property=read-your-writes
     await s.expect(planc.history().is_("read-your-writes"))
 
     # > expect history is monotonic-reads
+    # facts: check, expectation, history, property=monotonic-reads
     await s.expect(planc.history().is_("monotonic-reads"))
 
     # > expect history is monotonic-writes
+    # facts: check, expectation, history, property=monotonic-writes
     await s.expect(planc.history().is_("monotonic-writes"))
 
     # > expect history is writes-follow-reads
+    # facts: check, expectation, history, property=writes-follow-reads
     await s.expect(planc.history().is_("writes-follow-reads"))
 
     # > expect p50 latency not slower than baseline by 50%
+    # facts: expectation, measure=latency
     await s.expect(
         planc.not_slower_than_baseline(planc.latency("p50"), by=planc.quantity("50%")),
     )
 
     # > expect python "checks:every_read_was_written"(history)
+    # facts: check, expectation, history, python
     await s.expect(planc.python("checks:every_read_was_written", planc.history()))
 
 
@@ -226,21 +225,16 @@ async def test_responses_are_fast_steady_and_complete(s: planc.Scenario) -> None
     clusters=[caches],
     timeout=60.0,
     user_code=["checks:every_read_was_written"],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "python"],
-        properties=["linearizable", "monotonic-reads", "read-your-writes"],
-        measures=["availability", "error rate", "latency", "share"],
-        faults=["slow"],
-        workloads=["patient"],
-    ),
 )
 async def test_responses_are_correct_and_complete_even_on_a_busy_host(
     s: planc.Scenario,
 ) -> None:
 
     # > run patient for 10s {
+    # facts: workload=patient
     async with s.run(patient, seconds=10.0) as run:
         # > at 3s slow links of n1 by 20ms for 3s
+        # facts: fault=slow
         run.at(
             3.0,
             planc.slow(
@@ -257,14 +251,17 @@ async def test_responses_are_correct_and_complete_even_on_a_busy_host(
         run.at(6.0, planc.do_mark("free"))
 
     # > expect p50 latency during faults >= 20ms
+    # facts: expectation, measure=latency
     await s.expect(
         planc.latency("p50", window=planc.during_faults()) >= planc.quantity("20ms"),
     )
 
     # > expect error rate < 1%
+    # facts: expectation, measure=error rate
     await s.expect(planc.error_rate() < planc.quantity("1%"))
 
     # > expect availability between "slow" and "free" >= 99%
+    # facts: expectation, measure=availability
     await s.expect(
         planc.availability(
             window=planc.between_marks("slow", "free"),
@@ -273,6 +270,7 @@ async def test_responses_are_correct_and_complete_even_on_a_busy_host(
     )
 
     # > expect share of requests per node within 1% of 100%
+    # facts: expectation, measure=share
     await s.expect(
         planc.near(
             planc.share_of_requests(),
@@ -282,15 +280,19 @@ async def test_responses_are_correct_and_complete_even_on_a_busy_host(
     )
 
     # > expect history is linearizable as key-value
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable", model="key-value"))
 
     # > expect history is read-your-writes
+    # facts: check, expectation, history, property=read-your-writes
     await s.expect(planc.history().is_("read-your-writes"))
 
     # > expect history is monotonic-reads
+    # facts: check, expectation, history, property=monotonic-reads
     await s.expect(planc.history().is_("monotonic-reads"))
 
     # > expect python "checks:every_read_was_written"(history)
+    # facts: check, expectation, history, python
     await s.expect(planc.python("checks:every_read_was_written", planc.history()))
 
 
@@ -300,23 +302,20 @@ async def test_responses_are_correct_and_complete_even_on_a_busy_host(
     "a closed-loop workload ends by itself",
     clusters=[caches],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["throughput"],
-        workloads=["closed"],
-    ),
 )
 async def test_a_closed_loop_workload_ends_by_itself(s: planc.Scenario) -> None:
 
     # > run closed
+    # facts: workload=closed
     async with s.run(closed):
         pass
 
     # > expect throughput of write on closed > 10/s
+    # facts: expectation, measure=throughput
     await s.expect(planc.throughput(of="write", on=closed) > 10.0)
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
 
@@ -328,31 +327,32 @@ async def test_a_closed_loop_workload_ends_by_itself(s: planc.Scenario) -> None:
     catches=["increments_from_zero"],
     timeout=60.0,
     user_code=["checks:twice", cache.pinger],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "python"],
-        properties=["counter-total"],
-        workloads=["counters"],
-    ),
 )
 async def test_increments_add_up(s: planc.Scenario) -> None:
 
     # > run counters for 5s
+    # facts: workload=counters
     async with s.run(counters, seconds=5.0):
         pass
 
     # > expect history is counter-total
+    # facts: check, expectation, history, property=counter-total
     await s.expect(planc.history().is_("counter-total"))
 
     # > let doubled = python "checks:twice"(21)
+    # facts: check, python
     doubled = await s.python("checks:twice", 21)
 
     # > expect doubled == 42
+    # facts: check, expectation
     await s.expect(doubled == 42)
 
     # > let pong = call pinger.ping()
+    # facts: check
     pong = await s.call(cache.pinger, "ping", may_fail=True)
 
     # > expect pong == "+PONG"
+    # facts: check, expectation
     await s.expect(pong == "+PONG")
 
 
@@ -362,20 +362,23 @@ async def test_increments_add_up(s: planc.Scenario) -> None:
     "a cache that was killed is empty",
     clusters=[caches],
     timeout=60.0,
-    facts=planc.facts(features=["check", "expectation"], faults=["restart"]),
 )
 async def test_a_cache_that_was_killed_is_empty(s: planc.Scenario) -> None:
 
     # > call cached.write("colour", "green") on caches
+    # facts: check
     await s.call(cache.cached, "write", "colour", "green", on=caches)
 
     # > let before = call cached.read("colour") on caches
+    # facts: check
     before = await s.call(cache.cached, "read", "colour", on=caches, may_fail=True)
 
     # > expect before == "green"
+    # facts: check, expectation
     await s.expect(before == "green")
 
     # > restart n1
+    # facts: fault=restart
     await s.do(planc.restart(planc.node(caches, "n1")))
 
     # > wait until log(n1) matches "(?s)n1 serves.*n1 serves" within 10s
@@ -388,6 +391,7 @@ async def test_a_cache_that_was_killed_is_empty(s: planc.Scenario) -> None:
     )
 
     # > let after = call cached.read("colour") on n1
+    # facts: check
     after = await s.call(
         cache.cached,
         "read",
@@ -397,4 +401,5 @@ async def test_a_cache_that_was_killed_is_empty(s: planc.Scenario) -> None:
     )
 
     # > expect after == none
+    # facts: check, expectation
     await s.expect(after == None)

@@ -9,7 +9,7 @@ PLAN = planc.plan(
     "The order service survives the failure of its dependencies",
     source="plans/compose/orders.plan",
     severity="medium",
-    version=4,
+    version=5,
 )
 
 # > client shop over http {
@@ -202,32 +202,32 @@ worker = planc.cluster(
     covers=["stk-retry", "stk-outbox", "stk-cache", "stk-reconnect"],
     catches=["retry_without_key", "no_outbox", "stale_cache", "never_reconnects"],
     user_code=[tables],
-    facts=planc.facts(
-        features=["appears", "check", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["partition", "pause", "restart"],
-        workloads=["orders", "prices"],
-    ),
 )
 async def test_each_order_is_shipped_once_and_prices_are_current(
     s: planc.Scenario,
 ) -> None:
 
     # > run orders, prices for 10s {
+    # facts: workload=orders, workload=prices
     async with s.run(orders, prices, seconds=10.0) as run:
         # > at 3s partition api | cache for 3s
+        # facts: fault=partition
         run.at(3.0, planc.partition(api, planc.node(cache, "cache"), seconds=3.0))
 
         # > at 7s pause db for 2s
+        # facts: fault=pause
         run.at(7.0, planc.pause(planc.node(db, "db"), seconds=2.0))
 
     # > restart db
+    # facts: fault=restart
     await s.do(planc.restart(planc.node(db, "db")))
 
     # > eventually within 20s ready(api)
+    # facts: check, expectation
     await s.eventually(planc.is_ready(api), within=20.0)
 
     # > expect every acknowledged shop.place appears exactly once in call tab...
+    # facts: appears, check, expectation
     await s.expect(
         planc.appears(
             planc.operations_of(shop, "place", acknowledged=True),
@@ -239,4 +239,5 @@ async def test_each_order_is_shipped_once_and_prices_are_current(
     )
 
     # > expect history of prices is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history(prices).is_("linearizable"))

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=4,
+    version=5,
 )
 
 raft = planc.library("systems/raft.py")
@@ -67,18 +67,13 @@ updates = planc.workload(
     covers=["con-follower-back"],
     catches=["no_log_check_on_append"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["crash"],
-        workloads=["registers"],
-    ),
 )
 async def test_a_follower_that_was_down_catches_up_from_the_log(
     s: planc.Scenario,
 ) -> None:
 
     # > never same(nodes(store).status.applied) and not same(nodes(store).sta...
+    # facts: check, expectation
     s.never(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
@@ -93,19 +88,24 @@ async def test_a_follower_that_was_down_catches_up_from_the_log(
     away = s.let("away", planc.any_of(1, planc.followers(store)))
 
     # > run registers for 12s {
+    # facts: workload=registers
     async with s.run(registers, seconds=12.0) as run:
         # > at 2s crash away for 5s
+        # facts: fault=crash
         run.at(2.0, planc.crash(away, seconds=5.0))
 
         # > at 4s crash leader(store) for 1s
+        # facts: fault=crash
         run.at(4.0, planc.crash(planc.leader(store), seconds=1.0))
 
     # > expect max(nodes(store).status.snapshot_index) == 0
+    # facts: check, expectation
     await s.expect(
         planc.max_(planc.status_of(planc.nodes_of(store))["snapshot_index"]) == 0,
     )
 
     # > eventually within 5s same(nodes(store).status.applied) and same(nodes...
+    # facts: check, expectation
     await s.eventually(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
@@ -115,6 +115,7 @@ async def test_a_follower_that_was_down_catches_up_from_the_log(
     )
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
 
@@ -126,18 +127,13 @@ async def test_a_follower_that_was_down_catches_up_from_the_log(
     covers=["con-follower-back", "con-snapshot"],
     catches=["snapshot_at_last_index"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["crash", "start"],
-        workloads=["updates"],
-    ),
 )
 async def test_a_follower_that_was_down_catches_up_from_a_snapshot(
     s: planc.Scenario,
 ) -> None:
 
     # > never same(nodes(compacting).status.applied) and not same(nodes(compa...
+    # facts: check, expectation
     s.never(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(compacting))["applied"]),
@@ -154,23 +150,29 @@ async def test_a_follower_that_was_down_catches_up_from_a_snapshot(
     away = s.let("away", planc.any_of(1, planc.followers(compacting)))
 
     # > crash away
+    # facts: fault=crash
     await s.do(planc.crash(away))
 
     # > run updates for 6s
+    # facts: workload=updates
     async with s.run(updates, seconds=6.0):
         pass
 
     # > start away
+    # facts: fault=start
     await s.do(planc.start(away))
 
     # > run updates for 6s
+    # facts: workload=updates
     async with s.run(updates, seconds=6.0):
         pass
 
     # > expect away.status.snapshot_index > 50
+    # facts: check, expectation
     await s.expect(planc.status_of(away)["snapshot_index"] > 50)
 
     # > eventually within 5s same(nodes(compacting).status.applied) and same(...
+    # facts: check, expectation
     await s.eventually(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(compacting))["applied"]),
@@ -180,7 +182,9 @@ async def test_a_follower_that_was_down_catches_up_from_a_snapshot(
     )
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=4,
+    version=5,
 )
 
 raft = planc.library("systems/raft.py")
@@ -46,12 +46,6 @@ registers = planc.workload(
     covers=["con-clock"],
     catches=["clock_lease"],
     timeout=90.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["drift", "jump", "partition", "skew"],
-        workloads=["registers"],
-    ),
 )
 async def test_clocks_that_jump_and_run_fast_break_no_guarantee(
     s: planc.Scenario,
@@ -61,30 +55,39 @@ async def test_clocks_that_jump_and_run_fast_break_no_guarantee(
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > run registers for 30s {
+    # facts: workload=registers
     async with s.run(registers, seconds=30.0) as run:
         # > at 3s skew any 2 of store by 5s for 5s
+        # facts: fault=skew
         run.at(3.0, planc.skew(planc.any_of(2, store), 5.0, seconds=5.0))
 
         # > at 10s jump leader(store) by -10s for 6s
+        # facts: fault=jump
         run.at(10.0, planc.jump(planc.leader(store), -10.0, seconds=6.0))
 
         # > at 11s partition leader(store) | others for 4s
+        # facts: fault=partition
         run.at(11.0, planc.partition(planc.leader(store), planc.others(), seconds=4.0))
 
         # > at 20s drift any 2 of store by 2% for 5s
+        # facts: fault=drift
         run.at(
             20.0,
             planc.drift(planc.any_of(2, store), planc.quantity("2%"), seconds=5.0),
         )
 
         # > at 21s skew leader(store) by -5s for 5s
+        # facts: fault=skew
         run.at(21.0, planc.skew(planc.leader(store), -5.0, seconds=5.0))
 
         # > always count(leaders(store) by term) <= 1
+        # facts: check, expectation
         run.always(planc.count(planc.leaders(store), by="term") <= 1)
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

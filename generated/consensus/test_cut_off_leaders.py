@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus", "partitions"],
     severity="critical",
-    version=4,
+    version=5,
 )
 
 raft = planc.library("systems/raft.py")
@@ -46,12 +46,6 @@ registers = planc.workload(
     covers=["con-split-brain"],
     catches=["stale_read", "ack_before_quorum"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["partition"],
-        workloads=["registers"],
-    ),
 )
 async def test_an_isolated_leader_acknowledges_no_write_and_serves_no_read(
     s: planc.Scenario,
@@ -61,23 +55,30 @@ async def test_an_isolated_leader_acknowledges_no_write_and_serves_no_read(
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > run registers for 15s {
+    # facts: workload=registers
     async with s.run(registers, seconds=15.0) as run:
         # > at 4s partition leader(store) | others for 3s
+        # facts: fault=partition
         run.at(4.0, planc.partition(planc.leader(store), planc.others(), seconds=3.0))
 
         # > at 10s partition leader(store) | others for 3s
+        # facts: fault=partition
         run.at(10.0, planc.partition(planc.leader(store), planc.others(), seconds=3.0))
 
         # > always count(leaders(store) by term) <= 1
+        # facts: check, expectation
         run.always(planc.count(planc.leaders(store), by="term") <= 1)
 
     # > eventually within 5s count(leaders(store)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -89,13 +90,6 @@ async def test_an_isolated_leader_acknowledges_no_write_and_serves_no_read(
     covers=["con-oneway"],
     catches=["no_step_down"],
     timeout=90.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["availability", "recovery"],
-        faults=["bridge", "partition_one_way"],
-        workloads=["registers"],
-    ),
 )
 async def test_one_way_and_partial_partitions_neither_stop_nor_split_the(
     s: planc.Scenario,
@@ -105,36 +99,46 @@ async def test_one_way_and_partial_partitions_neither_stop_nor_split_the(
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > run registers for 30s {
+    # facts: workload=registers
     async with s.run(registers, seconds=30.0) as run:
         # > at 3s partition leader(store) -> others for 4s
+        # facts: fault=partition_one_way
         run.at(
             3.0,
             planc.partition_one_way(planc.leader(store), planc.others(), seconds=4.0),
         )
 
         # > at 11s partition others -> leader(store) for 4s
+        # facts: fault=partition_one_way
         run.at(
             11.0,
             planc.partition_one_way(planc.others(), planc.leader(store), seconds=4.0),
         )
 
         # > at 19s bridge through any 1 of followers(store) for 5s
+        # facts: fault=bridge
         run.at(19.0, planc.bridge(planc.any_of(1, planc.followers(store)), seconds=5.0))
 
         # > always count(leaders(store) by term) <= 1
+        # facts: check, expectation
         run.always(planc.count(planc.leaders(store), by="term") <= 1)
 
     # > eventually within 3s count(leaders(store)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=3.0)
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
     # > expect availability >= 60%
+    # facts: expectation, measure=availability
     await s.expect(planc.availability() >= planc.quantity("60%"))
 
     # > expect recovery after each fault < 5s
+    # facts: expectation, measure=recovery
     await s.expect(planc.recovery() < 5.0)

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus", "disk"],
     severity="critical",
-    version=4,
+    version=5,
 )
 
 raft = planc.library("systems/raft.py")
@@ -46,38 +46,38 @@ writers = planc.workload(
     covers=["con-linear"],
     catches=["skip_fsync", "snapshot_unsynced"],
     timeout=90.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["lose_unsynced", "start"],
-        workloads=["writers"],
-    ),
 )
 async def test_all_nodes_lose_power_at_once(s: planc.Scenario) -> None:
 
     # > run writers for 4s
+    # facts: workload=writers
     async with s.run(writers, seconds=4.0):
         pass
 
     # > for round in [1, 2, 3] {
     for round_ in await s.each([1, 2, 3]):
         # > lose unsynced writes of all of store
+        # facts: fault=lose_unsynced
         await s.do(planc.lose_unsynced(planc.all_of(store)))
 
         # > start all of store
+        # facts: fault=start
         await s.do(planc.start(planc.all_of(store)))
 
         # > wait until count(leaders(store)) == 1 within 5s
         await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
         # > run writers for 3s
+        # facts: workload=writers
         async with s.run(writers, seconds=3.0):
             pass
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
 
@@ -89,13 +89,6 @@ async def test_all_nodes_lose_power_at_once(s: planc.Scenario) -> None:
     covers=["con-minority-loss"],
     catches=["skip_fsync"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["availability"],
-        faults=["fail_fsync", "start"],
-        workloads=["writers"],
-    ),
 )
 async def test_a_node_whose_disk_fails_stops_and_the_others_continue(
     s: planc.Scenario,
@@ -108,21 +101,28 @@ async def test_a_node_whose_disk_fails_stops_and_the_others_continue(
     bad = s.let("bad", planc.first(planc.followers(store)))
 
     # > run writers for 10s {
+    # facts: workload=writers
     async with s.run(writers, seconds=10.0) as run:
         # > at 3s fail fsync of bad for 3s
+        # facts: fault=fail_fsync
         run.at(3.0, planc.fail_fsync(bad, seconds=3.0))
 
         # > at 4s expect not bad.running
+        # facts: check, expectation
         run.at(4.0, planc.do_expect(planc.negate(bad["running"])))
 
         # > at 7s start bad
+        # facts: fault=start
         run.at(7.0, planc.start(bad))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect availability >= 90%
+    # facts: expectation, measure=availability
     await s.expect(planc.availability() >= planc.quantity("90%"))

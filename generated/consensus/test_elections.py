@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=4,
+    version=5,
 )
 
 raft = planc.library("systems/raft.py")
@@ -84,25 +84,24 @@ def restless_elections(target: planc.Expr) -> planc.Action:
     covers=["con-elect"],
     catches=["two_votes_per_term"],
     timeout=120.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["crash", "partition", "restart", "slow"],
-        workloads=["registers"],
-    ),
 )
 async def test_no_term_has_two_leaders_under_random_faults(s: planc.Scenario) -> None:
 
     # > run registers for 24s {
+    # facts: workload=registers
     async with s.run(registers, seconds=24.0) as run:
         # > restless_elections(store)
+        # facts: fault=crash, fault=partition, fault=restart, fault=slow
         run.do(restless_elections(store))
 
         # > invariant always count(leaders(store) by term) <= 1
+        # facts: check, expectation
         run.always(planc.count(planc.leaders(store), by="term") <= 1)
 
     # > eventually within 5s count(leaders(store)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=4,
+    version=5,
 )
 
 raft = planc.library("systems/raft.py")
@@ -77,42 +77,44 @@ def cut_off_in_mid_sentence(target: planc.Expr) -> planc.Action:
     covers=["con-failover"],
     catches=["ack_before_quorum"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["recovery"],
-        faults=["crash", "partition_one_way"],
-        workloads=["registers"],
-    ),
 )
 async def test_a_killed_leader_is_replaced_and_writes_succeed_again_within(
     s: planc.Scenario,
 ) -> None:
 
     # > run registers for 18s {
+    # facts: workload=registers
     async with s.run(registers, seconds=18.0) as run:
         # > at 4s cut_off_in_mid_sentence(leader(store))
+        # facts: fault=crash, fault=partition_one_way
         run.at(4.0, cut_off_in_mid_sentence(planc.leader(store)))
 
         # > at 7s crash leader(store) for 3s
+        # facts: fault=crash
         run.at(7.0, planc.crash(planc.leader(store), seconds=3.0))
 
         # > at 12s cut_off_in_mid_sentence(leader(store))
+        # facts: fault=crash, fault=partition_one_way
         run.at(12.0, cut_off_in_mid_sentence(planc.leader(store)))
 
         # > always count(leaders(store) by term) <= 1
+        # facts: check, expectation
         run.always(planc.count(planc.leaders(store), by="term") <= 1)
 
     # > eventually within 5s count(leaders(store)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
     # > expect recovery after each fault < 5s
+    # facts: expectation, measure=recovery
     await s.expect(planc.recovery() < 5.0)
 
 
@@ -124,40 +126,40 @@ async def test_a_killed_leader_is_replaced_and_writes_succeed_again_within(
     covers=["con-elect-load"],
     catches=["ack_before_quorum"],
     timeout=120.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["availability", "error rate", "recovery"],
-        faults=["crash", "partition_one_way"],
-        workloads=["registers"],
-    ),
 )
 async def test_leaders_are_killed_repeatedly_under_load(s: planc.Scenario) -> None:
 
     # > run registers for 23900ms {
+    # facts: workload=registers
     async with s.run(registers, seconds=planc.quantity("23900ms")) as run:
         # > repeat every 3s {
         run.do(
             planc.repeat_every(
                 3.0,
                 # > cut_off_in_mid_sentence(leader(store))
+                # facts: fault=crash, fault=partition_one_way
                 cut_off_in_mid_sentence(planc.leader(store)),
             ),
         )
 
     # > eventually within 5s count(leaders(store)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect error rate < 10%
+    # facts: expectation, measure=error rate
     await s.expect(planc.error_rate() < planc.quantity("10%"))
 
     # > expect recovery after each fault < 3s
+    # facts: expectation, measure=recovery
     await s.expect(planc.recovery() < 3.0)
 
     # > expect availability >= 80%
+    # facts: expectation, measure=availability
     await s.expect(planc.availability() >= planc.quantity("80%"))
 
 
@@ -169,7 +171,6 @@ async def test_leaders_are_killed_repeatedly_under_load(s: planc.Scenario) -> No
     covers=["con-failover"],
     catches=["read_before_first_commit"],
     timeout=120.0,
-    facts=planc.facts(features=["check", "expectation"], faults=["crash", "start"]),
 )
 async def test_a_new_leader_serves_no_read_before_it_knows_what_is(
     s: planc.Scenario,
@@ -181,6 +182,7 @@ async def test_a_new_leader_serves_no_read_before_it_knows_what_is(
         await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
         # > call kv.write("colour", "shade {round}") on leader(store)
+        # facts: check
         await s.call(
             raft.kv,
             "write",
@@ -190,12 +192,14 @@ async def test_a_new_leader_serves_no_read_before_it_knows_what_is(
         )
 
         # > crash leader(store)
+        # facts: fault=crash
         await s.do(planc.crash(planc.leader(store)))
 
         # > wait until count(leaders(store)) == 1 within 5s
         await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
         # > let seen = call kv.read("colour") on leader(store)
+        # facts: check
         seen = await s.call(
             raft.kv,
             "read",
@@ -205,7 +209,9 @@ async def test_a_new_leader_serves_no_read_before_it_knows_what_is(
         )
 
         # > expect seen == "shade {round}"
+        # facts: check, expectation
         await s.expect(seen == planc.text("shade ", round_))
 
         # > start all of store
+        # facts: fault=start
         await s.do(planc.start(planc.all_of(store)))

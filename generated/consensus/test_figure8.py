@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=4,
+    version=5,
 )
 
 raft = planc.library("systems/raft.py")
@@ -39,16 +39,13 @@ store = planc.cluster(
     seed=1,
     simulator=1,
     idle_faults=True,
-    facts=planc.facts(
-        features=["check", "expectation"],
-        faults=["crash", "isolate", "partition", "slow", "start"],
-    ),
 )
 async def test_an_old_entry_on_a_majority_may_still_be_replaced(
     s: planc.Scenario,
 ) -> None:
 
     # > never same(nodes(store).status.applied) and not same(nodes(store).sta...
+    # facts: check, expectation
     s.never(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
@@ -57,6 +54,7 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
     )
 
     # > partition n2 | n3 | n4 | n5
+    # facts: fault=partition
     await s.do(
         planc.partition(
             planc.node(store, "n2"),
@@ -73,6 +71,7 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
     await s.do(planc.heal())
 
     # > call kv.write("colour", "green") on n1
+    # facts: check
     await s.call(raft.kv, "write", "colour", "green", on=planc.node(store, "n1"))
 
     # > wait until same(nodes(store).status.applied) within 4s
@@ -85,6 +84,7 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
     before = s.let("before", planc.status_of(planc.node(store, "n1"))["last_index"])
 
     # > partition n1, n2 | n3, n4, n5
+    # facts: fault=partition
     await s.do(
         planc.partition(
             planc.group(planc.node(store, "n1"), planc.node(store, "n2")),
@@ -97,6 +97,7 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
     )
 
     # > let refused = http PUT "{url(n1, http)}/kv/colour" json { value: "red...
+    # facts: check
     refused = await s.http(
         "PUT",
         planc.text(planc.url(planc.node(store, "n1"), "http"), "/kv/colour"),
@@ -106,18 +107,23 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
     )
 
     # > expect refused.code == 503
+    # facts: check, expectation
     await s.expect(refused["code"] == 503)
 
     # > expect n2.status.last_index > before
+    # facts: check, expectation
     await s.expect(planc.status_of(planc.node(store, "n2"))["last_index"] > before)
 
     # > crash n1
+    # facts: fault=crash
     await s.do(planc.crash(planc.node(store, "n1")))
 
     # > partition n3 | n4
+    # facts: fault=partition
     await s.do(planc.partition(planc.node(store, "n3"), planc.node(store, "n4")))
 
     # > slow links n5 -> n3 by 200ms
+    # facts: fault=slow
     await s.do(
         planc.slow(
             planc.links_to(planc.node(store, "n5"), planc.node(store, "n3")),
@@ -126,6 +132,7 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
     )
 
     # > slow links n5 -> n4 by 200ms
+    # facts: fault=slow
     await s.do(
         planc.slow(
             planc.links_to(planc.node(store, "n5"), planc.node(store, "n4")),
@@ -137,15 +144,18 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
     await s.wait_until(planc.node(store, "n5")["role"] == "leader", within=60.0)
 
     # > isolate n5
+    # facts: fault=isolate
     await s.do(planc.isolate(planc.node(store, "n5")))
 
     # > crash n5
+    # facts: fault=crash
     await s.do(planc.crash(planc.node(store, "n5")))
 
     # > heal n2
     await s.do(planc.heal(planc.node(store, "n2")))
 
     # > partition n2 | n3, n4
+    # facts: fault=partition
     await s.do(
         planc.partition(
             planc.node(store, "n2"),
@@ -154,9 +164,11 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
     )
 
     # > partition n1 | n4
+    # facts: fault=partition
     await s.do(planc.partition(planc.node(store, "n1"), planc.node(store, "n4")))
 
     # > slow links n1 -> n3 by 450ms
+    # facts: fault=slow
     await s.do(
         planc.slow(
             planc.links_to(planc.node(store, "n1"), planc.node(store, "n3")),
@@ -165,6 +177,7 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
     )
 
     # > start n1
+    # facts: fault=start
     await s.do(planc.start(planc.node(store, "n1")))
 
     # > wait until n1.role == "leader" within 60s
@@ -180,15 +193,18 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
     await s.wait(planc.quantity("200ms"))
 
     # > isolate n1
+    # facts: fault=isolate
     await s.do(planc.isolate(planc.node(store, "n1")))
 
     # > crash n1
+    # facts: fault=crash
     await s.do(planc.crash(planc.node(store, "n1")))
 
     # > heal n5
     await s.do(planc.heal(planc.node(store, "n5")))
 
     # > partition n2 | n3, n4, n5
+    # facts: fault=partition
     await s.do(
         planc.partition(
             planc.node(store, "n2"),
@@ -207,6 +223,7 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
     await s.do(planc.heal())
 
     # > eventually within 20s same(nodes(store).status.applied) and same(node...
+    # facts: check, expectation
     await s.eventually(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=4,
+    version=5,
 )
 
 raft = planc.library("systems/raft.py")
@@ -37,16 +37,13 @@ store = planc.cluster(
     catches=["delayed_reply_accepted"],
     timeout=300.0,
     idle_faults=True,
-    facts=planc.facts(
-        features=["check", "expectation"],
-        faults=["crash", "isolate", "partition", "partition_one_way", "slow", "start"],
-    ),
 )
 async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
     s: planc.Scenario,
 ) -> None:
 
     # > never same(nodes(store).status.applied) and not same(nodes(store).sta...
+    # facts: check, expectation
     s.never(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
@@ -55,6 +52,7 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
     )
 
     # > partition n2 | n3 | n4 | n5
+    # facts: fault=partition
     await s.do(
         planc.partition(
             planc.node(store, "n2"),
@@ -71,6 +69,7 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
     await s.do(planc.heal())
 
     # > call kv.write("colour", "green") on n1
+    # facts: check
     await s.call(raft.kv, "write", "colour", "green", on=planc.node(store, "n1"))
 
     # > wait until min(nodes(store).status.applied) == 2 within 4s
@@ -80,6 +79,7 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
     )
 
     # > partition n1, n2 | n3, n4, n5
+    # facts: fault=partition
     await s.do(
         planc.partition(
             planc.group(planc.node(store, "n1"), planc.node(store, "n2")),
@@ -92,6 +92,7 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
     )
 
     # > slow links n2 -> n1 by 500ms
+    # facts: fault=slow
     await s.do(
         planc.slow(
             planc.links_to(planc.node(store, "n2"), planc.node(store, "n1")),
@@ -102,6 +103,7 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
     # > for entry in [1, 2, 3] {
     for entry in await s.each([1, 2, 3]):
         # > let unanswered = http PUT "{url(n1, http)}/kv/colour" json { value: "...
+        # facts: check
         unanswered = await s.http(
             "PUT",
             planc.text(planc.url(planc.node(store, "n1"), "http"), "/kv/colour"),
@@ -111,6 +113,7 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
         )
 
         # > expect unanswered.code == 503
+        # facts: check, expectation
         await s.expect(unanswered["code"] == 503)
 
     # > wait until n2.status.last_index == 5 within 3s
@@ -120,17 +123,20 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
     )
 
     # > partition n2 -> n1
+    # facts: fault=partition_one_way
     await s.do(
         planc.partition_one_way(planc.node(store, "n2"), planc.node(store, "n1")),
     )
 
     # > partition n4 | n5
+    # facts: fault=partition
     await s.do(planc.partition(planc.node(store, "n4"), planc.node(store, "n5")))
 
     # > wait until n3.role == "leader" within 20s
     await s.wait_until(planc.node(store, "n3")["role"] == "leader", within=20.0)
 
     # > partition n2 | n3, n4, n5
+    # facts: fault=partition
     await s.do(
         planc.partition(
             planc.node(store, "n2"),
@@ -152,6 +158,7 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
     )
 
     # > crash n3
+    # facts: fault=crash
     await s.do(planc.crash(planc.node(store, "n3")))
 
     # > wait until n1.role == "leader" within 20s
@@ -167,9 +174,11 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
     )
 
     # > partition n1 | n5
+    # facts: fault=partition
     await s.do(planc.partition(planc.node(store, "n1"), planc.node(store, "n5")))
 
     # > partition n1 -> n2
+    # facts: fault=partition_one_way
     await s.do(
         planc.partition_one_way(planc.node(store, "n1"), planc.node(store, "n2")),
     )
@@ -178,6 +187,7 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
     await s.do(planc.heal(planc.node(store, "n2")))
 
     # > partition n2 | n3, n4, n5
+    # facts: fault=partition
     await s.do(
         planc.partition(
             planc.node(store, "n2"),
@@ -193,6 +203,7 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
     await s.wait(planc.quantity("1500ms"))
 
     # > let refused = http PUT "{url(n1, http)}/kv/colour" json { value: "blu...
+    # facts: check
     refused = await s.http(
         "PUT",
         planc.text(planc.url(planc.node(store, "n1"), "http"), "/kv/colour"),
@@ -202,15 +213,19 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
     )
 
     # > expect refused.code == 503
+    # facts: check, expectation
     await s.expect(refused["code"] == 503)
 
     # > isolate n1
+    # facts: fault=isolate
     await s.do(planc.isolate(planc.node(store, "n1")))
 
     # > isolate n4
+    # facts: fault=isolate
     await s.do(planc.isolate(planc.node(store, "n4")))
 
     # > start n3
+    # facts: fault=start
     await s.do(planc.start(planc.node(store, "n3")))
 
     # > heal n2
@@ -220,12 +235,14 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
     await s.wait_until(planc.node(store, "n5")["role"] == "leader", within=20.0)
 
     # > call kv.write("colour", "black") on n5
+    # facts: check
     await s.call(raft.kv, "write", "colour", "black", on=planc.node(store, "n5"))
 
     # > heal
     await s.do(planc.heal())
 
     # > eventually within 20s same(nodes(store).status.applied) and same(node...
+    # facts: check, expectation
     await s.eventually(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),

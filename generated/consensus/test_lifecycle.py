@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus"],
     severity="high",
-    version=4,
+    version=5,
 )
 
 raft = planc.library("systems/raft.py")
@@ -67,12 +67,6 @@ contended = planc.workload(
     covers=["con-lifecycle"],
     catches=["forget_term"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["start", "stop"],
-        workloads=["light"],
-    ),
 )
 async def test_nodes_stop_gracefully_leak_nothing_and_restart_with_their(
     s: planc.Scenario,
@@ -82,6 +76,7 @@ async def test_nodes_stop_gracefully_leak_nothing_and_restart_with_their(
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > run light for 3s
+    # facts: workload=light
     async with s.run(light, seconds=3.0):
         pass
 
@@ -89,33 +84,41 @@ async def test_nodes_stop_gracefully_leak_nothing_and_restart_with_their(
     term = s.let("term", planc.max_(planc.status_of(planc.nodes_of(store))["term"]))
 
     # > stop all of store
+    # facts: fault=stop
     await s.do(planc.stop(planc.all_of(store)))
 
     # > expect not any(nodes(store).running)
+    # facts: check, expectation
     await s.expect(planc.negate(planc.any_(planc.nodes_of(store)["running"])))
 
     # > for n in nodes(store) {
     for n in await s.each(planc.nodes_of(store)):
         # > expect files(n, "*.new") == []
+        # facts: check, expectation
         await s.expect(planc.files(n, "*.new") == [])
 
     # > start all of store
+    # facts: fault=start
     await s.do(planc.start(planc.all_of(store)))
 
     # > wait until count(leaders(store)) == 1 within 5s
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > expect max(nodes(store).status.term) > term
+    # facts: check, expectation
     await s.expect(planc.max_(planc.status_of(planc.nodes_of(store))["term"]) > term)
 
     # > run light for 3s
+    # facts: workload=light
     async with s.run(light, seconds=3.0):
         pass
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -127,12 +130,6 @@ async def test_nodes_stop_gracefully_leak_nothing_and_restart_with_their(
     covers=["con-single"],
     catches=["cas_ignores_old"],
     timeout=30.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["availability"],
-        workloads=["contended"],
-    ),
 )
 async def test_a_single_node_elects_itself_and_serves_reads_and_writes(
     s: planc.Scenario,
@@ -142,13 +139,16 @@ async def test_a_single_node_elects_itself_and_serves_reads_and_writes(
     await s.wait_until(planc.count(planc.leaders(alone)) == 1, within=2.0)
 
     # > run contended for 5s
+    # facts: workload=contended
     async with s.run(contended, seconds=5.0):
         pass
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect availability >= 99%
+    # facts: expectation, measure=availability
     await s.expect(planc.availability() >= planc.quantity("99%"))
 
 
@@ -162,10 +162,6 @@ async def test_a_single_node_elects_itself_and_serves_reads_and_writes(
     covers=["con-size"],
     catches=["ack_before_quorum"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation", "own cluster"],
-        faults=["crash", "partition", "start"],
-    ),
 )
 # ^
 @planc.for_values("size", [3, 5, 7])
@@ -175,6 +171,7 @@ async def test_nodes_elect_one_leader_and_a_majority_is_necessary_and(
 ) -> None:
 
     # > cluster sized {
+    # facts: own cluster
     sized = await s.cluster(
         "sized",
         planc.nodes(size, raft.raft_kv),
@@ -184,24 +181,30 @@ async def test_nodes_elect_one_leader_and_a_majority_is_necessary_and(
     await s.wait_until(planc.count(planc.leaders(sized)) == 1, within=5.0)
 
     # > always count(leaders(sized) by term) <= 1
+    # facts: check, expectation
     s.always(planc.count(planc.leaders(sized), by="term") <= 1)
 
     # > expect len(leader(sized).status.members) == size
+    # facts: check, expectation
     await s.expect(planc.len_(planc.status_of(planc.leader(sized))["members"]) == size)
 
     # > call kv.write("colour", "green") on leader(sized)
+    # facts: check
     await s.call(raft.kv, "write", "colour", "green", on=planc.leader(sized))
 
     # > crash minority(sized)
+    # facts: fault=crash
     await s.do(planc.crash(planc.minority(sized)))
 
     # > wait until count(leaders(sized)) == 1 within 5s
     await s.wait_until(planc.count(planc.leaders(sized)) == 1, within=5.0)
 
     # > call kv.write("colour", "blue") on leader(sized)
+    # facts: check
     await s.call(raft.kv, "write", "colour", "blue", on=planc.leader(sized))
 
     # > start all of sized
+    # facts: fault=start
     await s.do(planc.start(planc.all_of(sized)))
 
     # > wait until count(running(sized)) == size within 5s
@@ -214,9 +217,11 @@ async def test_nodes_elect_one_leader_and_a_majority_is_necessary_and(
     old = s.let("old", planc.leader(sized))
 
     # > partition old | others
+    # facts: fault=partition
     await s.do(planc.partition(old, planc.others()))
 
     # > let refused = http PUT "{url(old, http)}/kv/colour" json { value: "re...
+    # facts: check
     refused = await s.http(
         "PUT",
         planc.text(planc.url(old, "http"), "/kv/colour"),
@@ -226,15 +231,18 @@ async def test_nodes_elect_one_leader_and_a_majority_is_necessary_and(
     )
 
     # > expect refused.code != 200
+    # facts: check, expectation
     await s.expect(refused["code"] != 200)
 
     # > heal
     await s.do(planc.heal())
 
     # > eventually within 5s count(leaders(sized)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(sized)) == 1, within=5.0)
 
     # > let seen = call kv.read("colour") on leader(sized)
+    # facts: check
     seen = await s.call(
         raft.kv,
         "read",
@@ -244,4 +252,5 @@ async def test_nodes_elect_one_leader_and_a_majority_is_necessary_and(
     )
 
     # > expect seen == "blue"
+    # facts: check, expectation
     await s.expect(seen == "blue")

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=4,
+    version=5,
 )
 
 raft = planc.library("systems/raft.py")
@@ -60,13 +60,6 @@ roaming = planc.workload(
     covers=["con-minority-loss"],
     catches=["vote_for_outdated_log"],
     timeout=90.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["availability", "recovery"],
-        faults=["crash", "partition"],
-        workloads=["registers"],
-    ),
 )
 async def test_with_a_minority_killed_writes_continue(s: planc.Scenario) -> None:
 
@@ -74,11 +67,14 @@ async def test_with_a_minority_killed_writes_continue(s: planc.Scenario) -> None
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > run registers for 28s {
+    # facts: workload=registers
     async with s.run(registers, seconds=28.0) as run:
         # > at 2s crash minority(store) for 2s
+        # facts: fault=crash
         run.at(2.0, planc.crash(planc.minority(store), seconds=2.0))
 
         # > at 6s partition any 2 of followers(store) | others for 2s
+        # facts: fault=partition
         run.at(
             6.0,
             planc.partition(
@@ -89,9 +85,11 @@ async def test_with_a_minority_killed_writes_continue(s: planc.Scenario) -> None
         )
 
         # > at 7500ms crash leader(store) for 3s
+        # facts: fault=crash
         run.at(planc.quantity("7500ms"), planc.crash(planc.leader(store), seconds=3.0))
 
         # > at 13s partition any 2 of followers(store) | others for 2s
+        # facts: fault=partition
         run.at(
             13.0,
             planc.partition(
@@ -102,9 +100,11 @@ async def test_with_a_minority_killed_writes_continue(s: planc.Scenario) -> None
         )
 
         # > at 14500ms crash leader(store) for 3s
+        # facts: fault=crash
         run.at(planc.quantity("14500ms"), planc.crash(planc.leader(store), seconds=3.0))
 
         # > at 20s partition any 2 of followers(store) | others for 2s
+        # facts: fault=partition
         run.at(
             20.0,
             planc.partition(
@@ -115,21 +115,27 @@ async def test_with_a_minority_killed_writes_continue(s: planc.Scenario) -> None
         )
 
         # > at 21500ms crash leader(store) for 3s
+        # facts: fault=crash
         run.at(planc.quantity("21500ms"), planc.crash(planc.leader(store), seconds=3.0))
 
     # > eventually within 5s count(leaders(store)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect availability >= 60%
+    # facts: expectation, measure=availability
     await s.expect(planc.availability() >= planc.quantity("60%"))
 
     # > expect recovery after each fault < 5s
+    # facts: expectation, measure=recovery
     await s.expect(planc.recovery() < 5.0)
 
 
@@ -141,13 +147,6 @@ async def test_with_a_minority_killed_writes_continue(s: planc.Scenario) -> None
     covers=["con-majority-loss"],
     catches=["ack_before_quorum"],
     timeout=90.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["goodput", "recovery"],
-        faults=["crash"],
-        workloads=["roaming"],
-    ),
 )
 async def test_with_a_majority_killed_nothing_is_acknowledged_until_it(
     s: planc.Scenario,
@@ -157,8 +156,10 @@ async def test_with_a_majority_killed_nothing_is_acknowledged_until_it(
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > run roaming for 18s {
+    # facts: workload=roaming
     async with s.run(roaming, seconds=18.0) as run:
         # > at 5s crash any 3 of followers(store) for 6s
+        # facts: fault=crash
         run.at(5.0, planc.crash(planc.any_of(3, planc.followers(store)), seconds=6.0))
 
         # > at 5050ms mark "lost"
@@ -168,18 +169,23 @@ async def test_with_a_majority_killed_nothing_is_acknowledged_until_it(
         run.at(11.0, planc.do_mark("back"))
 
     # > expect goodput of write between "lost" and "back" == 0/s
+    # facts: expectation, measure=goodput
     await s.expect(
         planc.goodput(of="write", window=planc.between_marks("lost", "back")) == 0.0,
     )
 
     # > eventually within 5s count(leaders(store)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
     # > expect recovery after each fault < 8s
+    # facts: expectation, measure=recovery
     await s.expect(planc.recovery() < 8.0)

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=4,
+    version=5,
 )
 
 raft = planc.library("systems/raft.py")
@@ -51,33 +51,31 @@ registers = planc.workload(
     covers=["con-reconfigure"],
     catches=["membership_old_majority"],
     timeout=90.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["availability"],
-        faults=["partition", "start"],
-        workloads=["registers"],
-    ),
 )
 async def test_two_members_are_added_and_one_is_removed_without_losing_a(
     s: planc.Scenario,
 ) -> None:
 
     # > start spares(store)
+    # facts: fault=start
     await s.do(planc.start(planc.spares(store)))
 
     # > wait until count(leaders(store)) == 1 within 5s
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > run registers for 25s {
+    # facts: workload=registers
     async with s.run(registers, seconds=25.0) as run:
         # > at 3s call admin.add("extra1") on leader(store)
+        # facts: check
         run.at(3.0, planc.do_call(raft.admin, "add", "extra1", on=planc.leader(store)))
 
         # > at 5s call admin.add("extra2") on leader(store)
+        # facts: check
         run.at(5.0, planc.do_call(raft.admin, "add", "extra2", on=planc.leader(store)))
 
         # > at 8s partition leader(store), any 1 of followers(store) | others for 4s
+        # facts: fault=partition
         run.at(
             8.0,
             planc.partition(
@@ -91,12 +89,15 @@ async def test_two_members_are_added_and_one_is_removed_without_losing_a(
         )
 
         # > at 16s call admin.remove("n1") on leader(store)
+        # facts: check
         run.at(16.0, planc.do_call(raft.admin, "remove", "n1", on=planc.leader(store)))
 
         # > always count(leaders(store) by term) <= 1
+        # facts: check, expectation
         run.always(planc.count(planc.leaders(store), by="term") <= 1)
 
     # > expect status(leader(store)).members == ["extra1", "extra2", "n2", "n3"]
+    # facts: check, expectation
     await s.expect(
         planc.status_of(
             planc.leader(store),
@@ -105,10 +106,13 @@ async def test_two_members_are_added_and_one_is_removed_without_losing_a(
     )
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
     # > expect availability >= 70%
+    # facts: expectation, measure=availability
     await s.expect(planc.availability() >= planc.quantity("70%"))

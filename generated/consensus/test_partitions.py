@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus", "partitions"],
     severity="critical",
-    version=4,
+    version=5,
 )
 
 raft = planc.library("systems/raft.py")
@@ -66,21 +66,16 @@ registers_of_four = planc.workload(
     covers=["con-split-brain"],
     catches=["ack_before_quorum"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["goodput", "recovery"],
-        faults=["partition"],
-        workloads=["registers_of_four"],
-    ),
 )
 async def test_in_an_even_split_neither_half_acknowledges_a_write(
     s: planc.Scenario,
 ) -> None:
 
     # > run registers_of_four for 15s {
+    # facts: workload=registers_of_four
     async with s.run(registers_of_four, seconds=15.0) as run:
         # > at 4s partition n1, n2 | n3, n4 for 5s
+        # facts: fault=partition
         run.at(
             4.0,
             planc.partition(
@@ -97,20 +92,25 @@ async def test_in_an_even_split_neither_half_acknowledges_a_write(
         run.at(9.0, planc.do_mark("healed"))
 
         # > always count(leaders(even) by term) <= 1
+        # facts: check, expectation
         run.always(planc.count(planc.leaders(even), by="term") <= 1)
 
     # > expect goodput of write between "cut" and "healed" == 0/s
+    # facts: expectation, measure=goodput
     await s.expect(
         planc.goodput(of="write", window=planc.between_marks("cut", "healed")) == 0.0,
     )
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
     # > expect recovery after each fault < 7s
+    # facts: expectation, measure=recovery
     await s.expect(planc.recovery() < 7.0)
 
 
@@ -122,13 +122,6 @@ async def test_in_an_even_split_neither_half_acknowledges_a_write(
     covers=["con-partition"],
     catches=["ack_before_quorum"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["availability"],
-        faults=["partition"],
-        workloads=["registers"],
-    ),
 )
 async def test_the_majority_continues_the_minority_refuses_and_nothing_is(
     s: planc.Scenario,
@@ -144,28 +137,35 @@ async def test_the_majority_continues_the_minority_refuses_and_nothing_is(
     )
 
     # > run registers for 20s {
+    # facts: workload=registers
     async with s.run(registers, seconds=20.0) as run:
         # > at 4s partition cut_off | others for 6s
+        # facts: fault=partition
         run.at(4.0, planc.partition(cut_off, planc.others(), seconds=6.0))
 
         # > at 14s partition any 2 of store | others for 4s
+        # facts: fault=partition
         run.at(
             14.0,
             planc.partition(planc.any_of(2, store), planc.others(), seconds=4.0),
         )
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
     # > expect availability during faults >= 50%
+    # facts: expectation, measure=availability
     await s.expect(
         planc.availability(window=planc.during_faults()) >= planc.quantity("50%"),
     )
 
     # > eventually within 5s same(nodes(store).status.digest)
+    # facts: check, expectation
     await s.eventually(
         planc.same(planc.status_of(planc.nodes_of(store))["digest"]),
         within=5.0,
@@ -180,7 +180,6 @@ async def test_the_majority_continues_the_minority_refuses_and_nothing_is(
     covers=["con-leader-back"],
     catches=["no_step_down"],
     timeout=60.0,
-    facts=planc.facts(features=["check", "expectation"], faults=["partition"]),
 )
 async def test_an_old_leader_rejoins_as_a_follower_and_drops_its(
     s: planc.Scenario,
@@ -190,15 +189,18 @@ async def test_an_old_leader_rejoins_as_a_follower_and_drops_its(
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > call kv.write("colour", "green") on leader(store)
+    # facts: check
     await s.call(raft.kv, "write", "colour", "green", on=planc.leader(store))
 
     # > let old = leader(store)
     old = s.let("old", planc.leader(store))
 
     # > partition old | others
+    # facts: fault=partition
     await s.do(planc.partition(old, planc.others()))
 
     # > let refused = http PUT "{url(old, http)}/kv/colour" json { value: "re...
+    # facts: check
     refused = await s.http(
         "PUT",
         planc.text(planc.url(old, "http"), "/kv/colour"),
@@ -208,24 +210,29 @@ async def test_an_old_leader_rejoins_as_a_follower_and_drops_its(
     )
 
     # > expect refused.code == 503 or refused.code == 421
+    # facts: check, expectation
     await s.expect(planc.either(refused["code"] == 503, refused["code"] == 421))
 
     # > wait until count(leaders(store)) == 1 within 5s
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > call kv.write("shape", "round") on leader(store)
+    # facts: check
     await s.call(raft.kv, "write", "shape", "round", on=planc.leader(store))
 
     # > heal
     await s.do(planc.heal())
 
     # > eventually within 3s role(old) == "follower"
+    # facts: check, expectation
     await s.eventually(planc.role(old) == "follower", within=3.0)
 
     # > eventually within 3s count(leaders(store)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=3.0)
 
     # > call kv.write("size", "small") on leader(store)
+    # facts: check
     await s.call(raft.kv, "write", "size", "small", on=planc.leader(store))
 
     # > wait 300ms
@@ -234,22 +241,29 @@ async def test_an_old_leader_rejoins_as_a_follower_and_drops_its(
     # > for n in nodes(store) {
     for n in await s.each(planc.nodes_of(store)):
         # > let colour = call admin.peek("colour") on n
+        # facts: check
         colour = await s.call(raft.admin, "peek", "colour", on=n, may_fail=True)
 
         # > let shape = call admin.peek("shape") on n
+        # facts: check
         shape = await s.call(raft.admin, "peek", "shape", on=n, may_fail=True)
 
         # > let size = call admin.peek("size") on n
+        # facts: check
         size = await s.call(raft.admin, "peek", "size", on=n, may_fail=True)
 
         # > expect colour == "green"
+        # facts: check, expectation
         await s.expect(colour == "green")
 
         # > expect shape == "round"
+        # facts: check, expectation
         await s.expect(shape == "round")
 
         # > expect size == "small"
+        # facts: check, expectation
         await s.expect(size == "small")
 
     # > expect same(nodes(store).status.digest)
+    # facts: check, expectation
     await s.expect(planc.same(planc.status_of(planc.nodes_of(store))["digest"]))

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["consensus", "quickstart"],
     severity="critical",
     about="Uses only kills, pauses and restarts, so it runs on both the simulator and real processes.",
-    version=4,
+    version=5,
 )
 
 raft = planc.library("systems/raft.py")
@@ -47,13 +47,6 @@ registers = planc.workload(
     covers=["con-failover", "con-pause", "con-lifecycle"],
     catches=["cas_ignores_old"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["recovery"],
-        faults=["crash", "pause", "restart"],
-        workloads=["registers"],
-    ),
 )
 async def test_the_leader_is_killed_then_paused_every_node_is_restarted(
     s: planc.Scenario,
@@ -63,30 +56,39 @@ async def test_the_leader_is_killed_then_paused_every_node_is_restarted(
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
 
     # > run registers for 12s {
+    # facts: workload=registers
     async with s.run(registers, seconds=12.0) as run:
         # > at 1s crash leader(store) for 1s
+        # facts: fault=crash
         run.at(1.0, planc.crash(planc.leader(store), seconds=1.0))
 
         # > at 4s pause leader(store) for 1500ms
+        # facts: fault=pause
         run.at(4.0, planc.pause(planc.leader(store), seconds=planc.quantity("1500ms")))
 
         # > at 7s restart each of store every 1500ms
+        # facts: fault=restart
         run.at(7.0, planc.restart(planc.each(store), every=planc.quantity("1500ms")))
 
     # > eventually within 5s count(leaders(store)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > eventually within 5s same(nodes(store).status.digest)
+    # facts: check, expectation
     await s.eventually(
         planc.same(planc.status_of(planc.nodes_of(store))["digest"]),
         within=5.0,
     )
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
     # > expect recovery after each fault < 4s
+    # facts: expectation, measure=recovery
     await s.expect(planc.recovery() < 4.0)

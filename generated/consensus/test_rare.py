@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus"],
     severity="high",
-    version=4,
+    version=5,
 )
 
 raft = planc.library("systems/raft.py")
@@ -46,16 +46,11 @@ registers = planc.workload(
     covers=["con-elect", "con-consistent"],
     catches=["truncate_without_conflict", "commit_past_match"],
     timeout=120.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["partition", "slow"],
-        workloads=["registers"],
-    ),
 )
 async def test_old_messages_arrive_after_new_ones(s: planc.Scenario) -> None:
 
     # > never same(nodes(store).status.applied) and not same(nodes(store).sta...
+    # facts: check, expectation
     s.never(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
@@ -67,8 +62,10 @@ async def test_old_messages_arrive_after_new_ones(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > run registers for 25s {
+    # facts: workload=registers
     async with s.run(registers, seconds=25.0) as run:
         # > slow links of all of store by 25ms +/- 24ms
+        # facts: fault=slow
         run.do(
             planc.slow(
                 planc.links_of(planc.all_of(store)),
@@ -84,6 +81,7 @@ async def test_old_messages_arrive_after_new_ones(s: planc.Scenario) -> None:
             planc.repeat_every(
                 2.0,
                 # > partition leader(store) | others for 800ms
+                # facts: fault=partition
                 planc.partition(
                     planc.leader(store),
                     planc.others(),
@@ -93,9 +91,11 @@ async def test_old_messages_arrive_after_new_ones(s: planc.Scenario) -> None:
         )
 
         # > always count(leaders(store) by term) <= 1
+        # facts: check, expectation
         run.always(planc.count(planc.leaders(store), by="term") <= 1)
 
     # > eventually within 5s same(nodes(store).status.applied) and same(nodes...
+    # facts: check, expectation
     await s.eventually(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
@@ -105,4 +105,5 @@ async def test_old_messages_arrive_after_new_ones(s: planc.Scenario) -> None:
     )
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))

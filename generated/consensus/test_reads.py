@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=4,
+    version=5,
 )
 
 raft = planc.library("systems/raft.py")
@@ -75,12 +75,6 @@ busy = planc.workload(
     covers=["con-stale"],
     catches=["ack_before_quorum"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["partition"],
-        workloads=["weak_reads"],
-    ),
 )
 async def test_local_reads_are_detected_as_stale(s: planc.Scenario) -> None:
 
@@ -88,14 +82,18 @@ async def test_local_reads_are_detected_as_stale(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > run weak_reads for 10s {
+    # facts: workload=weak_reads
     async with s.run(weak_reads, seconds=10.0) as run:
         # > at 2s partition leader(store) | others for 3s
+        # facts: fault=partition
         run.at(2.0, planc.partition(planc.leader(store), planc.others(), seconds=3.0))
 
         # > at 6s partition leader(store) | others for 2s
+        # facts: fault=partition
         run.at(6.0, planc.partition(planc.leader(store), planc.others(), seconds=2.0))
 
         # > at 9s partition leader(store) | others for 800ms
+        # facts: fault=partition
         run.at(
             9.0,
             planc.partition(
@@ -106,9 +104,11 @@ async def test_local_reads_are_detected_as_stale(s: planc.Scenario) -> None:
         )
 
     # > expect history is not linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_not("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -120,12 +120,6 @@ async def test_local_reads_are_detected_as_stale(s: planc.Scenario) -> None:
     covers=["con-stale"],
     catches=["stale_read"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["partition"],
-        workloads=["registers"],
-    ),
 )
 async def test_confirmed_reads_are_not_stale_under_the_same_schedule(
     s: planc.Scenario,
@@ -135,11 +129,14 @@ async def test_confirmed_reads_are_not_stale_under_the_same_schedule(
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > run registers for 10s {
+    # facts: workload=registers
     async with s.run(registers, seconds=10.0) as run:
         # > at 3s partition leader(store) | others for 4s
+        # facts: fault=partition
         run.at(3.0, planc.partition(planc.leader(store), planc.others(), seconds=4.0))
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
 
@@ -151,12 +148,6 @@ async def test_confirmed_reads_are_not_stale_under_the_same_schedule(
     covers=["con-pause"],
     catches=["resume_serves_reads"],
     timeout=120.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["partition", "pause", "slow"],
-        workloads=["busy"],
-    ),
 )
 async def test_a_leader_paused_past_the_election_timeout_serves_no_stale(
     s: planc.Scenario,
@@ -171,8 +162,10 @@ async def test_a_leader_paused_past_the_election_timeout_serves_no_stale(
         old = s.let("old", planc.leader(store))
 
         # > run busy for 9s {
+        # facts: workload=busy
         async with s.run(busy, seconds=9.0) as run:
             # > slow links of old by 15ms +/- 5ms
+            # facts: fault=slow
             run.do(
                 planc.slow(
                     planc.links_of(old),
@@ -182,25 +175,31 @@ async def test_a_leader_paused_past_the_election_timeout_serves_no_stale(
             )
 
             # > at 1s pause old for 2s
+            # facts: fault=pause
             run.at(1.0, planc.pause(old, seconds=2.0))
 
             # > at 1100ms partition old | others for 4s
+            # facts: fault=partition
             run.at(
                 planc.quantity("1100ms"),
                 planc.partition(old, planc.others(), seconds=4.0),
             )
 
             # > at 6500ms pause leader(store) for 1s
+            # facts: fault=pause
             run.at(
                 planc.quantity("6500ms"),
                 planc.pause(planc.leader(store), seconds=1.0),
             )
 
             # > always count(leaders(store) by term) <= 1
+            # facts: check, expectation
             run.always(planc.count(planc.leaders(store), by="term") <= 1)
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=4,
+    version=5,
 )
 
 raft = planc.library("systems/raft.py")
@@ -45,10 +45,6 @@ writers = planc.workload(
     covers=["con-replicate"],
     catches=["no_log_check_on_append"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation"],
-        faults=["partition", "restart"],
-    ),
 )
 async def test_an_acknowledged_write_is_readable_on_every_node_within_200(
     s: planc.Scenario,
@@ -58,6 +54,7 @@ async def test_an_acknowledged_write_is_readable_on_every_node_within_200(
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > call kv.write("first", "one") on leader(store)
+    # facts: check
     await s.call(raft.kv, "write", "first", "one", on=planc.leader(store))
 
     # > wait 200ms
@@ -66,24 +63,30 @@ async def test_an_acknowledged_write_is_readable_on_every_node_within_200(
     # > for n in nodes(store) {
     for n in await s.each(planc.nodes_of(store)):
         # > let seen = call admin.peek("first") on n
+        # facts: check
         seen = await s.call(raft.admin, "peek", "first", on=n, may_fail=True)
 
         # > expect seen == "one"
+        # facts: check, expectation
         await s.expect(seen == "one")
 
     # > let away = any 1 of followers(store)
     away = s.let("away", planc.any_of(1, planc.followers(store)))
 
     # > partition away | others
+    # facts: fault=partition
     await s.do(planc.partition(away, planc.others()))
 
     # > call kv.write("first", "two") on leader(store)
+    # facts: check
     await s.call(raft.kv, "write", "first", "two", on=planc.leader(store))
 
     # > call kv.write("second", "two") on leader(store)
+    # facts: check
     await s.call(raft.kv, "write", "second", "two", on=planc.leader(store))
 
     # > restart leader(store)
+    # facts: fault=restart
     await s.do(planc.restart(planc.leader(store)))
 
     # > wait until count(leaders(store)) == 1 within 5s
@@ -102,6 +105,7 @@ async def test_an_acknowledged_write_is_readable_on_every_node_within_200(
     )
 
     # > call kv.write("third", "three") on leader(store)
+    # facts: check
     await s.call(raft.kv, "write", "third", "three", on=planc.leader(store))
 
     # > wait 200ms
@@ -110,21 +114,27 @@ async def test_an_acknowledged_write_is_readable_on_every_node_within_200(
     # > for n in nodes(store) {
     for n in await s.each(planc.nodes_of(store)):
         # > let first = call admin.peek("first") on n
+        # facts: check
         first = await s.call(raft.admin, "peek", "first", on=n, may_fail=True)
 
         # > let second = call admin.peek("second") on n
+        # facts: check
         second = await s.call(raft.admin, "peek", "second", on=n, may_fail=True)
 
         # > let third = call admin.peek("third") on n
+        # facts: check
         third = await s.call(raft.admin, "peek", "third", on=n, may_fail=True)
 
         # > expect first == "two"
+        # facts: check, expectation
         await s.expect(first == "two")
 
         # > expect second == "two"
+        # facts: check, expectation
         await s.expect(second == "two")
 
         # > expect third == "three"
+        # facts: check, expectation
         await s.expect(third == "three")
 
 
@@ -136,17 +146,13 @@ async def test_an_acknowledged_write_is_readable_on_every_node_within_200(
     covers=["con-consistent"],
     catches=["applies_uncommitted"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation"],
-        faults=["isolate", "partition"],
-        workloads=["writers"],
-    ),
 )
 async def test_all_nodes_converge_to_one_state_after_concurrent_writes(
     s: planc.Scenario,
 ) -> None:
 
     # > never same(nodes(store).status.applied) and not same(nodes(store).sta...
+    # facts: check, expectation
     s.never(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
@@ -164,14 +170,18 @@ async def test_all_nodes_converge_to_one_state_after_concurrent_writes(
     )
 
     # > run writers for 12s {
+    # facts: workload=writers
     async with s.run(writers, seconds=12.0) as run:
         # > at 2s partition cut_off | others for 3s
+        # facts: fault=partition
         run.at(2.0, planc.partition(cut_off, planc.others(), seconds=3.0))
 
         # > at 8s isolate any 1 of store for 2s
+        # facts: fault=isolate
         run.at(8.0, planc.isolate(planc.any_of(1, store), seconds=2.0))
 
     # > eventually within 5s same(nodes(store).status.applied) and same(nodes...
+    # facts: check, expectation
     await s.eventually(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
@@ -181,4 +191,5 @@ async def test_all_nodes_converge_to_one_state_after_concurrent_writes(
     )
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

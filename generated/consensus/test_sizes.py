@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["consensus", "exclusive"],
     severity="medium",
     about="Measures throughput and latency at several cluster sizes, with some members on slow links.",
-    version=4,
+    version=5,
 )
 
 raft = planc.library("systems/raft.py")
@@ -55,12 +55,6 @@ registers = planc.workload(
         "local": "its limits hold only on a dedicated machine",
         "docker": "its limits hold only on a dedicated machine",
     },
-    facts=planc.facts(
-        features=["expectation", "own cluster"],
-        measures=["latency", "throughput"],
-        faults=["slow"],
-        workloads=["registers"],
-    ),
 )
 # ^
 @planc.for_values("size", [3, 5, 7])
@@ -70,6 +64,7 @@ async def test_members_one_of_them_slow_serve_100_operations_a_second(
 ) -> None:
 
     # > cluster store {
+    # facts: own cluster
     store = await s.cluster(
         "store",
         planc.nodes(size, raft.raft_kv),
@@ -79,6 +74,7 @@ async def test_members_one_of_them_slow_serve_100_operations_a_second(
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > slow links of any 1 of followers(store) by 60ms
+    # facts: fault=slow
     await s.do(
         planc.slow(
             planc.links_of(planc.any_of(1, planc.followers(store))),
@@ -87,13 +83,16 @@ async def test_members_one_of_them_slow_serve_100_operations_a_second(
     )
 
     # > run registers for 2s
+    # facts: workload=registers
     async with s.run(registers, seconds=2.0):
         pass
 
     # > expect throughput > 100/s
+    # facts: expectation, measure=throughput
     await s.expect(planc.throughput() > 100.0)
 
     # > expect p95 latency < 50ms
+    # facts: expectation, measure=latency
     await s.expect(planc.latency("p95") < planc.quantity("50ms"))
 
 
@@ -109,38 +108,37 @@ async def test_members_one_of_them_slow_serve_100_operations_a_second(
         "local": "its limits hold only on a dedicated machine",
         "docker": "its limits hold only on a dedicated machine",
     },
-    facts=planc.facts(
-        features=["check", "expectation", "find largest"],
-        measures=["latency", "throughput"],
-        faults=["slow", "start"],
-        workloads=["registers"],
-    ),
 )
 async def test_the_largest_cluster_that_responds_within_50_ms_has_at_least(
     s: planc.Scenario,
 ) -> None:
 
     # > slow links of zone abroad of store by 60ms
+    # facts: fault=slow
     await s.do(
         planc.slow(planc.links_of(planc.zone("abroad", store)), planc.quantity("60ms")),
     )
 
     # > start spares(store)
+    # facts: fault=start
     await s.do(planc.start(planc.spares(store)))
 
     # > wait until count(leaders(store)) == 1 within 5s
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > for size in [5, 6, 7, 8, 9] find largest {
+    # facts: find largest
     async for size in s.find_largest("size", [5, 6, 7, 8, 9]):
         # > for n in spares(store) {
         for n in await s.each(planc.spares(store)):
             # > when n.index <= size {
             if await s.when(n["index"] <= size):
                 # > call admin.add(n.name) on leader(store)
+                # facts: check
                 await s.call(raft.admin, "add", n["name"], on=planc.leader(store))
             else:
                 # > call admin.remove(n.name) on leader(store)
+                # facts: check
                 await s.call(raft.admin, "remove", n["name"], on=planc.leader(store))
 
         # > wait until count(status(leader(store)).members) == size within 5s
@@ -150,11 +148,14 @@ async def test_the_largest_cluster_that_responds_within_50_ms_has_at_least(
         )
 
         # > run registers for 2s
+        # facts: workload=registers
         async with s.run(registers, seconds=2.0):
             pass
 
         # > expect throughput > 100/s
+        # facts: expectation, measure=throughput
         await s.expect(planc.throughput() > 100.0)
 
         # > expect p95 latency < 50ms
+        # facts: expectation, measure=latency
         await s.expect(planc.latency("p95") < planc.quantity("50ms"))

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus", "snapshots"],
     severity="critical",
-    version=4,
+    version=5,
 )
 
 raft = planc.library("systems/raft.py")
@@ -62,18 +62,13 @@ patient = planc.workload(
     covers=["con-snapshot"],
     catches=["snapshot_drops_tail", "snapshot_at_last_index"],
     timeout=90.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["crash", "restart"],
-        workloads=["registers"],
-    ),
 )
 async def test_the_log_is_compacted_under_load_and_a_restart_restores_the(
     s: planc.Scenario,
 ) -> None:
 
     # > never same(nodes(store).status.applied) and not same(nodes(store).sta...
+    # facts: check, expectation
     s.never(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
@@ -85,20 +80,26 @@ async def test_the_log_is_compacted_under_load_and_a_restart_restores_the(
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > run registers for 26s {
+    # facts: workload=registers
     async with s.run(registers, seconds=26.0) as run:
         # > at 4s restart leader(store)
+        # facts: fault=restart
         run.at(4.0, planc.restart(planc.leader(store)))
 
         # > at 9s crash all of store for 1s
+        # facts: fault=crash
         run.at(9.0, planc.crash(planc.all_of(store), seconds=1.0))
 
         # > at 14s restart each of store every 1s
+        # facts: fault=restart
         run.at(14.0, planc.restart(planc.each(store), every=1.0))
 
         # > at 21s crash all of store for 1s
+        # facts: fault=crash
         run.at(21.0, planc.crash(planc.all_of(store), seconds=1.0))
 
     # > eventually within 5s same(nodes(store).status.applied) and same(nodes...
+    # facts: check, expectation
     await s.eventually(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
@@ -108,6 +109,7 @@ async def test_the_log_is_compacted_under_load_and_a_restart_restores_the(
     )
 
     # > expect min(nodes(store).status.snapshot_index) > 200
+    # facts: check, expectation
     await s.expect(
         planc.min_(planc.status_of(planc.nodes_of(store))["snapshot_index"]) > 200,
     )
@@ -115,14 +117,17 @@ async def test_the_log_is_compacted_under_load_and_a_restart_restores_the(
     # > for n in nodes(store) {
     for n in await s.each(planc.nodes_of(store)):
         # > expect n.status.last_index - n.status.snapshot_index <= 80
+        # facts: check, expectation
         await s.expect(
             planc.status_of(n)["last_index"] - planc.status_of(n)["snapshot_index"] <= 80,
         )  # fmt: skip
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -134,7 +139,6 @@ async def test_the_log_is_compacted_under_load_and_a_restart_restores_the(
     covers=["con-snapshot"],
     catches=["snapshot_without_members"],
     timeout=60.0,
-    facts=planc.facts(features=["check", "expectation"], faults=["crash", "start"]),
 )
 async def test_the_state_survives_a_manual_compaction_and_a_restart_of_all(
     s: planc.Scenario,
@@ -144,12 +148,14 @@ async def test_the_state_survives_a_manual_compaction_and_a_restart_of_all(
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > call kv.write("colour", "green") on leader(store)
+    # facts: check
     await s.call(raft.kv, "write", "colour", "green", on=planc.leader(store))
 
     # > let third = first(followers(store))
     third = s.let("third", planc.first(planc.followers(store)))
 
     # > call admin.remove(third.name) on leader(store)
+    # facts: check
     await s.call(raft.admin, "remove", third["name"], on=planc.leader(store))
 
     # > wait 200ms
@@ -158,9 +164,11 @@ async def test_the_state_survives_a_manual_compaction_and_a_restart_of_all(
     # > for n in nodes(store) {
     for n in await s.each(planc.nodes_of(store)):
         # > call admin.compact() on n
+        # facts: check
         await s.call(raft.admin, "compact", on=n)
 
     # > eventually within 1s leader(store).status.snapshot_index == leader(st...
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(
             planc.leader(store),
@@ -170,18 +178,22 @@ async def test_the_state_survives_a_manual_compaction_and_a_restart_of_all(
     )
 
     # > crash all of store
+    # facts: fault=crash
     await s.do(planc.crash(planc.all_of(store)))
 
     # > start all of store
+    # facts: fault=start
     await s.do(planc.start(planc.all_of(store)))
 
     # > wait until count(leaders(store)) == 1 within 5s
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > expect len(leader(store).status.members) == 2
+    # facts: check, expectation
     await s.expect(planc.len_(planc.status_of(planc.leader(store))["members"]) == 2)
 
     # > let seen = call kv.read("colour") on leader(store)
+    # facts: check
     seen = await s.call(
         raft.kv,
         "read",
@@ -191,6 +203,7 @@ async def test_the_state_survives_a_manual_compaction_and_a_restart_of_all(
     )
 
     # > expect seen == "green"
+    # facts: check, expectation
     await s.expect(seen == "green")
 
 
@@ -202,18 +215,13 @@ async def test_the_state_survives_a_manual_compaction_and_a_restart_of_all(
     covers=["con-snapshot"],
     catches=["lost_snapshot_dedup", "no_dedup"],
     timeout=120.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["partition_one_way", "restart"],
-        workloads=["patient"],
-    ),
 )
 async def test_retried_requests_are_applied_once_even_across_snapshots(
     s: planc.Scenario,
 ) -> None:
 
     # > never same(nodes(store).status.applied) and not same(nodes(store).sta...
+    # facts: check, expectation
     s.never(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
@@ -222,12 +230,14 @@ async def test_retried_requests_are_applied_once_even_across_snapshots(
     )
 
     # > run patient for 23s {
+    # facts: workload=patient
     async with s.run(patient, seconds=23.0) as run:
         # > repeat every 1500ms {
         run.do(
             planc.repeat_every(
                 planc.quantity("1500ms"),
                 # > partition leader(store) -> any 1 of followers(store) for 800ms
+                # facts: fault=partition_one_way
                 planc.partition_one_way(
                     planc.leader(store),
                     planc.any_of(1, planc.followers(store)),
@@ -237,12 +247,15 @@ async def test_retried_requests_are_applied_once_even_across_snapshots(
         )
 
         # > at 5s restart each of store every 5s
+        # facts: fault=restart
         run.at(5.0, planc.restart(planc.each(store), every=5.0))
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > eventually within 5s same(nodes(store).status.applied) and same(nodes...
+    # facts: check, expectation
     await s.eventually(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=4,
+    version=5,
 )
 
 raft = planc.library("systems/raft.py")
@@ -47,30 +47,30 @@ registers = planc.workload(
     covers=["con-linear"],
     catches=["stale_read", "ack_before_quorum"],
     timeout=120.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["crash", "drop", "isolate", "partition", "pause", "skew", "slow"],
-        workloads=["registers"],
-    ),
 )
 async def test_the_history_is_linearizable_under_a_random_schedule_of(
     s: planc.Scenario,
 ) -> None:
 
     # > run registers for 30s {
+    # facts: workload=registers
     async with s.run(registers, seconds=30.0) as run:
         # > rolling_chaos(store)
+        # facts: fault=crash, fault=drop, fault=isolate, fault=partition, fault=pause, fault=skew, fault=slow
         run.do(chaos.rolling_chaos(store))
 
         # > always count(leaders(store) by term) <= 1
+        # facts: check, expectation
         run.always(planc.count(planc.leaders(store), by="term") <= 1)
 
     # > eventually within 5s count(leaders(store)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

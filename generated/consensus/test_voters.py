@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=4,
+    version=5,
 )
 
 raft = planc.library("systems/raft.py")
@@ -35,26 +35,13 @@ trio = planc.cluster(
     covers=["con-elect"],
     catches=["forget_vote"],
     timeout=180.0,
-    facts=planc.facts(
-        features=["check", "expectation"],
-        faults=[
-            "crash",
-            "cut",
-            "partition",
-            "partition_one_way",
-            "pause",
-            "refuse",
-            "resume",
-            "slow",
-            "start",
-        ],
-    ),
 )
 async def test_a_voter_that_restarts_during_an_election_does_not_vote_twice(
     s: planc.Scenario,
 ) -> None:
 
     # > always count(leaders(trio) by term) <= 1
+    # facts: check, expectation
     s.always(planc.count(planc.leaders(trio), by="term") <= 1)
 
     # > wait until count(leaders(trio)) == 1 within 30s
@@ -64,6 +51,7 @@ async def test_a_voter_that_restarts_during_an_election_does_not_vote_twice(
     late = s.let("late", planc.leader(trio))
 
     # > pause late
+    # facts: fault=pause
     await s.do(planc.pause(late))
 
     # > wait until count(leaders(trio)) == 1 and leader(trio) != late within 60s
@@ -79,6 +67,7 @@ async def test_a_voter_that_restarts_during_an_election_does_not_vote_twice(
     voter = s.let("voter", planc.first(planc.followers(trio)))
 
     # > resume late
+    # facts: fault=resume
     await s.do(planc.resume(late))
 
     # > wait until late.status.applied == early.status.applied and same(nodes...
@@ -94,15 +83,19 @@ async def test_a_voter_that_restarts_during_an_election_does_not_vote_twice(
     term = s.let("term", planc.status_of(early)["term"])
 
     # > partition early | late
+    # facts: fault=partition
     await s.do(planc.partition(early, late))
 
     # > refuse connections to voter from early
+    # facts: fault=refuse
     await s.do(planc.refuse(voter, early))
 
     # > cut connections of early
+    # facts: fault=cut
     await s.do(planc.cut(early))
 
     # > let unanswered = http PUT "{url(early, http)}/kv/colour" json { value...
+    # facts: check
     unanswered = await s.http(
         "PUT",
         planc.text(planc.url(early, "http"), "/kv/colour"),
@@ -112,33 +105,39 @@ async def test_a_voter_that_restarts_during_an_election_does_not_vote_twice(
     )
 
     # > expect unanswered.code == 503
+    # facts: check, expectation
     await s.expect(unanswered["code"] == 503)
 
     # > partition voter -> late
+    # facts: fault=partition_one_way
     await s.do(planc.partition_one_way(voter, late))
 
     # > wait until late.role == "candidate" within 30s
     await s.wait_until(late["role"] == "candidate", within=30.0)
 
     # > partition late | voter
+    # facts: fault=partition
     await s.do(planc.partition(late, voter))
 
     # > heal voter
     await s.do(planc.heal(voter))
 
     # > slow links early -> voter by 1s
+    # facts: fault=slow
     await s.do(planc.slow(planc.links_to(early, voter), 1.0))
 
     # > wait until voter.status.term == term + 1 within 60s
     await s.wait_until(planc.status_of(voter)["term"] == term + 1, within=60.0)
 
     # > partition early | voter
+    # facts: fault=partition
     await s.do(planc.partition(early, voter))
 
     # > heal late
     await s.do(planc.heal(late))
 
     # > partition late -> voter
+    # facts: fault=partition_one_way
     await s.do(planc.partition_one_way(late, voter))
 
     # > wait until late.status.term == term + 1 or early.role == "follower" w...
@@ -151,9 +150,11 @@ async def test_a_voter_that_restarts_during_an_election_does_not_vote_twice(
     )
 
     # > crash voter
+    # facts: fault=crash
     await s.do(planc.crash(voter))
 
     # > start voter
+    # facts: fault=start
     await s.do(planc.start(voter))
 
     # > heal late
@@ -166,4 +167,5 @@ async def test_a_voter_that_restarts_during_an_election_does_not_vote_twice(
     await s.do(planc.heal())
 
     # > eventually within 60s count(leaders(trio)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(trio)) == 1, within=60.0)

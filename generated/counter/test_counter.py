@@ -10,7 +10,7 @@ PLAN = planc.plan(
     source="plans/counter/counter.plan",
     severity="medium",
     about="With --coverage, the report shows the lines that only the crash makes run.",
-    version=4,
+    version=5,
 )
 
 counter = planc.library("systems/counter.py")
@@ -42,19 +42,16 @@ traffic = planc.workload(
     "reads see the latest write",
     clusters=[store],
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["linearizable"],
-        workloads=["traffic"],
-    ),
 )
 async def test_reads_see_the_latest_write(s: planc.Scenario) -> None:
 
     # > run traffic for 2s
+    # facts: workload=traffic
     async with s.run(traffic, seconds=2.0):
         pass
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
 
@@ -65,22 +62,19 @@ async def test_reads_see_the_latest_write(s: planc.Scenario) -> None:
     clusters=[store],
     catches=["lazy_log"],
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["crash"],
-        workloads=["traffic"],
-    ),
 )
 async def test_a_crash_loses_no_acknowledged_write(s: planc.Scenario) -> None:
 
     # > run traffic for 3s {
+    # facts: workload=traffic
     async with s.run(traffic, seconds=3.0) as run:
         # > at 1s crash n1 for 500ms
+        # facts: fault=crash
         run.at(
             1.0,
             planc.crash(planc.node(store, "n1"), seconds=planc.quantity("500ms")),
         )
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))

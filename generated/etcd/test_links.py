@@ -12,10 +12,10 @@ PLAN = planc.plan(
     tags=["consensus", "etcd", "network"],
     severity="critical",
     about="Every member has its own address and network namespace. Neither root nor containers are needed.",
-    version=4,
+    version=5,
 )
 
-etcd = planc.library("../_planc/etcd.py")
+etcd = planc.library("@planc/etcd.plan")
 
 # > cluster store {
 store = planc.cluster(
@@ -52,13 +52,6 @@ registers = planc.workload(
     catches=["separate_clusters"],
     timeout=55.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["availability"],
-        faults=["slow"],
-        workloads=["registers"],
-    ),
 )
 async def test_every_link_has_20_ms_of_latency(s: planc.Scenario) -> None:
 
@@ -66,8 +59,10 @@ async def test_every_link_has_20_ms_of_latency(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
 
     # > run registers for 10s {
+    # facts: workload=registers
     async with s.run(registers, seconds=10.0) as run:
         # > at 1s slow links of all of store by 20ms for 8s
+        # facts: fault=slow
         run.at(
             1.0,
             planc.slow(
@@ -78,15 +73,19 @@ async def test_every_link_has_20_ms_of_latency(s: planc.Scenario) -> None:
         )
 
     # > eventually within 5s count(leaders(store)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
     # > expect availability >= 90%
+    # facts: expectation, measure=availability
     await s.expect(planc.availability() >= planc.quantity("90%"))
 
 
@@ -99,13 +98,6 @@ async def test_every_link_has_20_ms_of_latency(s: planc.Scenario) -> None:
     catches=["separate_clusters"],
     timeout=55.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["availability"],
-        faults=["drop"],
-        workloads=["registers"],
-    ),
 )
 async def test_one_packet_in_twenty_is_lost(s: planc.Scenario) -> None:
 
@@ -113,8 +105,10 @@ async def test_one_packet_in_twenty_is_lost(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
 
     # > run registers for 10s {
+    # facts: workload=registers
     async with s.run(registers, seconds=10.0) as run:
         # > at 1s drop 5% on links of all of store for 8s
+        # facts: fault=drop
         run.at(
             1.0,
             planc.drop(
@@ -125,13 +119,17 @@ async def test_one_packet_in_twenty_is_lost(s: planc.Scenario) -> None:
         )
 
     # > eventually within 10s count(leaders(store)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
     # > expect availability >= 60%
+    # facts: expectation, measure=availability
     await s.expect(planc.availability() >= planc.quantity("60%"))

@@ -12,10 +12,10 @@ PLAN = planc.plan(
     tags=["consensus", "etcd", "machine"],
     severity="high",
     about="Injects clock skew, slow and failing disks, and file descriptor exhaustion into unmodified processes.",
-    version=4,
+    version=5,
 )
 
-etcd = planc.library("../_planc/etcd.py")
+etcd = planc.library("@planc/etcd.plan")
 
 # > cluster store {
 store = planc.cluster(
@@ -52,13 +52,6 @@ registers = planc.workload(
     catches=["separate_clusters"],
     timeout=30.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["availability"],
-        faults=["skew"],
-        workloads=["registers"],
-    ),
 )
 async def test_the_leader_s_clock_is_an_hour_ahead(s: planc.Scenario) -> None:
 
@@ -66,17 +59,22 @@ async def test_the_leader_s_clock_is_an_hour_ahead(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
 
     # > run registers for 7s {
+    # facts: workload=registers
     async with s.run(registers, seconds=7.0) as run:
         # > at 2s skew leader(store) by 1h for 3s
+        # facts: fault=skew
         run.at(2.0, planc.skew(planc.leader(store), planc.quantity("1h"), seconds=3.0))
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
     # > expect availability >= 90%
+    # facts: expectation, measure=availability
     await s.expect(planc.availability() >= planc.quantity("90%"))
 
 
@@ -88,13 +86,6 @@ async def test_the_leader_s_clock_is_an_hour_ahead(s: planc.Scenario) -> None:
     catches=["separate_clusters"],
     timeout=30.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["latency"],
-        faults=["slow_disk"],
-        workloads=["registers"],
-    ),
 )
 async def test_every_disk_takes_100_ms_longer_to_sync(s: planc.Scenario) -> None:
 
@@ -102,11 +93,14 @@ async def test_every_disk_takes_100_ms_longer_to_sync(s: planc.Scenario) -> None
     await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
 
     # > run registers for 8s {
+    # facts: workload=registers
     async with s.run(registers, seconds=8.0) as run:
         # > at 2s slow disk of store by 100ms for 3s
+        # facts: fault=slow_disk
         run.at(2.0, planc.slow_disk(store, planc.quantity("100ms"), seconds=3.0))
 
     # > expect p50 latency of write during faults >= 100ms
+    # facts: expectation, measure=latency
     await s.expect(
         planc.latency(
             "p50",
@@ -117,6 +111,7 @@ async def test_every_disk_takes_100_ms_longer_to_sync(s: planc.Scenario) -> None
     )
 
     # > expect p50 latency of write outside faults < 100ms
+    # facts: expectation, measure=latency
     await s.expect(
         planc.latency(
             "p50",
@@ -127,9 +122,11 @@ async def test_every_disk_takes_100_ms_longer_to_sync(s: planc.Scenario) -> None
     )
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -142,12 +139,6 @@ async def test_every_disk_takes_100_ms_longer_to_sync(s: planc.Scenario) -> None
     catches=["separate_clusters"],
     timeout=30.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["fail_fsync", "start"],
-        workloads=["registers"],
-    ),
 )
 async def test_a_member_that_cannot_sync_stops_and_the_others_continue(
     s: planc.Scenario,
@@ -160,20 +151,26 @@ async def test_a_member_that_cannot_sync_stops_and_the_others_continue(
     bad = s.let("bad", planc.leader(store))
 
     # > run registers for 9s {
+    # facts: workload=registers
     async with s.run(registers, seconds=9.0) as run:
         # > at 2s fail fsync of bad for 2s
+        # facts: fault=fail_fsync
         run.at(2.0, planc.fail_fsync(bad, seconds=2.0))
 
         # > at 5s start bad
+        # facts: fault=start
         run.at(5.0, planc.start(bad))
 
     # > eventually within 5s count(leaders(store)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -186,12 +183,6 @@ async def test_a_member_that_cannot_sync_stops_and_the_others_continue(
     catches=["separate_clusters"],
     timeout=30.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["exhaust_files"],
-        workloads=["registers"],
-    ),
 )
 async def test_a_leader_without_free_file_descriptors_still_serves(
     s: planc.Scenario,
@@ -201,15 +192,20 @@ async def test_a_leader_without_free_file_descriptors_still_serves(
     await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
 
     # > run registers for 6s {
+    # facts: workload=registers
     async with s.run(registers, seconds=6.0) as run:
         # > at 2s exhaust files of leader(store) for 2s
+        # facts: fault=exhaust_files
         run.at(2.0, planc.exhaust_files(planc.leader(store), seconds=2.0))
 
     # > eventually within 5s count(leaders(store)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

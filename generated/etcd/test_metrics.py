@@ -12,10 +12,10 @@ PLAN = planc.plan(
     tags=["etcd", "metrics"],
     severity="medium",
     about="Scrapes the Prometheus metrics twice a second and checks the log.",
-    version=4,
+    version=5,
 )
 
-etcd = planc.library("../_planc/etcd.py")
+etcd = planc.library("@planc/etcd.plan")
 
 # > cluster store {
 store = planc.cluster(
@@ -51,12 +51,6 @@ registers = planc.workload(
     catches=["slow_election"],
     timeout=60.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "expectation"],
-        measures=["availability over time", "metric"],
-        faults=["crash"],
-        workloads=["registers"],
-    ),
 )
 async def test_metrics_keep_increasing_and_no_member_crashes(s: planc.Scenario) -> None:
 
@@ -64,14 +58,18 @@ async def test_metrics_keep_increasing_and_no_member_crashes(s: planc.Scenario) 
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
 
     # > run registers for 8s {
+    # facts: workload=registers
     async with s.run(registers, seconds=8.0) as run:
         # > at 2s crash leader(store) for 2s
+        # facts: fault=crash
         run.at(2.0, planc.crash(planc.leader(store), seconds=2.0))
 
     # > expect availability over time >= 40%
+    # facts: expectation, measure=availability over time
     await s.expect(planc.availability_over_time() >= planc.quantity("40%"))
 
     # > expect rate of metric "etcd_server_proposals_applied_total" of store ...
+    # facts: expectation, measure=metric
     await s.expect(
         planc.of_metric(
             "rate",
@@ -83,6 +81,7 @@ async def test_metrics_keep_increasing_and_no_member_crashes(s: planc.Scenario) 
     )
 
     # > expect increase of metric "etcd_server_proposals_committed_total" of ...
+    # facts: expectation, measure=metric
     await s.expect(
         planc.of_metric(
             "increase",
@@ -93,6 +92,7 @@ async def test_metrics_keep_increasing_and_no_member_crashes(s: planc.Scenario) 
     )
 
     # > expect increase of metric "etcd_server_leader_changes_seen_total" of ...
+    # facts: expectation, measure=metric
     await s.expect(
         planc.of_metric(
             "increase",
@@ -103,6 +103,7 @@ async def test_metrics_keep_increasing_and_no_member_crashes(s: planc.Scenario) 
     )
 
     # > expect increase of metric "grpc_server_handled_total" with { grpc_cod...
+    # facts: expectation, measure=metric
     await s.expect(
         planc.of_metric(
             "increase",
@@ -114,14 +115,17 @@ async def test_metrics_keep_increasing_and_no_member_crashes(s: planc.Scenario) 
     )
 
     # > expect max of metric "process_open_fds" of store < 200
+    # facts: expectation, measure=metric
     await s.expect(planc.of_metric("max", "process_open_fds", store) < 200)
 
     # > expect no log line matches "^panic:|^fatal error:|WARNING: DATA RACE"
+    # facts: check, expectation
     await s.expect(
         planc.no_log_line_matches("^panic:|^fatal error:|WARNING: DATA RACE"),
     )
 
     # > expect no log line matches "\"level\":\"(fatal|panic)\"" ignoring case
+    # facts: check, expectation
     await s.expect(
         planc.no_log_line_matches('"level":"(fatal|panic)"', ignoring_case=True),
     )

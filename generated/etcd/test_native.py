@@ -11,10 +11,10 @@ PLAN = planc.plan(
     owner="storage team",
     tags=["consensus", "etcd", "grpc"],
     severity="high",
-    version=4,
+    version=5,
 )
 
-etcd = planc.library("../_planc/etcd.py")
+etcd = planc.library("@planc/etcd.plan")
 
 # > cluster store {
 store = planc.cluster(
@@ -223,7 +223,6 @@ watched = planc.workload(
     catches=["separate_clusters"],
     timeout=40.0,
     only_on=["local", "docker"],
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_the_native_api_and_the_json_gateway_show_the_same_data(
     s: planc.Scenario,
@@ -241,6 +240,7 @@ async def test_the_native_api_and_the_json_gateway_show_the_same_data(
     )
 
     # > let first = call kv.read("colour") on n2
+    # facts: check
     first = await s.call(
         etcd.kv,
         "read",
@@ -250,9 +250,11 @@ async def test_the_native_api_and_the_json_gateway_show_the_same_data(
     )
 
     # > call kv.write("colour", "grün") on n2
+    # facts: check
     await s.call(etcd.kv, "write", "colour", "grün", on=planc.node(store, "n2"))
 
     # > let revision = call admin.revision() on n2
+    # facts: check
     revision = await s.call(
         etcd.admin,
         "revision",
@@ -261,9 +263,11 @@ async def test_the_native_api_and_the_json_gateway_show_the_same_data(
     )
 
     # > expect first == "red"
+    # facts: check, expectation
     await s.expect(first == "red")
 
     # > expect call member.past("colour", revision) on n3 has message.kvs[0]....
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_call(
@@ -278,6 +282,7 @@ async def test_the_native_api_and_the_json_gateway_show_the_same_data(
     )
 
     # > expect call member.since("colour", revision) on n3 has message.events...
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_call(
@@ -292,6 +297,7 @@ async def test_the_native_api_and_the_json_gateway_show_the_same_data(
     )
 
     # > expect call member.past("colour", revision + 1000) on n3 has code == ...
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_call(
@@ -314,7 +320,6 @@ async def test_the_native_api_and_the_json_gateway_show_the_same_data(
     catches=["separate_clusters"],
     timeout=60.0,
     only_on=["local", "docker"],
-    facts=planc.facts(features=["check", "expectation", "on port"], faults=["isolate"]),
 )
 async def test_a_member_without_its_peer_port_still_serves_clients_but(
     s: planc.Scenario,
@@ -329,6 +334,7 @@ async def test_a_member_without_its_peer_port_still_serves_clients_but(
     )
 
     # > isolate n1 on port peer
+    # facts: on port, fault=isolate
     await s.do(planc.on_port("peer", planc.isolate(planc.node(store, "n1"))))
 
     # > wait until call native.write("colour", "green") on n2 within 20s
@@ -346,6 +352,7 @@ async def test_a_member_without_its_peer_port_still_serves_clients_but(
     )
 
     # > expect call member.local("colour") on n1 has message.kvs[0].value == ...
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_call(member, "local", "colour", on=planc.node(store, "n1")),
@@ -357,6 +364,7 @@ async def test_a_member_without_its_peer_port_still_serves_clients_but(
     await s.do(planc.heal())
 
     # > eventually within 20s call member.local("colour") on n1 has message.k...
+    # facts: check, expectation
     await s.eventually(
         planc.answers(
             planc.do_call(member, "local", "colour", on=planc.node(store, "n1")),
@@ -375,12 +383,6 @@ async def test_a_member_without_its_peer_port_still_serves_clients_but(
     catches=["separate_clusters"],
     timeout=40.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history", "on port"],
-        properties=["linearizable"],
-        faults=["isolate", "slow"],
-        workloads=["registers"],
-    ),
 )
 async def test_the_leader_loses_its_peer_port_under_load(s: planc.Scenario) -> None:
 
@@ -388,8 +390,10 @@ async def test_the_leader_loses_its_peer_port_under_load(s: planc.Scenario) -> N
     await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
 
     # > run registers for 9s {
+    # facts: workload=registers
     async with s.run(registers, seconds=9.0) as run:
         # > at 1s slow links of all of store by 10ms on port peer for 1s
+        # facts: on port, fault=slow
         run.at(
             1.0,
             planc.on_port(
@@ -403,15 +407,18 @@ async def test_the_leader_loses_its_peer_port_under_load(s: planc.Scenario) -> N
         )
 
         # > at 3s isolate leader(store) on port peer for 3s
+        # facts: on port, fault=isolate
         run.at(
             3.0,
             planc.on_port("peer", planc.isolate(planc.leader(store), seconds=3.0)),
         )
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -423,12 +430,6 @@ async def test_the_leader_loses_its_peer_port_under_load(s: planc.Scenario) -> N
     catches=["separate_clusters"],
     timeout=120.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "on port"],
-        properties=["watch-complete"],
-        faults=["crash", "isolate"],
-        workloads=["watched"],
-    ),
 )
 async def test_watches_deliver_every_write_in_order_while_members_fail(
     s: planc.Scenario,
@@ -438,11 +439,14 @@ async def test_watches_deliver_every_write_in_order_while_members_fail(
     await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
 
     # > run watched for 9s {
+    # facts: workload=watched
     async with s.run(watched, seconds=9.0) as run:
         # > at 1s crash leader(store) for 2s
+        # facts: fault=crash
         run.at(1.0, planc.crash(planc.leader(store), seconds=2.0))
 
         # > at 5s isolate any 1 of followers(store) on port peer for 2s
+        # facts: on port, fault=isolate
         run.at(
             5.0,
             planc.on_port(
@@ -452,4 +456,5 @@ async def test_watches_deliver_every_write_in_order_while_members_fail(
         )
 
     # > expect history is watch-complete
+    # facts: check, expectation, history, property=watch-complete
     await s.expect(planc.history().is_("watch-complete"))

@@ -12,10 +12,10 @@ PLAN = planc.plan(
     tags=["consensus", "etcd", "network"],
     severity="critical",
     about="Every member has its own address and network namespace. Neither root nor containers are needed.",
-    version=4,
+    version=5,
 )
 
-etcd = planc.library("../_planc/etcd.py")
+etcd = planc.library("@planc/etcd.plan")
 
 # > cluster store {
 store = planc.cluster(
@@ -66,12 +66,6 @@ hearsay = planc.workload(
     catches=["separate_clusters"],
     timeout=55.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["partition"],
-        workloads=["registers"],
-    ),
 )
 async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
 
@@ -82,22 +76,28 @@ async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
     term = s.let("term", planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]))
 
     # > run registers for 12s {
+    # facts: workload=registers
     async with s.run(registers, seconds=12.0) as run:
         # > at 2s partition leader(store) | others for 4s
+        # facts: fault=partition
         run.at(2.0, planc.partition(planc.leader(store), planc.others(), seconds=4.0))
 
     # > eventually within 10s count(leaders(store)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)
 
     # > expect max(nodes(store).status.raftTerm) > term
+    # facts: check, expectation
     await s.expect(
         planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]) > term,
     )
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -110,12 +110,6 @@ async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
     catches=["separate_clusters"],
     timeout=55.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["partition_one_way"],
-        workloads=["registers"],
-    ),
 )
 async def test_the_leader_can_receive_from_its_followers_but_cannot_send(
     s: planc.Scenario,
@@ -128,25 +122,31 @@ async def test_the_leader_can_receive_from_its_followers_but_cannot_send(
     term = s.let("term", planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]))
 
     # > run registers for 12s {
+    # facts: workload=registers
     async with s.run(registers, seconds=12.0) as run:
         # > at 2s partition leader(store) -> others for 4s
+        # facts: fault=partition_one_way
         run.at(
             2.0,
             planc.partition_one_way(planc.leader(store), planc.others(), seconds=4.0),
         )
 
     # > eventually within 10s count(leaders(store)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)
 
     # > expect max(nodes(store).status.raftTerm) > term
+    # facts: check, expectation
     await s.expect(
         planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]) > term,
     )
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -159,13 +159,6 @@ async def test_the_leader_can_receive_from_its_followers_but_cannot_send(
     catches=["separate_clusters"],
     timeout=55.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["availability"],
-        faults=["bridge"],
-        workloads=["registers"],
-    ),
 )
 async def test_two_members_are_connected_only_through_the_third(
     s: planc.Scenario,
@@ -175,20 +168,26 @@ async def test_two_members_are_connected_only_through_the_third(
     await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
 
     # > run registers for 10s {
+    # facts: workload=registers
     async with s.run(registers, seconds=10.0) as run:
         # > at 2s bridge through n3 for 4s
+        # facts: fault=bridge
         run.at(2.0, planc.bridge(planc.node(store, "n3"), seconds=4.0))
 
     # > eventually within 10s count(leaders(store)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
     # > expect availability >= 30%
+    # facts: expectation, measure=availability
     await s.expect(planc.availability() >= planc.quantity("30%"))
 
 
@@ -200,12 +199,6 @@ async def test_two_members_are_connected_only_through_the_third(
     covers=["con-stale"],
     timeout=55.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["partition"],
-        workloads=["hearsay"],
-    ),
 )
 async def test_an_isolated_member_serves_stale_reads_and_the_checker(
     s: planc.Scenario,
@@ -215,8 +208,10 @@ async def test_an_isolated_member_serves_stale_reads_and_the_checker(
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
 
     # > run hearsay for 9s {
+    # facts: workload=hearsay
     async with s.run(hearsay, seconds=9.0) as run:
         # > at 2s partition any 1 of followers(store) | others for 4s
+        # facts: fault=partition
         run.at(
             2.0,
             planc.partition(
@@ -227,10 +222,13 @@ async def test_an_isolated_member_serves_stale_reads_and_the_checker(
         )
 
     # > eventually within 10s count(leaders(store)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)
 
     # > expect history is not linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_not("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

@@ -12,10 +12,10 @@ PLAN = planc.plan(
     tags=["consensus", "etcd", "machine"],
     severity="critical",
     about="Acknowledged writes are on disk, and a member that cannot write does no harm.",
-    version=4,
+    version=5,
 )
 
-etcd = planc.library("../_planc/etcd.py")
+etcd = planc.library("@planc/etcd.plan")
 
 # > cluster store {
 store = planc.cluster(
@@ -51,12 +51,6 @@ registers = planc.workload(
     catches=["no_fsync"],
     timeout=40.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["lose_unsynced", "start"],
-        workloads=["registers"],
-    ),
 )
 async def test_all_members_lose_power_at_once(s: planc.Scenario) -> None:
 
@@ -64,26 +58,32 @@ async def test_all_members_lose_power_at_once(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
 
     # > run registers for 3s
+    # facts: workload=registers
     async with s.run(registers, seconds=3.0):
         pass
 
     # > lose unsynced writes of all of store
+    # facts: fault=lose_unsynced
     await s.do(planc.lose_unsynced(planc.all_of(store)))
 
     # > start all of store
+    # facts: fault=start
     await s.do(planc.start(planc.all_of(store)))
 
     # > wait until count(leaders(store)) == 1 within 10s
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
 
     # > run registers for 2s
+    # facts: workload=registers
     async with s.run(registers, seconds=2.0):
         pass
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -96,12 +96,6 @@ async def test_all_members_lose_power_at_once(s: planc.Scenario) -> None:
     catches=["separate_clusters"],
     timeout=40.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["fill_disk"],
-        workloads=["registers"],
-    ),
 )
 async def test_the_leader_s_disk_is_full(s: planc.Scenario) -> None:
 
@@ -112,12 +106,16 @@ async def test_the_leader_s_disk_is_full(s: planc.Scenario) -> None:
     bad = s.let("bad", planc.leader(store))
 
     # > run registers for 8s {
+    # facts: workload=registers
     async with s.run(registers, seconds=8.0) as run:
         # > at 2s fill disk of bad for 3s
+        # facts: fault=fill_disk
         run.at(2.0, planc.fill_disk(bad, seconds=3.0))
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

@@ -12,10 +12,10 @@ PLAN = planc.plan(
     tags=["consensus", "etcd", "machine"],
     severity="high",
     about="Under the NOSPACE alarm, etcd refuses writes and serves reads until an operator frees space.",
-    version=4,
+    version=5,
 )
 
-etcd = planc.library("../_planc/etcd.py")
+etcd = planc.library("@planc/etcd.plan")
 
 # > cluster store {
 store = planc.cluster(
@@ -64,12 +64,6 @@ registers = planc.workload(
     catches=["no_quota"],
     timeout=40.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["availability"],
-        workloads=["bulk", "registers"],
-    ),
 )
 async def test_writes_are_refused_until_an_operator_frees_space(
     s: planc.Scenario,
@@ -79,15 +73,18 @@ async def test_writes_are_refused_until_an_operator_frees_space(
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
 
     # > run bulk for 3s
+    # facts: workload=bulk
     async with s.run(bulk, seconds=3.0):
         pass
 
     # > for n in nodes(store) {
     for n in await s.each(planc.nodes_of(store)):
         # > eventually within 2s len(n.status.errors) > 0
+        # facts: check, expectation
         await s.eventually(planc.len_(planc.status_of(n)["errors"]) > 0, within=2.0)
 
     # > let refused = http POST "{url(n1, client)}/v3/kv/put" json { key: bas...
+    # facts: check
     refused = await s.http(
         "POST",
         planc.text(planc.url(planc.node(store, "n1"), "client"), "/v3/kv/put"),
@@ -96,15 +93,19 @@ async def test_writes_are_refused_until_an_operator_frees_space(
     )
 
     # > expect refused.code != 200
+    # facts: check, expectation
     await s.expect(refused["code"] != 200)
 
     # > expect refused.text contains "database space exceeded"
+    # facts: check, expectation
     await s.expect(planc.contains(refused["text"], "database space exceeded"))
 
     # > call kv.read("k") on n1
+    # facts: check
     await s.call(etcd.kv, "read", "k", on=planc.node(store, "n1"))
 
     # > let newest = call admin.revision() on n1
+    # facts: check
     newest = await s.call(
         etcd.admin,
         "revision",
@@ -113,16 +114,19 @@ async def test_writes_are_refused_until_an_operator_frees_space(
     )
 
     # > call admin.compact(newest) on n1
+    # facts: check
     await s.call(etcd.admin, "compact", newest, on=planc.node(store, "n1"))
 
     # > for n in nodes(store) {
     for n in await s.each(planc.nodes_of(store)):
         # > call admin.defragment() on n
+        # facts: check
         await s.call(etcd.admin, "defragment", on=n)
 
     # > for n in nodes(store) {
     for n in await s.each(planc.nodes_of(store)):
         # > call admin.disarm(n.status.member) on n1
+        # facts: check
         await s.call(
             etcd.admin,
             "disarm",
@@ -133,17 +137,22 @@ async def test_writes_are_refused_until_an_operator_frees_space(
     # > for n in nodes(store) {
     for n in await s.each(planc.nodes_of(store)):
         # > eventually within 2s len(n.status.errors) == 0
+        # facts: check, expectation
         await s.eventually(planc.len_(planc.status_of(n)["errors"]) == 0, within=2.0)
 
     # > run registers for 2s
+    # facts: workload=registers
     async with s.run(registers, seconds=2.0):
         pass
 
     # > expect availability of read >= 99%
+    # facts: expectation, measure=availability
     await s.expect(planc.availability(of="read") >= planc.quantity("99%"))
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

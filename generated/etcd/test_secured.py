@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["consensus", "etcd", "security"],
     severity="high",
     about="Uses TLS for peers and clients, with a certificate authority created for the run, and a token for each client.",
-    version=4,
+    version=5,
 )
 
 secured_etcd = planc.library("systems/secured_etcd.py")
@@ -48,12 +48,6 @@ registers = planc.workload(
     catches=["separate_clusters"],
     timeout=40.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["crash"],
-        workloads=["registers"],
-    ),
 )
 async def test_the_leader_is_killed_and_only_authenticated_clients_are(
     s: planc.Scenario,
@@ -65,28 +59,36 @@ async def test_the_leader_is_killed_and_only_authenticated_clients_are(
     # > for name in ["root", "alice"] {
     for name in await s.each(["root", "alice"]):
         # > call operator.add_user(name, "in wonderland")
+        # facts: check
         await s.call(secured_etcd.operator, "add_user", name, "in wonderland")
 
         # > call operator.add_role(name)
+        # facts: check
         await s.call(secured_etcd.operator, "add_role", name)
 
         # > call operator.grant(name, name)
+        # facts: check
         await s.call(secured_etcd.operator, "grant", name, name)
 
     # > call operator.allow("alice", "a", "y")
+    # facts: check
     await s.call(secured_etcd.operator, "allow", "alice", "a", "y")
 
     # > call operator.enable()
+    # facts: check
     await s.call(secured_etcd.operator, "enable")
 
     # > run registers for 4s {
+    # facts: workload=registers
     async with s.run(registers, seconds=4.0) as run:
         # > at 1s crash leader(store) for 1s
+        # facts: fault=crash
         run.at(1.0, planc.crash(planc.leader(store), seconds=1.0))
 
     # > for asked in nodes(store) {
     for asked in await s.each(planc.nodes_of(store)):
         # > let nobody = call stranger.read("k1") on asked
+        # facts: check
         nobody = await s.call(
             secured_etcd.stranger,
             "read",
@@ -96,24 +98,31 @@ async def test_the_leader_is_killed_and_only_authenticated_clients_are(
         )
 
         # > expect nobody.error == "400"
+        # facts: check, expectation
         await s.expect(nobody["error"] == "400")
 
     # > let elsewhere = call kv.read("zoo")
+    # facts: check
     elsewhere = await s.call(secured_etcd.kv, "read", "zoo", may_fail=True)
 
     # > expect elsewhere.error == "403"
+    # facts: check, expectation
     await s.expect(elsewhere["error"] == "403")
 
     # > let old = call latecomer.read("k1")
+    # facts: check
     old = await s.call(secured_etcd.latecomer, "read", "k1", may_fail=True)
 
     # > expect old.error contains "does not speak this version of TLS"
+    # facts: check, expectation
     await s.expect(planc.contains(old["error"], "does not speak this version of TLS"))
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -124,11 +133,11 @@ async def test_the_leader_is_killed_and_only_authenticated_clients_are(
     catches=["client_certs_optional"],
     timeout=20.0,
     only_on=["local", "docker"],
-    facts=planc.facts(features=["check", "expectation", "own cluster"]),
 )
 async def test_only_clients_with_a_certificate_are_served(s: planc.Scenario) -> None:
 
     # > cluster strict {
+    # facts: own cluster
     strict = await s.cluster(
         "strict",
         planc.nodes(1, secured_etcd.secured_etcd),
@@ -136,13 +145,17 @@ async def test_only_clients_with_a_certificate_are_served(s: planc.Scenario) -> 
     )
 
     # > let known = call member.read("k1") on strict
+    # facts: check
     known = await s.call(secured_etcd.member, "read", "k1", on=strict, may_fail=True)
 
     # > expect known.outcome == "ok"
+    # facts: check, expectation
     await s.expect(known["outcome"] == "ok")
 
     # > let nobody = call stranger.read("k1")
+    # facts: check
     nobody = await s.call(secured_etcd.stranger, "read", "k1", may_fail=True)
 
     # > expect nobody.error contains "the server wants a certificate"
+    # facts: check, expectation
     await s.expect(planc.contains(nobody["error"], "the server wants a certificate"))

@@ -12,11 +12,11 @@ PLAN = planc.plan(
     tags=["consensus", "etcd", "exclusive"],
     severity="medium",
     about="Measures etcd at several cluster sizes, on disks that take 3 ms to sync, and with remote members.",
-    version=4,
+    version=5,
 )
 
 growing_etcd = planc.library("systems/growing_etcd.py")
-etcd = planc.library("../_planc/etcd.py")
+etcd = planc.library("@planc/etcd.plan")
 
 # > cluster store {
 store = planc.cluster(
@@ -52,12 +52,6 @@ registers = planc.workload(
     catches=["commits_each_write"],
     timeout=60.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["expectation", "own cluster"],
-        measures=["latency", "throughput"],
-        faults=["slow_disk"],
-        workloads=["registers"],
-    ),
 )
 # ^
 @planc.for_values("size", [3, 5, 7])
@@ -67,6 +61,7 @@ async def test_members_serve_100_operations_a_second_within_50_ms(
 ) -> None:
 
     # > cluster store {
+    # facts: own cluster
     store = await s.cluster(
         "store",
         planc.nodes(size, growing_etcd.member),
@@ -77,16 +72,20 @@ async def test_members_serve_100_operations_a_second_within_50_ms(
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
 
     # > slow disk of store by 3ms
+    # facts: fault=slow_disk
     await s.do(planc.slow_disk(store, planc.quantity("3ms")))
 
     # > run registers for 4s
+    # facts: workload=registers
     async with s.run(registers, seconds=4.0):
         pass
 
     # > expect throughput > 100/s
+    # facts: expectation, measure=throughput
     await s.expect(planc.throughput() > 100.0)
 
     # > expect p95 latency < 50ms
+    # facts: expectation, measure=latency
     await s.expect(planc.latency("p95") < planc.quantity("50ms"))
 
 
@@ -99,12 +98,6 @@ async def test_members_serve_100_operations_a_second_within_50_ms(
     catches=["commits_each_write"],
     timeout=120.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "expectation", "find largest"],
-        measures=["latency", "throughput"],
-        faults=["crash", "slow", "slow_disk", "start"],
-        workloads=["registers"],
-    ),
 )
 async def test_the_largest_cluster_that_responds_within_50_ms_has_at_least(
     s: planc.Scenario,
@@ -114,20 +107,24 @@ async def test_the_largest_cluster_that_responds_within_50_ms_has_at_least(
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
 
     # > slow disk of zone home of store by 3ms
+    # facts: fault=slow_disk
     await s.do(planc.slow_disk(planc.zone("home", store), planc.quantity("3ms")))
 
     # > slow links of zone abroad of store by 40ms
+    # facts: fault=slow
     await s.do(
         planc.slow(planc.links_of(planc.zone("abroad", store)), planc.quantity("40ms")),
     )
 
     # > for size in [4, 5, 6, 7] find largest {
+    # facts: find largest
     async for size in s.find_largest("size", [4, 5, 6, 7]):
         # > for n in spares(store) {
         for n in await s.each(planc.spares(store)):
             # > when n.index <= size and not n.running {
             if await s.when(planc.both(n["index"] <= size, planc.negate(n["running"]))):
                 # > start n
+                # facts: fault=start
                 await s.do(planc.start(n))
 
                 # > wait until ready(n) within 15s
@@ -139,9 +136,11 @@ async def test_the_largest_cluster_that_responds_within_50_ms_has_at_least(
                 leaving = s.let("leaving", planc.status_of(n)["member"])
 
                 # > crash n
+                # facts: fault=crash
                 await s.do(planc.crash(n))
 
                 # > call membership.remove(leaving) on leader(store)
+                # facts: check
                 await s.call(
                     growing_etcd.membership,
                     "remove",
@@ -159,11 +158,14 @@ async def test_the_largest_cluster_that_responds_within_50_ms_has_at_least(
         )
 
         # > run registers for 3s
+        # facts: workload=registers
         async with s.run(registers, seconds=3.0):
             pass
 
         # > expect throughput > 100/s
+        # facts: expectation, measure=throughput
         await s.expect(planc.throughput() > 100.0)
 
         # > expect p95 latency < 50ms
+        # facts: expectation, measure=latency
         await s.expect(planc.latency("p95") < planc.quantity("50ms"))

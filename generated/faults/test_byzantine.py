@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="trust team",
     tags=["byzantine"],
     severity="medium",
-    version=4,
+    version=5,
 )
 
 jury_2 = planc.library("systems/jury.py")
@@ -49,19 +49,17 @@ def one_is_dishonest(who: planc.Expr) -> planc.Action:
     clusters=[jury],
     catches=["trusts_last_juror"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation"],
-        faults=["equivocate", "lie", "replay"],
-    ),
 )
 async def test_a_juror_that_lies_equivocates_or_replays_messages_is(
     s: planc.Scenario,
 ) -> None:
 
     # > make jury.west2 lie
+    # facts: fault=lie
     await s.do(planc.lie(planc.node(jury, "west2")))
 
     # > let first_verdict = call clerk.verdict() on jury.east1
+    # facts: check
     first_verdict = await s.call(
         jury_2.clerk,
         "verdict",
@@ -70,18 +68,22 @@ async def test_a_juror_that_lies_equivocates_or_replays_messages_is(
     )
 
     # > expect first_verdict == 42
+    # facts: check, expectation
     await s.expect(first_verdict == 42)
 
     # > expect jury.west2.status.dishonest == ["lie"]
+    # facts: check, expectation
     await s.expect(planc.status_of(planc.node(jury, "west2"))["dishonest"] == ["lie"])
 
     # > heal jury.west2
     await s.do(planc.heal(planc.node(jury, "west2")))
 
     # > make jury.west2 equivocate
+    # facts: fault=equivocate
     await s.do(planc.equivocate(planc.node(jury, "west2")))
 
     # > let second_verdict = call clerk.verdict() on jury.east1
+    # facts: check
     second_verdict = await s.call(
         jury_2.clerk,
         "verdict",
@@ -90,15 +92,18 @@ async def test_a_juror_that_lies_equivocates_or_replays_messages_is(
     )
 
     # > expect second_verdict == 42
+    # facts: check, expectation
     await s.expect(second_verdict == 42)
 
     # > heal
     await s.do(planc.heal())
 
     # > make jury.west2 replay
+    # facts: fault=replay
     await s.do(planc.replay(planc.node(jury, "west2")))
 
     # > let third_verdict = call clerk.verdict() on jury.east1
+    # facts: check
     third_verdict = await s.call(
         jury_2.clerk,
         "verdict",
@@ -107,12 +112,14 @@ async def test_a_juror_that_lies_equivocates_or_replays_messages_is(
     )
 
     # > expect third_verdict == 42
+    # facts: check, expectation
     await s.expect(third_verdict == 42)
 
     # > heal all
     await s.do(planc.heal())
 
     # > eventually within 2s role(jury.west2) == "honest"
+    # facts: check, expectation
     await s.eventually(planc.role(planc.node(jury, "west2")) == "honest", within=2.0)
 
 
@@ -122,24 +129,15 @@ async def test_a_juror_that_lies_equivocates_or_replays_messages_is(
     "a silent juror does not block the decision",
     clusters=[jury],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation"],
-        faults=[
-            "corrupt_messages",
-            "equivocate",
-            "isolate",
-            "lie",
-            "replay",
-            "silence",
-        ],
-    ),
 )
 async def test_a_silent_juror_does_not_block_the_decision(s: planc.Scenario) -> None:
 
     # > silence jury.west1
+    # facts: fault=silence
     await s.do(planc.silence(planc.node(jury, "west1")))
 
     # > let heard = call clerk.heard() on jury.east1
+    # facts: check
     heard = await s.call(
         jury_2.clerk,
         "heard",
@@ -148,18 +146,22 @@ async def test_a_silent_juror_does_not_block_the_decision(s: planc.Scenario) -> 
     )
 
     # > expect heard == 3
+    # facts: check, expectation
     await s.expect(heard == 3)
 
     # > heal
     await s.do(planc.heal())
 
     # > corrupt messages of jury.west1 for 1s
+    # facts: fault=corrupt_messages
     await s.do(planc.corrupt_messages(planc.node(jury, "west1"), seconds=1.0))
 
     # > isolate zone west of jury
+    # facts: fault=isolate
     await s.do(planc.isolate(planc.zone("west", jury)))
 
     # > let alone = call clerk.verdict() on jury.east1
+    # facts: check
     alone = await s.call(
         jury_2.clerk,
         "verdict",
@@ -168,15 +170,18 @@ async def test_a_silent_juror_does_not_block_the_decision(s: planc.Scenario) -> 
     )
 
     # > expect alone == none
+    # facts: check, expectation
     await s.expect(alone == None)
 
     # > heal
     await s.do(planc.heal())
 
     # > one_is_dishonest(jury.east2)
+    # facts: fault=equivocate, fault=lie, fault=replay
     await s.do(one_is_dishonest(planc.node(jury, "east2")))
 
     # > let again = call clerk.verdict() on jury.east1
+    # facts: check
     again = await s.call(
         jury_2.clerk,
         "verdict",
@@ -185,6 +190,7 @@ async def test_a_silent_juror_does_not_block_the_decision(s: planc.Scenario) -> 
     )
 
     # > expect again == 42
+    # facts: check, expectation
     await s.expect(again == 42)
 
 
@@ -194,14 +200,15 @@ async def test_a_silent_juror_does_not_block_the_decision(s: planc.Scenario) -> 
     "a juror is heard again after a recess",
     clusters=[jury],
     timeout=60.0,
-    facts=planc.facts(features=["check", "expectation"], faults=["inject_hook"]),
 )
 async def test_a_juror_is_heard_again_after_a_recess(s: planc.Scenario) -> None:
 
     # > inject recess into jury.west1
+    # facts: fault=inject_hook
     await s.do(planc.inject("inject_hook", planc.node(jury, "west1"), "recess"))
 
     # > expect call clerk.heard() on jury.east1 has value == 3
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_call(jury_2.clerk, "heard", on=planc.node(jury, "east1")),
@@ -213,6 +220,7 @@ async def test_a_juror_is_heard_again_after_a_recess(s: planc.Scenario) -> None:
     await s.do(planc.heal())
 
     # > expect call clerk.heard() on jury.east1 has value == 4
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_call(jury_2.clerk, "heard", on=planc.node(jury, "east1")),

@@ -14,7 +14,7 @@ PLAN = planc.plan(
     about="A tour of the faults that the simulator can inject, on a store that tolerates them.",
     seed=11,
     simulator=1,
-    version=4,
+    version=5,
 )
 
 raft = planc.library("../consensus/systems/raft.py")
@@ -67,12 +67,6 @@ desks = planc.cluster(
     "node faults",
     clusters=[store],
     timeout=90.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["crash", "pause", "restart", "resume", "start", "stop"],
-        workloads=["registers"],
-    ),
 )
 async def test_node_faults(s: planc.Scenario) -> None:
 
@@ -80,26 +74,33 @@ async def test_node_faults(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > run registers for 20s {
+    # facts: workload=registers
     async with s.run(registers, seconds=20.0) as run:
         # > at 1s crash any 1 of store for 1s
+        # facts: fault=crash
         run.at(1.0, planc.crash(planc.any_of(1, store), seconds=1.0))
 
         # > at 3s stop n2 for 1s
+        # facts: fault=stop
         run.at(3.0, planc.stop(planc.node(store, "n2"), seconds=1.0))
 
         # > at 5s restart n3
+        # facts: fault=restart
         run.at(5.0, planc.restart(planc.node(store, "n3")))
 
         # > at 7s pause any 1 of followers(store) for 1s
+        # facts: fault=pause
         run.at(7.0, planc.pause(planc.any_of(1, planc.followers(store)), seconds=1.0))
 
         # > at 9s crash n1, n2
+        # facts: fault=crash
         run.at(
             9.0,
             planc.crash(planc.group(planc.node(store, "n1"), planc.node(store, "n2"))),
         )
 
         # > at 11s start n1, n2
+        # facts: fault=start
         run.at(
             11.0,
             planc.start(planc.group(planc.node(store, "n1"), planc.node(store, "n2"))),
@@ -109,22 +110,28 @@ async def test_node_faults(s: planc.Scenario) -> None:
         run.at(
             12.0,
             # > pause n4
+            # facts: fault=pause
             planc.pause(planc.node(store, "n4")),
         )
 
         # > at 13s resume n4
+        # facts: fault=resume
         run.at(13.0, planc.resume(planc.node(store, "n4")))
 
         # > at 14s restart each of store every 1s
+        # facts: fault=restart
         run.at(14.0, planc.restart(planc.each(store), every=1.0))
 
     # > expect count(running(store)) == 5
+    # facts: check, expectation
     await s.expect(planc.count(planc.running(store)) == 5)
 
     # > eventually within soon count(leaders(store)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
 
@@ -134,26 +141,6 @@ async def test_node_faults(s: planc.Scenario) -> None:
     "network faults",
     clusters=[store],
     timeout=120.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=[
-            "bridge",
-            "corrupt",
-            "cut",
-            "drop",
-            "duplicate",
-            "flap",
-            "isolate",
-            "limit",
-            "partition",
-            "partition_one_way",
-            "refuse",
-            "reorder",
-            "slow",
-        ],
-        workloads=["registers"],
-    ),
 )
 async def test_network_faults(s: planc.Scenario) -> None:
 
@@ -161,14 +148,17 @@ async def test_network_faults(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > run registers for 34s {
+    # facts: workload=registers
     async with s.run(registers, seconds=34.0) as run:
         # > at 1s partition minority(store) | majority(store) for 1s
+        # facts: fault=partition
         run.at(
             1.0,
             planc.partition(planc.minority(store), planc.majority(store), seconds=1.0),
         )
 
         # > at 3s partition n1, n2 | n3 | others for 1s
+        # facts: fault=partition
         run.at(
             3.0,
             planc.partition(
@@ -180,6 +170,7 @@ async def test_network_faults(s: planc.Scenario) -> None:
         )
 
         # > at 5s partition n1 -> others for 1s
+        # facts: fault=partition_one_way
         run.at(
             5.0,
             planc.partition_one_way(
@@ -190,12 +181,15 @@ async def test_network_faults(s: planc.Scenario) -> None:
         )
 
         # > at 7s bridge through any 1 of followers(store) for 1s
+        # facts: fault=bridge
         run.at(7.0, planc.bridge(planc.any_of(1, planc.followers(store)), seconds=1.0))
 
         # > at 9s isolate n4 for 1s
+        # facts: fault=isolate
         run.at(9.0, planc.isolate(planc.node(store, "n4"), seconds=1.0))
 
         # > at 11s slow links leader(store) -> followers(store) by 40ms +/- 10ms ...
+        # facts: fault=slow
         run.at(
             11.0,
             planc.slow(
@@ -207,6 +201,7 @@ async def test_network_faults(s: planc.Scenario) -> None:
         )
 
         # > at 13s drop 10% on links between leader(store) and n2, n3 for 1s
+        # facts: fault=drop
         run.at(
             13.0,
             planc.drop(
@@ -220,6 +215,7 @@ async def test_network_faults(s: planc.Scenario) -> None:
         )
 
         # > at 15s duplicate 5% on links of n1 for 1s
+        # facts: fault=duplicate
         run.at(
             15.0,
             planc.duplicate(
@@ -230,6 +226,7 @@ async def test_network_faults(s: planc.Scenario) -> None:
         )
 
         # > at 17s reorder 20% on links of n1 for 1s
+        # facts: fault=reorder
         run.at(
             17.0,
             planc.reorder(
@@ -240,6 +237,7 @@ async def test_network_faults(s: planc.Scenario) -> None:
         )
 
         # > at 19s corrupt 5% on links of n5 for 1s
+        # facts: fault=corrupt
         run.at(
             19.0,
             planc.corrupt(
@@ -250,6 +248,7 @@ async def test_network_faults(s: planc.Scenario) -> None:
         )
 
         # > at 21s limit links of n2 to 1Mbit/s for 1s
+        # facts: fault=limit
         run.at(
             21.0,
             planc.limit(
@@ -260,6 +259,7 @@ async def test_network_faults(s: planc.Scenario) -> None:
         )
 
         # > at 23s flap links of n3 every 500ms for 2s
+        # facts: fault=flap
         run.at(
             23.0,
             planc.flap(
@@ -273,8 +273,10 @@ async def test_network_faults(s: planc.Scenario) -> None:
         run.at(
             26.0,
             # > refuse connections to followers(store) from leader(store) for 1s
+            # facts: fault=refuse
             planc.refuse(planc.followers(store), planc.leader(store), seconds=1.0),
             # > cut connections of leader(store)
+            # facts: fault=cut
             planc.cut(planc.leader(store)),
         )
 
@@ -282,21 +284,27 @@ async def test_network_faults(s: planc.Scenario) -> None:
         run.at(
             28.0,
             # > refuse connections to n4 for 1s
+            # facts: fault=refuse
             planc.refuse(planc.node(store, "n4"), seconds=1.0),
             # > cut connections of n4
+            # facts: fault=cut
             planc.cut(planc.node(store, "n4")),
         )
 
         # > at 30s cut connections of all of store
+        # facts: fault=cut
         run.at(30.0, planc.cut(planc.all_of(store)))
 
     # > eventually within soon count(leaders(store)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -306,23 +314,6 @@ async def test_network_faults(s: planc.Scenario) -> None:
     "clock and disk faults",
     clusters=[store],
     timeout=120.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=[
-            "crash",
-            "drift",
-            "fail_fsync",
-            "fill_disk",
-            "jump",
-            "lose_unsynced",
-            "skew",
-            "slow_disk",
-            "start",
-            "throttle_cpu",
-        ],
-        workloads=["registers"],
-    ),
 )
 async def test_clock_and_disk_faults(s: planc.Scenario) -> None:
 
@@ -330,23 +321,28 @@ async def test_clock_and_disk_faults(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > run registers for 24s {
+    # facts: workload=registers
     async with s.run(registers, seconds=24.0) as run:
         # > at 1s skew n1 by -5s for 1s
+        # facts: fault=skew
         run.at(1.0, planc.skew(planc.node(store, "n1"), -5.0, seconds=1.0))
 
         # > at 3s jump n2 by 1h for 1s
+        # facts: fault=jump
         run.at(
             3.0,
             planc.jump(planc.node(store, "n2"), planc.quantity("1h"), seconds=1.0),
         )
 
         # > at 5s drift n3 by 2% for 2s
+        # facts: fault=drift
         run.at(
             5.0,
             planc.drift(planc.node(store, "n3"), planc.quantity("2%"), seconds=2.0),
         )
 
         # > at 8s slow disk of n1 by 20ms for 1s
+        # facts: fault=slow_disk
         run.at(
             8.0,
             planc.slow_disk(
@@ -357,6 +353,7 @@ async def test_clock_and_disk_faults(s: planc.Scenario) -> None:
         )
 
         # > at 10s throttle cpu of n2 to 50% for 1s
+        # facts: fault=throttle_cpu
         run.at(
             10.0,
             planc.throttle_cpu(
@@ -367,33 +364,43 @@ async def test_clock_and_disk_faults(s: planc.Scenario) -> None:
         )
 
         # > at 12s fill disk of n5 for 1s
+        # facts: fault=fill_disk
         run.at(12.0, planc.fill_disk(planc.node(store, "n5"), seconds=1.0))
 
         # > at 15s start n5
+        # facts: fault=start
         run.at(15.0, planc.start(planc.node(store, "n5")))
 
         # > at 17s fail fsync of n4 for 1s
+        # facts: fault=fail_fsync
         run.at(17.0, planc.fail_fsync(planc.node(store, "n4"), seconds=1.0))
 
         # > at 20s start n4
+        # facts: fault=start
         run.at(20.0, planc.start(planc.node(store, "n4")))
 
     # > crash n1
+    # facts: fault=crash
     await s.do(planc.crash(planc.node(store, "n1")))
 
     # > lose unsynced writes of n1
+    # facts: fault=lose_unsynced
     await s.do(planc.lose_unsynced(planc.node(store, "n1")))
 
     # > start n1
+    # facts: fault=start
     await s.do(planc.start(planc.node(store, "n1")))
 
     # > eventually within soon count(leaders(store)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -402,11 +409,11 @@ async def test_clock_and_disk_faults(s: planc.Scenario) -> None:
     PLAN,
     "name resolution fails",
     clusters=[desks],
-    facts=planc.facts(features=["check", "expectation"], faults=["fail_names"]),
 )
 async def test_name_resolution_fails(s: planc.Scenario) -> None:
 
     # > let before = call caller.find("desk2") on desks.desk1
+    # facts: check
     before = await s.call(
         directory.caller,
         "find",
@@ -416,9 +423,11 @@ async def test_name_resolution_fails(s: planc.Scenario) -> None:
     )
 
     # > fail names of desks.desk1
+    # facts: fault=fail_names
     await s.do(planc.fail_names(planc.node(desks, "desk1")))
 
     # > let meanwhile = call caller.find("desk2") on desks.desk1
+    # facts: check
     meanwhile = await s.call(
         directory.caller,
         "find",
@@ -428,6 +437,7 @@ async def test_name_resolution_fails(s: planc.Scenario) -> None:
     )
 
     # > let elsewhere = call caller.find("desk2") on desks.desk2
+    # facts: check
     elsewhere = await s.call(
         directory.caller,
         "find",
@@ -440,6 +450,7 @@ async def test_name_resolution_fails(s: planc.Scenario) -> None:
     await s.do(planc.heal(planc.node(desks, "desk1")))
 
     # > let after = call caller.find("desk2") on desks.desk1
+    # facts: check
     after = await s.call(
         directory.caller,
         "find",
@@ -449,12 +460,15 @@ async def test_name_resolution_fails(s: planc.Scenario) -> None:
     )
 
     # > expect meanwhile.outcome == "fail"
+    # facts: check, expectation
     await s.expect(meanwhile["outcome"] == "fail")
 
     # > expect elsewhere == before
+    # facts: check, expectation
     await s.expect(elsewhere == before)
 
     # > expect after == before
+    # facts: check, expectation
     await s.expect(after == before)
 
 
@@ -465,29 +479,29 @@ async def test_name_resolution_fails(s: planc.Scenario) -> None:
     clusters=[store],
     timeout=60.0,
     skip_on={"local": "its nodes use the disk of the host"},
-    facts=planc.facts(
-        features=["check", "durability", "expectation"],
-        faults=["crash", "flip_bits"],
-        workloads=["registers"],
-    ),
 )
 async def test_a_flipped_bit_in_the_log_is_detected(s: planc.Scenario) -> None:
 
     # > run registers for 4s
+    # facts: workload=registers
     async with s.run(registers, seconds=4.0):
         pass
 
     # > crash n1
+    # facts: fault=crash
     await s.do(planc.crash(planc.node(store, "n1")))
 
     # > flip 3 bits in "*.wal" of n1
+    # facts: fault=flip_bits
     await s.do(planc.flip_bits("*.wal", planc.node(store, "n1"), count=3))
 
     # > let alive = count(running(store))
     alive = s.let("alive", planc.count(planc.running(store)))
 
     # > expect alive == 4
+    # facts: check, expectation
     await s.expect(alive == 4)
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["gateway", "failover"],
     severity="high",
     about="Tests four recovery policies: immediate, backoff, gradual and health-based.",
-    version=4,
+    version=5,
 )
 
 gateway = planc.library("systems/gateway.py")
@@ -59,20 +59,16 @@ refusable_traders = planc.workload(
     covers=["ft-breaker", "ft-recovery-policy"],
     catches=["no_half_open_limit"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation"],
-        measures=["error rate"],
-        faults=["pause"],
-        workloads=["traders"],
-    ),
 )
 async def test_after_five_failures_the_breaker_opens_and_sends_only_probes(
     s: planc.Scenario,
 ) -> None:
 
     # > run traders for 9s {
+    # facts: workload=traders
     async with s.run(traders, seconds=9.0) as run:
         # > at 2s pause market for 3s
+        # facts: fault=pause
         run.at(2.0, planc.pause(planc.node(market, "market"), seconds=3.0))
 
         # > at 3s mark "open"
@@ -88,6 +84,7 @@ async def test_after_five_failures_the_breaker_opens_and_sends_only_probes(
         run.at(8.0, planc.do_mark("end"))
 
     # > expect log(gate) matches "(?s)closed -> open.*open -> half-open.*half...
+    # facts: check, expectation
     await s.expect(
         planc.matches(
             planc.log_of(planc.node(gate, "gate")),
@@ -96,9 +93,11 @@ async def test_after_five_failures_the_breaker_opens_and_sends_only_probes(
     )
 
     # > expect gate.status.tries <= 5
+    # facts: check, expectation
     await s.expect(planc.status_of(planc.node(gate, "gate"))["tries"] <= 5)
 
     # > expect error rate between "open" and "back" == 100%
+    # facts: expectation, measure=error rate
     await s.expect(
         planc.error_rate(
             window=planc.between_marks("open", "back"),
@@ -107,6 +106,7 @@ async def test_after_five_failures_the_breaker_opens_and_sends_only_probes(
     )
 
     # > expect error rate between "closed" and "end" == 0%
+    # facts: expectation, measure=error rate
     await s.expect(planc.error_rate(window=planc.between_marks("closed", "end")) == 0.0)
 
 
@@ -118,17 +118,13 @@ async def test_after_five_failures_the_breaker_opens_and_sends_only_probes(
     covers=["ft-recovery-policy"],
     catches=["no_backoff"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation", "own cluster"],
-        faults=["crash"],
-        workloads=["traders"],
-    ),
 )
 async def test_with_backoff_each_pause_is_twice_as_long_as_the_one_before(
     s: planc.Scenario,
 ) -> None:
 
     # > cluster gate {
+    # facts: own cluster
     gate = await s.cluster(
         "gate",
         planc.nodes(1, gateway.gateway, name="gate"),
@@ -139,14 +135,18 @@ async def test_with_backoff_each_pause_is_twice_as_long_as_the_one_before(
     )
 
     # > run traders for 14s {
+    # facts: workload=traders
     async with s.run(traders, seconds=14.0) as run:
         # > at 2s crash market for 6s
+        # facts: fault=crash
         run.at(2.0, planc.crash(planc.node(market, "market"), seconds=6.0))
 
     # > expect gate.status.tries <= 5
+    # facts: check, expectation
     await s.expect(planc.status_of(planc.node(gate, "gate"))["tries"] <= 5)
 
     # > expect gate.status.breaker == "closed"
+    # facts: check, expectation
     await s.expect(planc.status_of(planc.node(gate, "gate"))["breaker"] == "closed")
 
 
@@ -158,18 +158,13 @@ async def test_with_backoff_each_pause_is_twice_as_long_as_the_one_before(
     covers=["ft-recovery-policy"],
     catches=["no_ramp_up"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["expectation", "own cluster"],
-        measures=["goodput"],
-        faults=["pause"],
-        workloads=["traders"],
-    ),
 )
 async def test_with_gradual_recovery_a_service_gets_half_of_its_requests(
     s: planc.Scenario,
 ) -> None:
 
     # > cluster gate {
+    # facts: own cluster
     await s.cluster(
         "gate",
         planc.nodes(1, gateway.gateway, name="gate"),
@@ -180,8 +175,10 @@ async def test_with_gradual_recovery_a_service_gets_half_of_its_requests(
     )
 
     # > run traders for 13s {
+    # facts: workload=traders
     async with s.run(traders, seconds=13.0) as run:
         # > at 2s pause market for 2s
+        # facts: fault=pause
         run.at(2.0, planc.pause(planc.node(market, "market"), seconds=2.0))
 
         # > at 5s mark "soon"
@@ -197,9 +194,11 @@ async def test_with_gradual_recovery_a_service_gets_half_of_its_requests(
         run.at(12.0, planc.do_mark("end"))
 
     # > expect goodput between "soon" and "later" < 22/s
+    # facts: expectation, measure=goodput
     await s.expect(planc.goodput(window=planc.between_marks("soon", "later")) < 22.0)
 
     # > expect goodput between "at last" and "end" within 5% of 30/s
+    # facts: expectation, measure=goodput
     await s.expect(
         planc.near(
             planc.goodput(window=planc.between_marks("at last", "end")),
@@ -217,18 +216,13 @@ async def test_with_gradual_recovery_a_service_gets_half_of_its_requests(
     covers=["ft-recovery-policy"],
     catches=["probes_with_requests"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["expectation", "own cluster"],
-        measures=["error rate", "latency"],
-        faults=["pause"],
-        workloads=["refusable_traders", "traders"],
-    ),
 )
 async def test_with_health_checks_a_service_returns_without_a_trial_request(
     s: planc.Scenario,
 ) -> None:
 
     # > cluster gate {
+    # facts: own cluster
     await s.cluster(
         "gate",
         planc.nodes(1, gateway.gateway, name="gate"),
@@ -239,8 +233,10 @@ async def test_with_health_checks_a_service_returns_without_a_trial_request(
     )
 
     # > run refusable_traders for 6s {
+    # facts: workload=refusable_traders
     async with s.run(refusable_traders, seconds=6.0) as run:
         # > at 2s pause market for 3s
+        # facts: fault=pause
         run.at(2.0, planc.pause(planc.node(market, "market"), seconds=3.0))
 
         # > at 3s mark "open"
@@ -250,11 +246,13 @@ async def test_with_health_checks_a_service_returns_without_a_trial_request(
     s.mark("closed")
 
     # > run traders for 3s {
+    # facts: workload=traders
     async with s.run(traders, seconds=3.0) as run:
         # > at 2s mark "end"
         run.at(2.0, planc.do_mark("end"))
 
     # > expect max latency between "open" and "end" < 100ms
+    # facts: expectation, measure=latency
     await s.expect(
         planc.latency(
             "max",
@@ -264,4 +262,5 @@ async def test_with_health_checks_a_service_returns_without_a_trial_request(
     )
 
     # > expect error rate between "closed" and "end" == 0%
+    # facts: expectation, measure=error rate
     await s.expect(planc.error_rate(window=planc.between_marks("closed", "end")) == 0.0)

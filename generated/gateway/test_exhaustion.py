@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="platform team",
     tags=["gateway", "machine"],
     severity="high",
-    version=4,
+    version=5,
 )
 
 gateway = planc.library("systems/gateway.py")
@@ -56,24 +56,27 @@ readers = planc.workload(
     covers=["ft-exhaustion"],
     catches=["audit_sequence_gap"],
     timeout=30.0,
-    facts=planc.facts(features=["check", "expectation"], faults=["fill_disk"]),
 )
 async def test_with_a_full_disk_no_request_succeeds_without_an_audit_record(
     s: planc.Scenario,
 ) -> None:
 
     # > call archive.write("plan", "the first")
+    # facts: check
     await s.call(gateway.archive, "write", "plan", "the first")
 
     # > fill disk of gate
+    # facts: fault=fill_disk
     await s.do(planc.fill_disk(planc.node(gate, "gate")))
 
     # > expect call archive.write("plan", "the second") fails
+    # facts: check, expectation
     await s.expect(
         planc.fails(planc.do_call(gateway.archive, "write", "plan", "the second")),
     )
 
     # > expect log(gate) contains "out of disk"
+    # facts: check, expectation
     await s.expect(
         planc.contains(planc.log_of(planc.node(gate, "gate")), "out of disk"),
     )
@@ -82,6 +85,7 @@ async def test_with_a_full_disk_no_request_succeeds_without_an_audit_record(
     await s.do(planc.heal())
 
     # > expect call archive.read("plan") has value == "the first"
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_call(gateway.archive, "read", "plan"),
@@ -90,9 +94,11 @@ async def test_with_a_full_disk_no_request_succeeds_without_an_audit_record(
     )
 
     # > let entries = call operator.entries()
+    # facts: check
     entries = await s.call(gateway.operator, "entries", may_fail=True)
 
     # > expect len(entries) == 2 and entries[1].action == "read"
+    # facts: check, expectation
     await s.expect(planc.both(planc.len_(entries) == 2, entries[1]["action"] == "read"))
 
 
@@ -104,38 +110,37 @@ async def test_with_a_full_disk_no_request_succeeds_without_an_audit_record(
     covers=["ft-exhaustion"],
     catches=["open_error_as_missing"],
     timeout=40.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["error rate"],
-        faults=["exhaust_files", "restart", "throttle_cpu"],
-        workloads=["readers", "writers"],
-    ),
 )
 async def test_without_file_descriptors_and_with_little_cpu_no_document_is(
     s: planc.Scenario,
 ) -> None:
 
     # > run writers
+    # facts: workload=writers
     async with s.run(writers):
         pass
 
     # > run readers for 200ms
+    # facts: workload=readers
     async with s.run(readers, seconds=planc.quantity("200ms")):
         pass
 
     # > restart gate
+    # facts: fault=restart
     await s.do(planc.restart(planc.node(gate, "gate")))
 
     # > wait until ready(gate) within 10s
     await s.wait_until(planc.is_ready(planc.node(gate, "gate")), within=10.0)
 
     # > run readers for 6s {
+    # facts: workload=readers
     async with s.run(readers, seconds=6.0) as run:
         # > at 1s exhaust files of gate for 1s
+        # facts: fault=exhaust_files
         run.at(1.0, planc.exhaust_files(planc.node(gate, "gate"), seconds=1.0))
 
         # > at 3s throttle cpu of gate to 2% for 1s
+        # facts: fault=throttle_cpu
         run.at(
             3.0,
             planc.throttle_cpu(
@@ -146,14 +151,17 @@ async def test_without_file_descriptors_and_with_little_cpu_no_document_is(
         )
 
     # > expect log(gate) contains "out of descriptors"
+    # facts: check, expectation
     await s.expect(
         planc.contains(planc.log_of(planc.node(gate, "gate")), "out of descriptors"),
     )
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect error rate after heal == 0%
+    # facts: expectation, measure=error rate
     await s.expect(planc.error_rate(window=planc.after_heal()) == 0.0)
 
 
@@ -166,18 +174,19 @@ async def test_without_file_descriptors_and_with_little_cpu_no_document_is(
     catches=["leaks_report_slots"],
     timeout=30.0,
     only_on=["local", "docker"],
-    facts=planc.facts(features=["check", "expectation"], faults=["limit_memory"]),
 )
 async def test_reports_are_refused_when_memory_runs_out_and_their_slots(
     s: planc.Scenario,
 ) -> None:
 
     # > limit memory of gate to 512MiB
+    # facts: fault=limit_memory
     await s.do(planc.limit_memory(planc.node(gate, "gate"), planc.quantity("512MiB")))
 
     # > repeat 8 times {
     for _ in s.times(8):
         # > expect http GET "{url(gate, http)}/report" has code == 503 and json.e...
+        # facts: check, expectation
         await s.expect(
             planc.answers(
                 planc.do_http(
@@ -195,4 +204,5 @@ async def test_reports_are_refused_when_memory_runs_out_and_their_slots(
     await s.do(planc.heal())
 
     # > expect call clerk.report()
+    # facts: check, expectation
     await s.expect(planc.succeeds(planc.do_call(gateway.clerk, "report")))

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="security team",
     tags=["security", "gateway"],
     severity="high",
-    version=4,
+    version=5,
 )
 
 gateway = planc.library("systems/gateway.py")
@@ -47,17 +47,18 @@ document = planc.let(
     covers=["sec-input"],
     catches=["blank_title_crash"],
     timeout=60.0,
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_every_valid_document_is_stored_unchanged(s: planc.Scenario) -> None:
 
     # > let who = call door.enter("admin")
+    # facts: check
     who = await s.call(gateway.door, "enter", "admin", may_fail=True)
 
     # > for paper in 100 values like document {
     async for trial in s.generated("paper", 100, like=document):
         async with trial as paper:
             # > let kept = http PUT "{url(gate, http)}/documents/a" json paper header...
+            # facts: check
             kept = await s.http(
                 "PUT",
                 planc.text(planc.url(gate, "http"), "/documents/a"),
@@ -67,9 +68,11 @@ async def test_every_valid_document_is_stored_unchanged(s: planc.Scenario) -> No
             )
 
             # > expect kept.code == 200
+            # facts: check, expectation
             await s.expect(kept["code"] == 200)
 
             # > expect kept.json.title == paper.title
+            # facts: check, expectation
             await s.expect(kept["json"]["title"] == paper["title"])
 
 
@@ -81,19 +84,20 @@ async def test_every_valid_document_is_stored_unchanged(s: planc.Scenario) -> No
     covers=["sec-input"],
     catches=["leaks_internals"],
     timeout=60.0,
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_an_invalid_document_is_rejected_without_leaking_internals(
     s: planc.Scenario,
 ) -> None:
 
     # > let who = call door.enter("admin")
+    # facts: check
     who = await s.call(gateway.door, "enter", "admin", may_fail=True)
 
     # > for paper in 200 values unlike document {
     async for trial in s.generated("paper", 200, unlike=document):
         async with trial as paper:
             # > let refused = http PUT "{url(gate, http)}/documents/a" json paper hea...
+            # facts: check
             refused = await s.http(
                 "PUT",
                 planc.text(planc.url(gate, "http"), "/documents/a"),
@@ -103,9 +107,11 @@ async def test_an_invalid_document_is_rejected_without_leaking_internals(
             )
 
             # > expect refused.code == 422
+            # facts: check, expectation
             await s.expect(refused["code"] == 422)
 
             # > expect not (refused.text matches "pydantic|Traceback|\\.py|Document")
+            # facts: check, expectation
             await s.expect(
                 planc.negate(
                     planc.matches(refused["text"], "pydantic|Traceback|\\.py|Document"),
@@ -121,7 +127,6 @@ async def test_an_invalid_document_is_rejected_without_leaking_internals(
     covers=["sec-input"],
     catches=["leaks_internals"],
     timeout=60.0,
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_no_malformed_token_or_path_causes_a_server_error(
     s: planc.Scenario,
@@ -135,6 +140,7 @@ async def test_no_malformed_token_or_path_causes_a_server_error(
     ):
         async with trial as token:
             # > expect http GET "{url(gate, http)}/documents/a" header Authorization ...
+            # facts: check, expectation
             await s.expect(
                 planc.answers(
                     planc.do_http(
@@ -150,6 +156,7 @@ async def test_no_malformed_token_or_path_causes_a_server_error(
     async for trial in s.generated("body", 100, like="string"):
         async with trial as body:
             # > let refused = http POST "{url(gate, http)}/login" body "{body}"
+            # facts: check
             refused = await s.http(
                 "POST",
                 planc.text(planc.url(gate, "http"), "/login"),
@@ -158,9 +165,11 @@ async def test_no_malformed_token_or_path_causes_a_server_error(
             )
 
             # > expect refused.code == 422
+            # facts: check, expectation
             await s.expect(refused["code"] == 422)
 
             # > expect not (refused.text matches "pydantic|Traceback|\\.py")
+            # facts: check, expectation
             await s.expect(
                 planc.negate(
                     planc.matches(refused["text"], "pydantic|Traceback|\\.py"),

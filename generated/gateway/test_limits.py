@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="platform team",
     tags=["gateway", "overload"],
     severity="high",
-    version=4,
+    version=5,
 )
 
 gateway = planc.library("systems/gateway.py")
@@ -76,24 +76,22 @@ many_reports = planc.workload(
     covers=["sec-rate-limit"],
     catches=["shared_rate_limit", "limit_per_connection"],
     timeout=40.0,
-    facts=planc.facts(
-        features=["expectation"],
-        measures=["error rate", "goodput"],
-        workloads=["greedy", "modest"],
-    ),
 )
 async def test_only_the_client_that_exceeds_its_rate_limit_is_throttled(
     s: planc.Scenario,
 ) -> None:
 
     # > run greedy, modest for 6s
+    # facts: workload=greedy, workload=modest
     async with s.run(greedy, modest, seconds=6.0):
         pass
 
     # > expect goodput on greedy <= 24/s
+    # facts: expectation, measure=goodput
     await s.expect(planc.goodput(on=greedy) <= 24.0)
 
     # > expect error rate on modest == 0%
+    # facts: expectation, measure=error rate
     await s.expect(planc.error_rate(on=modest) == 0.0)
 
 
@@ -110,11 +108,6 @@ async def test_only_the_client_that_exceeds_its_rate_limit_is_throttled(
     catches=["unbounded_queue"],
     timeout=60.0,
     units={"load": "/s"},
-    facts=planc.facts(
-        features=["expectation"],
-        measures=["goodput", "latency"],
-        workloads=["reports"],
-    ),
 )
 # ^
 @planc.for_values("load", [25.0, 50.0, 100.0])
@@ -124,13 +117,16 @@ async def test_at_above_its_capacity_of_20_s_the_gateway_keeps_its_goodput(
 ) -> None:
 
     # > run reports for 6s at load
+    # facts: workload=reports
     async with s.run(reports, seconds=6.0, rate=load):
         pass
 
     # > expect goodput within 10% of 20/s
+    # facts: expectation, measure=goodput
     await s.expect(planc.near(planc.goodput(), 20.0, planc.quantity("10%")))
 
     # > expect p95 latency < 500ms
+    # facts: expectation, measure=latency
     await s.expect(planc.latency("p95") < planc.quantity("500ms"))
 
 
@@ -142,25 +138,24 @@ async def test_at_above_its_capacity_of_20_s_the_gateway_keeps_its_goodput(
     covers=["ft-cascade"],
     catches=["unbounded_queue"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation"],
-        measures=["goodput", "latency"],
-        faults=["crash"],
-        workloads=["many_reports"],
-    ),
 )
 async def test_the_failure_of_one_node_does_not_cascade(s: planc.Scenario) -> None:
 
     # > always max(gates.status.inside) <= 8
+    # facts: check, expectation
     s.always(planc.max_(planc.status_of(gates)["inside"]) <= 8)
 
     # > run many_reports for 12s {
+    # facts: workload=many_reports
     async with s.run(many_reports, seconds=12.0) as run:
         # > at 4s crash any 1 of gates for 4s
+        # facts: fault=crash
         run.at(4.0, planc.crash(planc.any_of(1, gates), seconds=4.0))
 
     # > expect p95 latency of report < 500ms
+    # facts: expectation, measure=latency
     await s.expect(planc.latency("p95", of="report") < planc.quantity("500ms"))
 
     # > expect goodput during faults >= 35/s
+    # facts: expectation, measure=goodput
     await s.expect(planc.goodput(window=planc.during_faults()) >= 35.0)

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="security team",
     tags=["security", "gateway"],
     severity="critical",
-    version=4,
+    version=5,
 )
 
 gateway = planc.library("systems/gateway.py")
@@ -42,7 +42,6 @@ gate = planc.cluster(
     covers=["sec-rbac"],
     catches=["writers_can_delete"],
     timeout=20.0,
-    facts=planc.facts(features=["check", "expectation"]),
 )
 # ^
 @planc.cases(
@@ -69,9 +68,11 @@ async def test_in_read_write_delete(
 ) -> None:
 
     # > call archive.write("{folder}/plan", "a plan")
+    # facts: check
     await s.call(gateway.archive, "write", planc.text(folder, "/plan"), "a plan")
 
     # > let who = call door.enter(role)
+    # facts: check
     who = await s.call(gateway.door, "enter", role, may_fail=True)
 
     # > let paper = "{url(gate, http)}/documents/{folder}/plan"
@@ -81,6 +82,7 @@ async def test_in_read_write_delete(
     )
 
     # > expect http GET "{paper}" header Authorization "Bearer {who.token}" h...
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_http(
@@ -93,6 +95,7 @@ async def test_in_read_write_delete(
     )
 
     # > expect http PUT "{paper}" json { title: "plan", pages: 2 } header Aut...
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_http(
@@ -106,6 +109,7 @@ async def test_in_read_write_delete(
     )
 
     # > expect http DELETE "{paper}" header Authorization "Bearer {who.token}...
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_http(
@@ -126,13 +130,13 @@ async def test_in_read_write_delete(
     covers=["sec-rbac"],
     catches=["reads_without_token"],
     timeout=20.0,
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_a_request_without_a_token_is_rejected_without_details(
     s: planc.Scenario,
 ) -> None:
 
     # > let reply = http GET "{url(gate, http)}/documents/public/plan"
+    # facts: check
     reply = await s.http(
         "GET",
         planc.text(planc.url(gate, "http"), "/documents/public/plan"),
@@ -140,9 +144,11 @@ async def test_a_request_without_a_token_is_rejected_without_details(
     )
 
     # > expect reply.code == 401
+    # facts: check, expectation
     await s.expect(reply["code"] == 401)
 
     # > expect reply.json matches schema { error: "string" }
+    # facts: check, expectation
     await s.expect(planc.matches_schema(reply["json"], {"error": "string"}))
 
 
@@ -159,7 +165,6 @@ async def test_a_request_without_a_token_is_rejected_without_details(
     covers=["sec-inherit"],
     catches=["folder_prefix_match"],
     timeout=20.0,
-    facts=planc.facts(features=["check", "expectation"]),
 )
 # ^
 @planc.cases(
@@ -180,12 +185,15 @@ async def test_a_reader_of_projects_apollo_gets_for(
 ) -> None:
 
     # > call archive.write(path, "a plan")
+    # facts: check
     await s.call(gateway.archive, "write", path, "a plan")
 
     # > let engineer = call door.enter("engineer")
+    # facts: check
     engineer = await s.call(gateway.door, "enter", "engineer", may_fail=True)
 
     # > let reply = http GET "{url(gate, http)}/documents/{path}" header Auth...
+    # facts: check
     reply = await s.http(
         "GET",
         planc.text(planc.url(gate, "http"), "/documents/", path),
@@ -194,6 +202,7 @@ async def test_a_reader_of_projects_apollo_gets_for(
     )
 
     # > expect reply.code == status
+    # facts: check, expectation
     await s.expect(reply["code"] == status)
 
 
@@ -205,13 +214,13 @@ async def test_a_reader_of_projects_apollo_gets_for(
     covers=["sec-tenant"],
     catches=["cache_without_tenant"],
     timeout=20.0,
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_no_token_of_one_tenant_reads_another_tenant_s_data(
     s: planc.Scenario,
 ) -> None:
 
     # > let rival = call door.enter("rival")
+    # facts: check
     rival = await s.call(gateway.door, "enter", "rival", may_fail=True)
 
     # > for path in ["plan", "public/plan", "projects/apollo/plan", "payroll/...
@@ -219,9 +228,11 @@ async def test_no_token_of_one_tenant_reads_another_tenant_s_data(
         ["plan", "public/plan", "projects/apollo/plan", "payroll/may"],
     ):
         # > call archive.write(path, "a plan")
+        # facts: check
         await s.call(gateway.archive, "write", path, "a plan")
 
         # > expect http GET "{url(gate, http)}/documents/{path}" header Authoriza...
+        # facts: check, expectation
         await s.expect(
             planc.answers(
                 planc.do_http(
@@ -234,6 +245,7 @@ async def test_no_token_of_one_tenant_reads_another_tenant_s_data(
         )
 
         # > expect http DELETE "{url(gate, http)}/documents/{path}" header Author...
+        # facts: check, expectation
         await s.expect(
             planc.answers(
                 planc.do_http(
@@ -246,6 +258,7 @@ async def test_no_token_of_one_tenant_reads_another_tenant_s_data(
         )
 
         # > expect call archive.read(path) has value == "a plan"
+        # facts: check, expectation
         await s.expect(
             planc.answers(
                 planc.do_call(gateway.archive, "read", path),
@@ -268,7 +281,6 @@ async def test_no_token_of_one_tenant_reads_another_tenant_s_data(
     catches=["window_ends_at_midnight"],
     timeout=20.0,
     user_code=["clock:seconds_until"],
-    facts=planc.facts(features=["check", "expectation", "python"], faults=["skew"]),
 )
 # ^
 @planc.cases(
@@ -287,18 +299,23 @@ async def test_the_night_guard_reads_at_o_clock(
 ) -> None:
 
     # > call archive.write("plan", "a plan")
+    # facts: check
     await s.call(gateway.archive, "write", "plan", "a plan")
 
     # > let ahead = python "clock:seconds_until"(hour)
+    # facts: check, python
     ahead = await s.python("clock:seconds_until", hour)
 
     # > skew gate by ahead
+    # facts: fault=skew
     await s.do(planc.skew(gate, ahead))
 
     # > let watchman = call door.enter("watchman")
+    # facts: check
     watchman = await s.call(gateway.door, "enter", "watchman", may_fail=True)
 
     # > let reply = http GET "{url(gate, http)}/documents/plan" header Author...
+    # facts: check
     reply = await s.http(
         "GET",
         planc.text(planc.url(gate, "http"), "/documents/plan"),
@@ -307,6 +324,7 @@ async def test_the_night_guard_reads_at_o_clock(
     )
 
     # > expect reply.code == status
+    # facts: check, expectation
     await s.expect(reply["code"] == status)
 
 
@@ -317,19 +335,20 @@ async def test_the_night_guard_reads_at_o_clock(
     covers=["sec-conditional"],
     catches=["trusts_forwarded_header"],
     timeout=20.0,
-    facts=planc.facts(features=["check", "expectation", "own cluster"]),
 )
 async def test_salaries_are_readable_only_from_the_office_network(
     s: planc.Scenario,
 ) -> None:
 
     # > cluster payroll {
+    # facts: own cluster
     payroll = await s.cluster(
         "payroll",
         planc.nodes(1, gateway.office),
     )
 
     # > cluster gate {
+    # facts: own cluster
     gate = await s.cluster(
         "gate",
         planc.nodes(1, gateway.gateway),
@@ -337,9 +356,11 @@ async def test_salaries_are_readable_only_from_the_office_network(
     )
 
     # > call archive.write("payroll/may", "salaries")
+    # facts: check
     await s.call(gateway.archive, "write", "payroll/may", "salaries")
 
     # > let who = call door.enter("clerk")
+    # facts: check
     who = await s.call(gateway.door, "enter", "clerk", may_fail=True)
 
     # > let paper = "{endpoint(gate, http)}/documents/payroll/may"
@@ -349,6 +370,7 @@ async def test_salaries_are_readable_only_from_the_office_network(
     )
 
     # > expect http GET "{url(payroll, exit)}/to/{paper}" header Authorizatio...
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_http(
@@ -361,6 +383,7 @@ async def test_salaries_are_readable_only_from_the_office_network(
     )
 
     # > expect http GET "http://{paper}" header Authorization "Bearer {who.to...
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_http(
@@ -373,6 +396,7 @@ async def test_salaries_are_readable_only_from_the_office_network(
     )
 
     # > let claim = http GET "http://{paper}" header Authorization "Bearer {w...
+    # facts: check
     claim = await s.http(
         "GET",
         planc.text("http://", paper),
@@ -384,4 +408,5 @@ async def test_salaries_are_readable_only_from_the_office_network(
     )
 
     # > expect claim.code == 403
+    # facts: check, expectation
     await s.expect(claim["code"] == 403)

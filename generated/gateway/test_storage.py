@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="security team",
     tags=["security", "gateway", "durability"],
     severity="critical",
-    version=4,
+    version=5,
 )
 
 gateway = planc.library("systems/gateway.py")
@@ -48,21 +48,23 @@ visitors = planc.workload(
     catches=["unencrypted_drafts"],
     timeout=20.0,
     user_code=["seals:unreadable"],
-    facts=planc.facts(features=["check", "expectation", "python"]),
 )
 async def test_nothing_on_the_disk_can_be_read_without_the_key(
     s: planc.Scenario,
 ) -> None:
 
     # > call archive.write("payroll/may", "what ann earns")
+    # facts: check
     await s.call(gateway.archive, "write", "payroll/may", "what ann earns")
 
     # > for path in files(gate, "*") {
     for path in await s.each(planc.files(gate, "*")):
         # > expect not (path matches "payroll|may")
+        # facts: check, expectation
         await s.expect(planc.negate(planc.matches(path, "payroll|may")))
 
     # > expect python "seals:unreadable"(n1.data, ["payroll", "ann", "admin"])
+    # facts: check, expectation, python
     await s.expect(
         planc.python(
             "seals:unreadable",
@@ -80,25 +82,25 @@ async def test_nothing_on_the_disk_can_be_read_without_the_key(
     covers=["sec-at-rest"],
     catches=["no_integrity_check"],
     timeout=20.0,
-    facts=planc.facts(
-        features=["check", "expectation"],
-        faults=["crash", "flip_bits", "start"],
-    ),
 )
 async def test_a_flipped_bit_is_detected_and_the_corrupt_document_is_not(
     s: planc.Scenario,
 ) -> None:
 
     # > call archive.write("plan", "a plan")
+    # facts: check
     await s.call(gateway.archive, "write", "plan", "a plan")
 
     # > crash gate
+    # facts: fault=crash
     await s.do(planc.crash(gate))
 
     # > flip 1 bits in "vault/*" of gate
+    # facts: fault=flip_bits
     await s.do(planc.flip_bits("vault/*", gate, count=1))
 
     # > start gate
+    # facts: fault=start
     await s.do(planc.start(gate))
 
     # > wait until http GET "{url(gate, http)}/health" within 5s
@@ -110,9 +112,11 @@ async def test_a_flipped_bit_is_detected_and_the_corrupt_document_is_not(
     )
 
     # > let admin = call door.enter("admin")
+    # facts: check
     admin = await s.call(gateway.door, "enter", "admin", may_fail=True)
 
     # > let reply = http GET "{url(gate, http)}/documents/plan" header Author...
+    # facts: check
     reply = await s.http(
         "GET",
         planc.text(planc.url(gate, "http"), "/documents/plan"),
@@ -121,6 +125,7 @@ async def test_a_flipped_bit_is_detected_and_the_corrupt_document_is_not(
     )
 
     # > expect reply.json.error == "this document is damaged"
+    # facts: check, expectation
     await s.expect(reply["json"]["error"] == "this document is damaged")
 
 
@@ -133,22 +138,20 @@ async def test_a_flipped_bit_is_detected_and_the_corrupt_document_is_not(
     catches=["audit_not_synced", "refusals_not_audited"],
     timeout=60.0,
     user_code=["audits:complete"],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "python"],
-        faults=["lose_unsynced"],
-        workloads=["visitors"],
-    ),
 )
 async def test_every_access_is_in_the_audit_log_in_order_even_after_a(
     s: planc.Scenario,
 ) -> None:
 
     # > run visitors for 6s {
+    # facts: workload=visitors
     async with s.run(visitors, seconds=6.0) as run:
         # > at 2s lose unsynced writes of gate for 1s
+        # facts: fault=lose_unsynced
         run.at(2.0, planc.lose_unsynced(gate, seconds=1.0))
 
         # > at 4s lose unsynced writes of gate for 1s
+        # facts: fault=lose_unsynced
         run.at(4.0, planc.lose_unsynced(gate, seconds=1.0))
 
     # > wait until http GET "{url(gate, http)}/health" within 5s
@@ -160,7 +163,9 @@ async def test_every_access_is_in_the_audit_log_in_order_even_after_a(
     )
 
     # > let entries = call operator.entries()
+    # facts: check
     entries = await s.call(gateway.operator, "entries", may_fail=True)
 
     # > expect python "audits:complete"(history, entries)
+    # facts: check, expectation, history, python
     await s.expect(planc.python("audits:complete", planc.history(), entries))

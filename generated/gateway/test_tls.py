@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="security team",
     tags=["security", "gateway", "tls"],
     severity="critical",
-    version=4,
+    version=5,
 )
 
 gateway = planc.library("systems/gateway.py")
@@ -47,23 +47,25 @@ callers = planc.workload(
     covers=["sec-tls"],
     catches=["accepts_old_tls"],
     timeout=20.0,
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_tls_1_2_and_1_3_are_accepted_and_older_versions_are_refused(
     s: planc.Scenario,
 ) -> None:
 
     # > expect call with_tls_1_3.health() on gate
+    # facts: check, expectation
     await s.expect(
         planc.succeeds(planc.do_call(gateway.with_tls_1_3, "health", on=gate)),
     )
 
     # > expect call with_tls_1_2.health() on gate
+    # facts: check, expectation
     await s.expect(
         planc.succeeds(planc.do_call(gateway.with_tls_1_2, "health", on=gate)),
     )
 
     # > expect call with_tls_1_1.health() on gate fails
+    # facts: check, expectation
     await s.expect(planc.fails(planc.do_call(gateway.with_tls_1_1, "health", on=gate)))
 
 
@@ -75,24 +77,27 @@ async def test_tls_1_2_and_1_3_are_accepted_and_older_versions_are_refused(
     covers=["sec-tls"],
     catches=["certificate_optional"],
     timeout=20.0,
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_only_clients_with_a_valid_certificate_are_accepted(
     s: planc.Scenario,
 ) -> None:
 
     # > expect call colleague.health() on strict
+    # facts: check, expectation
     await s.expect(
         planc.succeeds(planc.do_call(gateway.colleague, "health", on=strict)),
     )
 
     # > expect call anybody.health() on strict fails
+    # facts: check, expectation
     await s.expect(planc.fails(planc.do_call(gateway.anybody, "health", on=strict)))
 
     # > expect call latecomer.health() on strict fails
+    # facts: check, expectation
     await s.expect(planc.fails(planc.do_call(gateway.latecomer, "health", on=strict)))
 
     # > expect call stranger.health() on strict fails
+    # facts: check, expectation
     await s.expect(planc.fails(planc.do_call(gateway.stranger, "health", on=strict)))
 
 
@@ -105,30 +110,30 @@ async def test_only_clients_with_a_valid_certificate_are_accepted(
     catches=["no_certificate_reload"],
     timeout=40.0,
     user_code=["certificates:shown_by"],
-    facts=planc.facts(
-        features=["check", "expectation", "python"],
-        measures=["error rate"],
-        faults=["signal"],
-        workloads=["callers"],
-    ),
 )
 async def test_the_certificate_changes_under_load_and_no_request_fails(
     s: planc.Scenario,
 ) -> None:
 
     # > let before = python "certificates:shown_by"(endpoint(gate, https))
+    # facts: check, python
     before = await s.python("certificates:shown_by", planc.endpoint(gate, "https"))
 
     # > run callers for 4s {
+    # facts: workload=callers
     async with s.run(callers, seconds=4.0) as run:
         # > at 2s send HUP to gate
+        # facts: fault=signal
         run.at(2.0, planc.inject("signal", gate, "HUP"))
 
     # > let after = python "certificates:shown_by"(endpoint(gate, https))
+    # facts: check, python
     after = await s.python("certificates:shown_by", planc.endpoint(gate, "https"))
 
     # > expect after != before
+    # facts: check, expectation
     await s.expect(after != before)
 
     # > expect error rate == 0%
+    # facts: expectation, measure=error rate
     await s.expect(planc.error_rate() == 0.0)

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="security team",
     tags=["security", "gateway"],
     severity="critical",
-    version=4,
+    version=5,
 )
 
 gateway = planc.library("systems/gateway.py")
@@ -45,16 +45,17 @@ editors = planc.workload(
     covers=["sec-jwt"],
     catches=["no_expiry_check"],
     timeout=20.0,
-    facts=planc.facts(features=["check", "expectation"], faults=["jump"]),
 )
 async def test_a_token_is_valid_for_15_minutes_and_can_be_renewed_once(
     s: planc.Scenario,
 ) -> None:
 
     # > let first = call door.enter("admin")
+    # facts: check
     first = await s.call(gateway.door, "enter", "admin", may_fail=True)
 
     # > expect http GET "{url(gate, http)}/audit" header Authorization "Beare...
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_http(
@@ -67,9 +68,11 @@ async def test_a_token_is_valid_for_15_minutes_and_can_be_renewed_once(
     )
 
     # > jump gate by 14min
+    # facts: fault=jump
     await s.do(planc.jump(gate, planc.quantity("14min")))
 
     # > expect http GET "{url(gate, http)}/audit" header Authorization "Beare...
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_http(
@@ -82,9 +85,11 @@ async def test_a_token_is_valid_for_15_minutes_and_can_be_renewed_once(
     )
 
     # > jump gate by 2min
+    # facts: fault=jump
     await s.do(planc.jump(gate, planc.quantity("2min")))
 
     # > expect http GET "{url(gate, http)}/audit" header Authorization "Beare...
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_http(
@@ -97,9 +102,11 @@ async def test_a_token_is_valid_for_15_minutes_and_can_be_renewed_once(
     )
 
     # > let second = call door.renew(first.refresh)
+    # facts: check
     second = await s.call(gateway.door, "renew", first["refresh"], may_fail=True)
 
     # > expect http GET "{url(gate, http)}/audit" header Authorization "Beare...
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_http(
@@ -112,6 +119,7 @@ async def test_a_token_is_valid_for_15_minutes_and_can_be_renewed_once(
     )
 
     # > expect call door.renew(first.refresh) fails
+    # facts: check, expectation
     await s.expect(planc.fails(planc.do_call(gateway.door, "renew", first["refresh"])))
 
 
@@ -124,7 +132,6 @@ async def test_a_token_is_valid_for_15_minutes_and_can_be_renewed_once(
     catches=["accepts_unsigned_tokens"],
     timeout=20.0,
     user_code=["forgery:token"],
-    facts=planc.facts(features=["check", "expectation", "python"]),
 )
 # ^
 @planc.cases(
@@ -141,12 +148,15 @@ async def test_a_token_is_valid_for_15_minutes_and_can_be_renewed_once(
 async def test_a_token_that_is_rejected(s: planc.Scenario, flaw: planc.Expr) -> None:
 
     # > let good = call door.enter("editor")
+    # facts: check
     good = await s.call(gateway.door, "enter", "editor", may_fail=True)
 
     # > let bad = python "forgery:token"(good, flaw)
+    # facts: check, python
     bad = await s.python("forgery:token", good, flaw)
 
     # > let reply = http GET "{url(gate, http)}/audit" header Authorization "...
+    # facts: check
     reply = await s.http(
         "GET",
         planc.text(planc.url(gate, "http"), "/audit"),
@@ -155,6 +165,7 @@ async def test_a_token_that_is_rejected(s: planc.Scenario, flaw: planc.Expr) -> 
     )
 
     # > expect reply.code == 401
+    # facts: check, expectation
     await s.expect(reply["code"] == 401)
 
 
@@ -166,32 +177,32 @@ async def test_a_token_that_is_rejected(s: planc.Scenario, flaw: planc.Expr) -> 
     covers=["sec-rotate"],
     catches=["drops_old_key", "keeps_old_keys"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation"],
-        measures=["error rate"],
-        faults=["jump"],
-        workloads=["editors"],
-    ),
 )
 async def test_keys_rotate_under_load_and_the_old_key_expires_on_time(
     s: planc.Scenario,
 ) -> None:
 
     # > let old = call door.enter("admin")
+    # facts: check
     old = await s.call(gateway.door, "enter", "admin", may_fail=True)
 
     # > run editors for 3s {
+    # facts: workload=editors
     async with s.run(editors, seconds=3.0) as run:
         # > at 1s call operator.change_key()
+        # facts: check
         run.at(1.0, planc.do_call(gateway.operator, "change_key"))
 
         # > at 2s call operator.change_key()
+        # facts: check
         run.at(2.0, planc.do_call(gateway.operator, "change_key"))
 
     # > expect error rate == 0%
+    # facts: expectation, measure=error rate
     await s.expect(planc.error_rate() == 0.0)
 
     # > expect http GET "{url(gate, http)}/audit" header Authorization "Beare...
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_http(
@@ -204,9 +215,11 @@ async def test_keys_rotate_under_load_and_the_old_key_expires_on_time(
     )
 
     # > jump gate by 10s
+    # facts: fault=jump
     await s.do(planc.jump(gate, 10.0))
 
     # > expect http GET "{url(gate, http)}/audit" header Authorization "Beare...
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_http(

@@ -10,7 +10,7 @@ PLAN = planc.plan(
     source="plans/grpc/store.plan",
     tags=["grpc"],
     severity="medium",
-    version=4,
+    version=5,
 )
 
 store_2 = planc.library("systems/store.py")
@@ -54,29 +54,27 @@ followed = planc.workload(
     "conditional puts are atomic, and a crash loses no write",
     clusters=[store],
     catches=["racy_compare", "no_journal"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["crash"],
-        workloads=["registers"],
-    ),
 )
 async def test_conditional_puts_are_atomic_and_a_crash_loses_no_write(
     s: planc.Scenario,
 ) -> None:
 
     # > run registers for 4s {
+    # facts: workload=registers
     async with s.run(registers, seconds=4.0) as run:
         # > at 2s crash n1 for 500ms
+        # facts: fault=crash
         run.at(
             2.0,
             planc.crash(planc.node(store, "n1"), seconds=planc.quantity("500ms")),
         )
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -86,20 +84,23 @@ async def test_conditional_puts_are_atomic_and_a_crash_loses_no_write(
     "a watch replays the changes of its key",
     clusters=[store],
     catches=["no_replay"],
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_a_watch_replays_the_changes_of_its_key(s: planc.Scenario) -> None:
 
     # > call kv.write("colour", "red")
+    # facts: check
     await s.call(store_2.kv, "write", "colour", "red")
 
     # > call kv.write("size", "large")
+    # facts: check
     await s.call(store_2.kv, "write", "size", "large")
 
     # > call kv.write("colour", "green")
+    # facts: check
     await s.call(store_2.kv, "write", "colour", "green")
 
     # > expect call feed.changes("colour", "green") has messages.value == ["r...
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_call(store_2.feed, "changes", "colour", "green"),
@@ -114,27 +115,25 @@ async def test_a_watch_replays_the_changes_of_its_key(s: planc.Scenario) -> None
     "subscribers resume after a crash and a lost connection",
     clusters=[store],
     catches=["no_replay"],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["watch-complete"],
-        faults=["crash", "cut"],
-        workloads=["followed"],
-    ),
 )
 async def test_subscribers_resume_after_a_crash_and_a_lost_connection(
     s: planc.Scenario,
 ) -> None:
 
     # > run followed for 4s {
+    # facts: workload=followed
     async with s.run(followed, seconds=4.0) as run:
         # > at 1s crash n1 for 500ms
+        # facts: fault=crash
         run.at(
             1.0,
             planc.crash(planc.node(store, "n1"), seconds=planc.quantity("500ms")),
         )
 
         # > at 3s cut connections of n1
+        # facts: fault=cut
         run.at(3.0, planc.cut(planc.node(store, "n1")))
 
     # > expect history is watch-complete
+    # facts: check, expectation, history, property=watch-complete
     await s.expect(planc.history().is_("watch-complete"))

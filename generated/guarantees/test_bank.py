@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="payments team",
     tags=["guarantees", "bank"],
     severity="medium",
-    version=4,
+    version=5,
 )
 
 bank = planc.library("systems/bank.py")
@@ -45,19 +45,14 @@ business = planc.workload(
     clusters=[branch],
     catches=["unlocked_transfers", "reads_mid_transfer"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["bank-total"],
-        measures=["availability", "goodput"],
-        faults=["pause", "slow"],
-        workloads=["business"],
-    ),
 )
 async def test_the_sum_of_all_accounts_is_constant(s: planc.Scenario) -> None:
 
     # > run business for 3s {
+    # facts: workload=business
     async with s.run(business, seconds=3.0) as run:
         # > at 1s slow links of all of branch by 20ms +/- 10ms for 1s
+        # facts: fault=slow
         run.at(
             1.0,
             planc.slow(
@@ -69,15 +64,19 @@ async def test_the_sum_of_all_accounts_is_constant(s: planc.Scenario) -> None:
         )
 
         # > at 2s pause all of branch for 500ms
+        # facts: fault=pause
         run.at(2.0, planc.pause(planc.all_of(branch), seconds=planc.quantity("500ms")))
 
     # > expect history is bank-total
+    # facts: check, expectation, history, property=bank-total
     await s.expect(planc.history().is_("bank-total"))
 
     # > expect goodput of pay_out > 5/s
+    # facts: expectation, measure=goodput
     await s.expect(planc.goodput(of="pay_out") > 5.0)
 
     # > expect availability after heal >= 90%
+    # facts: expectation, measure=availability
     await s.expect(
         planc.availability(window=planc.after_heal()) >= planc.quantity("90%"),
     )

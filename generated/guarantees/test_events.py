@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="platform team",
     tags=["guarantees", "watches"],
     severity="medium",
-    version=4,
+    version=5,
 )
 
 events = planc.library("systems/events.py")
@@ -52,18 +52,14 @@ watchers = planc.workload(
     catches=["forgets_events", "repeats_last_event", "newest_first"],
     timeout=60.0,
     user_code=[events.watcher],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["watch-complete", "watch-ordered"],
-        faults=["pause", "slow"],
-        workloads=["watchers", "writers"],
-    ),
 )
 async def test_no_event_is_missed_duplicated_or_out_of_order(s: planc.Scenario) -> None:
 
     # > run writers, watchers for 4s {
+    # facts: workload=watchers, workload=writers
     async with s.run(writers, watchers, seconds=4.0) as run:
         # > at 1s slow links of all of feed by 150ms for 1s
+        # facts: fault=slow
         run.at(
             1.0,
             planc.slow(
@@ -74,10 +70,13 @@ async def test_no_event_is_missed_duplicated_or_out_of_order(s: planc.Scenario) 
         )
 
         # > at 3s pause all of feed for 500ms
+        # facts: fault=pause
         run.at(3.0, planc.pause(planc.all_of(feed), seconds=planc.quantity("500ms")))
 
     # > expect history is watch-ordered
+    # facts: check, expectation, history, property=watch-ordered
     await s.expect(planc.history().is_("watch-ordered"))
 
     # > expect history is watch-complete
+    # facts: check, expectation, history, property=watch-complete
     await s.expect(planc.history().is_("watch-complete"))

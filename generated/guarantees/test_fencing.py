@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="platform team",
     tags=["guarantees", "locks"],
     severity="medium",
-    version=4,
+    version=5,
 )
 
 locks = planc.library("systems/locks.py")
@@ -54,21 +54,18 @@ writers = planc.workload(
     clusters=[house],
     catches=["resets_tokens", "accepts_old_tokens"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["fenced"],
-        faults=["pause"],
-        workloads=["doors", "writers"],
-    ),
 )
 async def test_fencing_tokens_increase_and_a_file_rejects_stale_ones(
     s: planc.Scenario,
 ) -> None:
 
     # > run doors, writers for 3s {
+    # facts: workload=doors, workload=writers
     async with s.run(doors, writers, seconds=3.0) as run:
         # > at 1s pause all of house for 1s
+        # facts: fault=pause
         run.at(1.0, planc.pause(planc.all_of(house), seconds=1.0))
 
     # > expect history is fenced
+    # facts: check, expectation, history, property=fenced
     await s.expect(planc.history().is_("fenced"))

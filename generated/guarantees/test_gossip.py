@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="social team",
     tags=["guarantees", "crdt"],
     severity="medium",
-    version=4,
+    version=5,
 )
 
 gossip = planc.library("systems/gossip.py")
@@ -56,21 +56,16 @@ liking = planc.workload(
     clusters=[circle],
     catches=["overwrites_on_gossip", "no_retry"],
     timeout=90.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["replicas-equal", "set-total"],
-        measures=["availability over time"],
-        faults=["partition"],
-        workloads=["labelling"],
-    ),
 )
 async def test_labels_survive_a_partition_and_converge_on_all_nodes(
     s: planc.Scenario,
 ) -> None:
 
     # > run labelling for 6s {
+    # facts: workload=labelling
     async with s.run(labelling, seconds=6.0) as run:
         # > at 1s partition n1 | others for 3s
+        # facts: fault=partition
         run.at(
             1.0,
             planc.partition(planc.node(circle, "n1"), planc.others(), seconds=3.0),
@@ -80,12 +75,15 @@ async def test_labels_survive_a_partition_and_converge_on_all_nodes(
     await s.wait(2.0)
 
     # > expect history is set-total as set
+    # facts: check, expectation, history, property=set-total
     await s.expect(planc.history().is_("set-total", model="set"))
 
     # > expect history is replicas-equal
+    # facts: check, expectation, history, property=replicas-equal
     await s.expect(planc.history().is_("replicas-equal"))
 
     # > expect availability over time during faults >= 90%
+    # facts: expectation, measure=availability over time
     await s.expect(
         planc.availability_over_time(
             window=planc.during_faults(),
@@ -101,18 +99,14 @@ async def test_labels_survive_a_partition_and_converge_on_all_nodes(
     clusters=[circle],
     catches=["counts_duplicates", "no_retry"],
     timeout=90.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["counter-total", "replicas-equal"],
-        faults=["partition"],
-        workloads=["liking"],
-    ),
 )
 async def test_every_like_is_counted_exactly_once(s: planc.Scenario) -> None:
 
     # > run liking for 6s {
+    # facts: workload=liking
     async with s.run(liking, seconds=6.0) as run:
         # > at 1s partition n1 | n2 | n3 for 3s
+        # facts: fault=partition
         run.at(
             1.0,
             planc.partition(
@@ -127,7 +121,9 @@ async def test_every_like_is_counted_exactly_once(s: planc.Scenario) -> None:
     await s.wait(2.0)
 
     # > expect history is counter-total
+    # facts: check, expectation, history, property=counter-total
     await s.expect(planc.history().is_("counter-total"))
 
     # > expect history is replicas-equal
+    # facts: check, expectation, history, property=replicas-equal
     await s.expect(planc.history().is_("replicas-equal"))

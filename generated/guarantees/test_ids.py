@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="platform team",
     tags=["guarantees", "ids"],
     severity="medium",
-    version=4,
+    version=5,
 )
 
 ids = planc.library("systems/ids.py")
@@ -40,21 +40,18 @@ numbering = planc.workload(
     clusters=[office],
     catches=["same_node_number", "reuses_timestamps"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["unique-ids"],
-        faults=["jump"],
-        workloads=["numbering"],
-    ),
 )
 async def test_ids_are_unique_without_coordination_between_nodes(
     s: planc.Scenario,
 ) -> None:
 
     # > run numbering for 2s {
+    # facts: workload=numbering
     async with s.run(numbering, seconds=2.0) as run:
         # > at 1s jump each of office by -1s
+        # facts: fault=jump
         run.at(1.0, planc.jump(planc.each(office), -1.0))
 
     # > expect history is unique-ids
+    # facts: check, expectation, history, property=unique-ids
     await s.expect(planc.history().is_("unique-ids"))

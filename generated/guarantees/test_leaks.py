@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["guarantees", "leaks"],
     severity="medium",
     about="Fits a trend line to two samples a second, so that warm-up does not count as a leak.",
-    version=4,
+    version=5,
 )
 
 leaks = planc.library("systems/leaks.py")
@@ -42,17 +42,13 @@ visits = planc.workload(
     catches=["leaks_memory", "leaves_files_open"],
     timeout=60.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["expectation"],
-        measures=["memory growth", "open files growth"],
-        workloads=["visits"],
-    ),
 )
 async def test_neither_memory_nor_open_files_grow_with_the_number_of_visits(
     s: planc.Scenario,
 ) -> None:
 
     # > run visits for 2s
+    # facts: workload=visits
     async with s.run(visits, seconds=2.0):
         pass
 
@@ -60,6 +56,7 @@ async def test_neither_memory_nor_open_files_grow_with_the_number_of_visits(
     s.mark("warm")
 
     # > run visits for 8s
+    # facts: workload=visits
     async with s.run(visits, seconds=8.0):
         pass
 
@@ -67,6 +64,7 @@ async def test_neither_memory_nor_open_files_grow_with_the_number_of_visits(
     s.mark("end")
 
     # > expect memory growth of desk between "warm" and "end" < 4MiB
+    # facts: expectation, measure=memory growth
     await s.expect(
         planc.memory_growth(
             desk,
@@ -76,6 +74,7 @@ async def test_neither_memory_nor_open_files_grow_with_the_number_of_visits(
     )
 
     # > expect open files growth of desk between "warm" and "end" < 20
+    # facts: expectation, measure=open files growth
     await s.expect(
         planc.open_files_growth(desk, window=planc.between_marks("warm", "end")) < 20,
     )

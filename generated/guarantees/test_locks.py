@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="platform team",
     tags=["guarantees", "locks"],
     severity="medium",
-    version=4,
+    version=5,
 )
 
 locks = planc.library("systems/locks.py")
@@ -44,18 +44,14 @@ doors = planc.workload(
     clusters=[house],
     catches=["racy_grant", "no_owner_check"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["linearizable", "mutually-exclusive"],
-        faults=["pause", "slow"],
-        workloads=["doors"],
-    ),
 )
 async def test_no_two_clients_hold_a_lease_at_the_same_time(s: planc.Scenario) -> None:
 
     # > run doors for 5s {
+    # facts: workload=doors
     async with s.run(doors, seconds=5.0) as run:
         # > at 1s slow links of all of house by 30ms +/- 20ms for 1s
+        # facts: fault=slow
         run.at(
             1.0,
             planc.slow(
@@ -67,12 +63,15 @@ async def test_no_two_clients_hold_a_lease_at_the_same_time(s: planc.Scenario) -
         )
 
         # > at 3s pause all of house for 1s
+        # facts: fault=pause
         run.at(3.0, planc.pause(planc.all_of(house), seconds=1.0))
 
     # > expect history is mutually-exclusive
+    # facts: check, expectation, history, property=mutually-exclusive
     await s.expect(planc.history().is_("mutually-exclusive"))
 
     # > expect history is linearizable as lease
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable", model="lease"))
 
 
@@ -83,19 +82,21 @@ async def test_no_two_clients_hold_a_lease_at_the_same_time(s: planc.Scenario) -
     clusters=[house],
     catches=["wall_clock_leases"],
     timeout=60.0,
-    facts=planc.facts(features=["check", "expectation"], faults=["jump"]),
 )
 async def test_a_clock_jump_does_not_change_the_duration_of_a_lease(
     s: planc.Scenario,
 ) -> None:
 
     # > call keys.acquire("door", "ann", 10) on house
+    # facts: check
     await s.call(locks.keys, "acquire", "door", "ann", 10, on=house)
 
     # > jump house.n1 by 1h
+    # facts: fault=jump
     await s.do(planc.jump(planc.node(house, "n1"), planc.quantity("1h")))
 
     # > let second = call keys.acquire("door", "ben", 10) on house
+    # facts: check
     second = await s.call(
         locks.keys,
         "acquire",
@@ -107,6 +108,7 @@ async def test_a_clock_jump_does_not_change_the_duration_of_a_lease(
     )
 
     # > expect second.outcome == "fail"
+    # facts: check, expectation
     await s.expect(second["outcome"] == "fail")
 
 
@@ -117,19 +119,20 @@ async def test_a_clock_jump_does_not_change_the_duration_of_a_lease(
     clusters=[house],
     catches=["accepts_old_tokens"],
     timeout=60.0,
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_a_client_paused_past_the_end_of_its_lease_cannot_write(
     s: planc.Scenario,
 ) -> None:
 
     # > let ann = call keys.acquire("file", "ann", 1) on house
+    # facts: check
     ann = await s.call(locks.keys, "acquire", "file", "ann", 1, on=house, may_fail=True)
 
     # > wait 1500ms
     await s.wait(planc.quantity("1500ms"))
 
     # > let ben = call keys.acquire("file", "ben", 10) on house
+    # facts: check
     ben = await s.call(
         locks.keys,
         "acquire",
@@ -141,9 +144,11 @@ async def test_a_client_paused_past_the_end_of_its_lease_cannot_write(
     )
 
     # > call files.write("file", "by ben", ben) on house
+    # facts: check
     await s.call(locks.files, "write", "file", "by ben", ben, on=house)
 
     # > let late = call files.write("file", "by ann", ann) on house
+    # facts: check
     late = await s.call(
         locks.files,
         "write",
@@ -155,7 +160,9 @@ async def test_a_client_paused_past_the_end_of_its_lease_cannot_write(
     )
 
     # > expect ben > ann
+    # facts: check, expectation
     await s.expect(ben > ann)
 
     # > expect late.outcome == "fail"
+    # facts: check, expectation
     await s.expect(late["outcome"] == "fail")

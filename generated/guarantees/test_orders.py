@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="orders team",
     tags=["guarantees", "orders"],
     severity="medium",
-    version=4,
+    version=5,
 )
 
 orders = planc.library("systems/orders.py")
@@ -52,25 +52,24 @@ customers = planc.workload(
     clusters=[depot, front],
     catches=["no_outbox", "ships_twice", "stale_cache"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["agrees", "appears", "check", "expectation"],
-        faults=["crash", "partition"],
-        workloads=["customers"],
-    ),
 )
 async def test_every_order_is_shipped_once_and_prices_are_current(
     s: planc.Scenario,
 ) -> None:
 
     # > run customers for 7s {
+    # facts: workload=customers
     async with s.run(customers, seconds=7.0) as run:
         # > at 1s partition front | depot for 2s
+        # facts: fault=partition
         run.at(1.0, planc.partition(front, depot, seconds=2.0))
 
         # > at 2s crash front for 500ms
+        # facts: fault=crash
         run.at(2.0, planc.crash(front, seconds=planc.quantity("500ms")))
 
     # > expect every acknowledged shop.place appears exactly once in call sto...
+    # facts: appears, check, expectation
     await s.expect(
         planc.appears(
             planc.operations_of(orders.shop, "place", acknowledged=True),
@@ -82,6 +81,7 @@ async def test_every_order_is_shipped_once_and_prices_are_current(
     )
 
     # > expect call shop.price(item) on front agrees with call stock.price(it...
+    # facts: agrees, check, expectation
     await s.expect(
         planc.agrees(
             planc.do_call(orders.shop, "price", planc.var("item"), on=front),

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["guarantees", "models"],
     severity="medium",
     about="Checks a data type that planc has no checker for against a custom model: systems/semaphore.py.",
-    version=4,
+    version=5,
 )
 
 permits = planc.library("systems/permits.py")
@@ -45,20 +45,16 @@ visitors = planc.workload(
     clusters=[gate],
     catches=["racy_acquire", "unchecked_release"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["slow"],
-        workloads=["visitors"],
-    ),
 )
 async def test_at_most_three_permits_are_held_under_concurrent_requests(
     s: planc.Scenario,
 ) -> None:
 
     # > run visitors {
+    # facts: workload=visitors
     async with s.run(visitors) as run:
         # > at 500ms slow links of all of gate by 10ms +/- 10ms for 1s
+        # facts: fault=slow
         run.at(
             planc.quantity("500ms"),
             planc.slow(
@@ -70,4 +66,5 @@ async def test_at_most_three_permits_are_held_under_concurrent_requests(
         )
 
     # > expect history is linearizable as python "semaphore:semaphore"
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable", model="semaphore:semaphore"))

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="storage team",
     tags=["guarantees", "replicas"],
     severity="medium",
-    version=4,
+    version=5,
 )
 
 replicas = planc.library("systems/replicas.py")
@@ -82,26 +82,24 @@ def far_followers(length: planc.Expr) -> planc.Action:
     clusters=[group],
     catches=["ack_before_apply"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["linearizable", "sequential"],
-        faults=["slow"],
-        workloads=["few"],
-    ),
 )
 async def test_the_history_is_sequentially_consistent_but_not_linearizable(
     s: planc.Scenario,
 ) -> None:
 
     # > run few {
+    # facts: workload=few
     async with s.run(few) as run:
         # > at 0s far_followers(30s)
+        # facts: fault=slow
         run.at(0.0, far_followers(planc.let("length", 30.0)))
 
     # > expect history is sequential
+    # facts: check, expectation, history, property=sequential
     await s.expect(planc.history().is_("sequential"))
 
     # > expect history is not linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_not("linearizable"))
 
 
@@ -112,35 +110,30 @@ async def test_the_history_is_sequentially_consistent_but_not_linearizable(
     clusters=[group],
     catches=["ack_before_apply", "applies_in_reverse"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=[
-            "monotonic-reads",
-            "monotonic-writes",
-            "read-your-writes",
-            "writes-follow-reads",
-        ],
-        faults=["slow"],
-        workloads=["many"],
-    ),
 )
 async def test_sessions_read_their_own_writes_and_their_reads_are_monotonic(
     s: planc.Scenario,
 ) -> None:
 
     # > run many for 4s {
+    # facts: workload=many
     async with s.run(many, seconds=4.0) as run:
         # > at 1s far_followers(3s)
+        # facts: fault=slow
         run.at(1.0, far_followers(planc.let("length", 3.0)))
 
     # > expect history is read-your-writes
+    # facts: check, expectation, history, property=read-your-writes
     await s.expect(planc.history().is_("read-your-writes"))
 
     # > expect history is monotonic-reads
+    # facts: check, expectation, history, property=monotonic-reads
     await s.expect(planc.history().is_("monotonic-reads"))
 
     # > expect history is monotonic-writes
+    # facts: check, expectation, history, property=monotonic-writes
     await s.expect(planc.history().is_("monotonic-writes"))
 
     # > expect history is writes-follow-reads
+    # facts: check, expectation, history, property=writes-follow-reads
     await s.expect(planc.history().is_("writes-follow-reads"))

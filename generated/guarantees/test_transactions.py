@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="storage team",
     tags=["guarantees", "transactions"],
     severity="medium",
-    version=4,
+    version=5,
 )
 
 transactions = planc.library("systems/transactions.py")
@@ -59,21 +59,16 @@ loosely = planc.workload(
     clusters=[serial],
     catches=["no_conflict_check", "no_read_validation", "dirty_reads"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["strict-serializable"],
-        measures=["availability", "goodput"],
-        faults=["slow"],
-        workloads=["strictly"],
-    ),
 )
 async def test_serializable_transactions_are_strictly_serializable(
     s: planc.Scenario,
 ) -> None:
 
     # > run strictly for 3s {
+    # facts: workload=strictly
     async with s.run(strictly, seconds=3.0) as run:
         # > at 1s slow links of all of serial by 20ms for 1s
+        # facts: fault=slow
         run.at(
             1.0,
             planc.slow(
@@ -84,12 +79,15 @@ async def test_serializable_transactions_are_strictly_serializable(
         )
 
     # > expect history is strict-serializable
+    # facts: check, expectation, history, property=strict-serializable
     await s.expect(planc.history().is_("strict-serializable"))
 
     # > expect goodput > 10/s
+    # facts: expectation, measure=goodput
     await s.expect(planc.goodput() > 10.0)
 
     # > expect availability after heal >= 90%
+    # facts: expectation, measure=availability
     await s.expect(
         planc.availability(window=planc.after_heal()) >= planc.quantity("90%"),
     )
@@ -102,22 +100,20 @@ async def test_serializable_transactions_are_strictly_serializable(
     clusters=[snapshot],
     catches=["no_conflict_check", "dirty_reads"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["serializable", "snapshot-isolated"],
-        workloads=["loosely"],
-    ),
 )
 async def test_snapshot_isolation_prevents_lost_updates_and_dirty_reads(
     s: planc.Scenario,
 ) -> None:
 
     # > run loosely for 3s
+    # facts: workload=loosely
     async with s.run(loosely, seconds=3.0):
         pass
 
     # > expect history is snapshot-isolated
+    # facts: check, expectation, history, property=snapshot-isolated
     await s.expect(planc.history().is_("snapshot-isolated"))
 
     # > expect history is not serializable
+    # facts: check, expectation, history, property=serializable
     await s.expect(planc.history().is_not("serializable"))

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["haproxy", "balancing"],
     severity="high",
     about="An agent on each backend reports five times a second what share of its weight the backend can take.",
-    version=4,
+    version=5,
 )
 
 haproxy = planc.library("systems/haproxy.py")
@@ -73,10 +73,6 @@ late_guests = planc.workload(
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:shares"],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "python"],
-        workloads=["guests"],
-    ),
 )
 # ^
 @planc.cases(
@@ -93,6 +89,7 @@ async def test_a_backend_with_a_fifth_of_its_left_gets_a_fifth_of_the(
 ) -> None:
 
     # > call nurse.has_free(resource, 20) on n1
+    # facts: check
     await s.call(
         haproxy.nurse,
         "has_free",
@@ -102,19 +99,23 @@ async def test_a_backend_with_a_fifth_of_its_left_gets_a_fifth_of_the(
     )
 
     # > eventually within 5s lb.status.n1.weight == 20
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(talkative, "lb"))["n1"]["weight"] == 20,
         within=5.0,
     )
 
     # > run guests
+    # facts: workload=guests
     async with s.run(guests):
         pass
 
     # > let share = python "balance:shares"(history)
+    # facts: check, history, python
     share = await s.python("balance:shares", planc.history())
 
     # > expect share.n1 > 7% and share.n1 < 11%
+    # facts: check, expectation
     await s.expect(
         planc.both(
             share["n1"] > planc.quantity("7%"),
@@ -123,6 +124,7 @@ async def test_a_backend_with_a_fifth_of_its_left_gets_a_fifth_of_the(
     )
 
     # > expect share.n2 > 43% and share.n3 > 43%
+    # facts: check, expectation
     await s.expect(
         planc.both(
             share["n2"] > planc.quantity("43%"),
@@ -141,35 +143,37 @@ async def test_a_backend_with_a_fifth_of_its_left_gets_a_fifth_of_the(
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:shares"],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "python"],
-        workloads=["guests", "late_guests"],
-    ),
 )
 async def test_a_backend_with_no_capacity_left_gets_no_requests_until_it(
     s: planc.Scenario,
 ) -> None:
 
     # > call nurse.has_free("memory", 0) on n1
+    # facts: check
     await s.call(haproxy.nurse, "has_free", "memory", 0, on=planc.node(talkative, "n1"))
 
     # > eventually within 5s lb.status.n1.state == "DRAIN"
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(talkative, "lb"))["n1"]["state"] == "DRAIN",
         within=5.0,
     )
 
     # > run guests
+    # facts: workload=guests
     async with s.run(guests):
         pass
 
     # > let drained = python "balance:shares"(history, "guests")
+    # facts: check, history, python
     drained = await s.python("balance:shares", planc.history(), "guests")
 
     # > expect drained.n1 == 0%
+    # facts: check, expectation
     await s.expect(drained["n1"] == 0.0)
 
     # > call nurse.has_free("memory", 100) on n1
+    # facts: check
     await s.call(
         haproxy.nurse,
         "has_free",
@@ -179,6 +183,7 @@ async def test_a_backend_with_no_capacity_left_gets_no_requests_until_it(
     )
 
     # > eventually within 5s lb.status.n1.state == "UP" and lb.status.n1.weig...
+    # facts: check, expectation
     await s.eventually(
         planc.both(
             planc.status_of(planc.node(talkative, "lb"))["n1"]["state"] == "UP",
@@ -188,13 +193,16 @@ async def test_a_backend_with_no_capacity_left_gets_no_requests_until_it(
     )
 
     # > run late_guests
+    # facts: workload=late_guests
     async with s.run(late_guests):
         pass
 
     # > let back = python "balance:shares"(history, "late_guests")
+    # facts: check, history, python
     back = await s.python("balance:shares", planc.history(), "late_guests")
 
     # > expect back.n1 > 32%
+    # facts: check, expectation
     await s.expect(back["n1"] > planc.quantity("32%"))
 
 
@@ -208,21 +216,20 @@ async def test_a_backend_with_no_capacity_left_gets_no_requests_until_it(
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:shares"],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "python"],
-        workloads=["guests", "late_guests", "regulars"],
-    ),
 )
 async def test_a_slow_backend_gets_fewer_requests_until_it_is_fast_again(
     s: planc.Scenario,
 ) -> None:
 
     # > call nurse.thinks(500) on n1
+    # facts: check
     await s.call(haproxy.nurse, "thinks", 500, on=planc.node(talkative, "n1"))
 
     # > run regulars for 4s {
+    # facts: workload=regulars
     async with s.run(regulars, seconds=4.0) as run:
         # > at 1s eventually within 3s lb.status.n1.weight < 25
+        # facts: check, expectation
         run.at(
             1.0,
             planc.do_eventually(
@@ -232,34 +239,43 @@ async def test_a_slow_backend_gets_fewer_requests_until_it_is_fast_again(
         )
 
     # > run guests
+    # facts: workload=guests
     async with s.run(guests):
         pass
 
     # > let slow = python "balance:shares"(history, "guests")
+    # facts: check, history, python
     slow = await s.python("balance:shares", planc.history(), "guests")
 
     # > expect slow.n1 < 15%
+    # facts: check, expectation
     await s.expect(slow["n1"] < planc.quantity("15%"))
 
     # > call nurse.thinks(5) on n1
+    # facts: check
     await s.call(haproxy.nurse, "thinks", 5, on=planc.node(talkative, "n1"))
 
     # > run regulars for 6s
+    # facts: workload=regulars
     async with s.run(regulars, seconds=6.0):
         pass
 
     # > eventually within 5s lb.status.n1.weight == 100
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(talkative, "lb"))["n1"]["weight"] == 100,
         within=5.0,
     )
 
     # > run late_guests
+    # facts: workload=late_guests
     async with s.run(late_guests):
         pass
 
     # > let fast = python "balance:shares"(history, "late_guests")
+    # facts: check, history, python
     fast = await s.python("balance:shares", planc.history(), "late_guests")
 
     # > expect fast.n1 > 30%
+    # facts: check, expectation
     await s.expect(fast["n1"] > planc.quantity("30%"))

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["haproxy", "balancing"],
     severity="high",
     about="Runs Debian's HAProxy in front of three backends, all as real processes.",
-    version=4,
+    version=5,
 )
 
 haproxy = planc.library("systems/haproxy.py")
@@ -188,24 +188,22 @@ crowd = planc.workload(
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:shares"],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "python"],
-        measures=["error rate"],
-        workloads=["in_turn"],
-    ),
 )
 async def test_with_round_robin_all_backends_get_equal_shares(
     s: planc.Scenario,
 ) -> None:
 
     # > run in_turn
+    # facts: workload=in_turn
     async with s.run(in_turn):
         pass
 
     # > let share = python "balance:shares"(history)
+    # facts: check, history, python
     share = await s.python("balance:shares", planc.history())
 
     # > expect share.n1 > 32% and share.n2 > 32% and share.n3 > 32%
+    # facts: check, expectation
     await s.expect(
         planc.both(
             planc.both(
@@ -217,6 +215,7 @@ async def test_with_round_robin_all_backends_get_equal_shares(
     )
 
     # > expect error rate == 0%
+    # facts: expectation, measure=error rate
     await s.expect(planc.error_rate() == 0.0)
 
 
@@ -230,23 +229,22 @@ async def test_with_round_robin_all_backends_get_equal_shares(
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:shares"],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "python"],
-        workloads=["by_weight"],
-    ),
 )
 async def test_with_weights_shares_are_in_the_ratio_1_to_2_to_3(
     s: planc.Scenario,
 ) -> None:
 
     # > run by_weight
+    # facts: workload=by_weight
     async with s.run(by_weight):
         pass
 
     # > let share = python "balance:shares"(history)
+    # facts: check, history, python
     share = await s.python("balance:shares", planc.history())
 
     # > expect share.n1 > 15% and share.n1 < 18%
+    # facts: check, expectation
     await s.expect(
         planc.both(
             share["n1"] > planc.quantity("15%"),
@@ -255,6 +253,7 @@ async def test_with_weights_shares_are_in_the_ratio_1_to_2_to_3(
     )
 
     # > expect share.n2 > 32% and share.n2 < 35%
+    # facts: check, expectation
     await s.expect(
         planc.both(
             share["n2"] > planc.quantity("32%"),
@@ -263,6 +262,7 @@ async def test_with_weights_shares_are_in_the_ratio_1_to_2_to_3(
     )
 
     # > expect share.n3 > 48% and share.n3 < 52%
+    # facts: check, expectation
     await s.expect(
         planc.both(
             share["n3"] > planc.quantity("48%"),
@@ -281,26 +281,26 @@ async def test_with_weights_shares_are_in_the_ratio_1_to_2_to_3(
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:shares"],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "python"],
-        workloads=["to_the_idle"],
-    ),
 )
 async def test_with_least_connections_a_slow_backend_gets_fewer_requests(
     s: planc.Scenario,
 ) -> None:
 
     # > run to_the_idle
+    # facts: workload=to_the_idle
     async with s.run(to_the_idle):
         pass
 
     # > let share = python "balance:shares"(history)
+    # facts: check, history, python
     share = await s.python("balance:shares", planc.history())
 
     # > expect share.n1 < 20%
+    # facts: check, expectation
     await s.expect(share["n1"] < planc.quantity("20%"))
 
     # > expect share.n2 > 30% and share.n3 > 30%
+    # facts: check, expectation
     await s.expect(
         planc.both(
             share["n2"] > planc.quantity("30%"),
@@ -319,29 +319,30 @@ async def test_with_least_connections_a_slow_backend_gets_fewer_requests(
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:shares"],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "python"],
-        workloads=["to_the_strong"],
-    ),
 )
 async def test_with_weighted_least_connections_double_speed_counts_as_much(
     s: planc.Scenario,
 ) -> None:
 
     # > run to_the_strong
+    # facts: workload=to_the_strong
     async with s.run(to_the_strong):
         pass
 
     # > let share = python "balance:shares"(history)
+    # facts: check, history, python
     share = await s.python("balance:shares", planc.history())
 
     # > expect share.n1 > 30%
+    # facts: check, expectation
     await s.expect(share["n1"] > planc.quantity("30%"))
 
     # > expect share.n2 < 25%
+    # facts: check, expectation
     await s.expect(share["n2"] < planc.quantity("25%"))
 
     # > expect share.n3 > 30%
+    # facts: check, expectation
     await s.expect(share["n3"] > planc.quantity("30%"))
 
 
@@ -355,26 +356,26 @@ async def test_with_weighted_least_connections_double_speed_counts_as_much(
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:shares"],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "python"],
-        workloads=["to_the_idler_of_two"],
-    ),
 )
 async def test_with_the_less_busy_of_two_random_choices_a_slow_backend(
     s: planc.Scenario,
 ) -> None:
 
     # > run to_the_idler_of_two
+    # facts: workload=to_the_idler_of_two
     async with s.run(to_the_idler_of_two):
         pass
 
     # > let share = python "balance:shares"(history)
+    # facts: check, history, python
     share = await s.python("balance:shares", planc.history())
 
     # > expect share.n1 > 0 and share.n1 < 25%
+    # facts: check, expectation
     await s.expect(planc.both(share["n1"] > 0, share["n1"] < planc.quantity("25%")))
 
     # > expect share.n2 > 30% and share.n3 > 30%
+    # facts: check, expectation
     await s.expect(
         planc.both(
             share["n2"] > planc.quantity("30%"),
@@ -392,38 +393,41 @@ async def test_with_the_less_busy_of_two_random_choices_a_slow_backend(
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:shares"],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "python"],
-        workloads=["a_few", "some_more"],
-    ),
 )
 async def test_with_first_available_the_next_backend_is_used_only_when_the(
     s: planc.Scenario,
 ) -> None:
 
     # > run a_few
+    # facts: workload=a_few
     async with s.run(a_few):
         pass
 
     # > let few = python "balance:shares"(history, "a_few")
+    # facts: check, history, python
     few = await s.python("balance:shares", planc.history(), "a_few")
 
     # > expect few.n1 == 100%
+    # facts: check, expectation
     await s.expect(few["n1"] == planc.quantity("100%"))
 
     # > run some_more
+    # facts: workload=some_more
     async with s.run(some_more):
         pass
 
     # > let more = python "balance:shares"(history, "some_more")
+    # facts: check, history, python
     more = await s.python("balance:shares", planc.history(), "some_more")
 
     # > expect more.n2 > 20% and more.n1 > more.n2
+    # facts: check, expectation
     await s.expect(
         planc.both(more["n2"] > planc.quantity("20%"), more["n1"] > more["n2"]),
     )
 
     # > expect more.n3 < 5%
+    # facts: check, expectation
     await s.expect(more["n3"] < planc.quantity("5%"))
 
 
@@ -437,24 +441,22 @@ async def test_with_first_available_the_next_backend_is_used_only_when_the(
     timeout=40.0,
     only_on=["local", "docker"],
     user_code=["balance:each_once", "balance:shares"],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "python"],
-        measures=["error rate"],
-        workloads=["crowd"],
-    ),
 )
 async def test_each_of_100_concurrent_requests_gets_exactly_one_response(
     s: planc.Scenario,
 ) -> None:
 
     # > run crowd
+    # facts: workload=crowd
     async with s.run(crowd):
         pass
 
     # > let share = python "balance:shares"(history)
+    # facts: check, history, python
     share = await s.python("balance:shares", planc.history())
 
     # > expect share.n1 > 32% and share.n2 > 32% and share.n3 > 32%
+    # facts: check, expectation
     await s.expect(
         planc.both(
             planc.both(
@@ -466,9 +468,11 @@ async def test_each_of_100_concurrent_requests_gets_exactly_one_response(
     )
 
     # > expect error rate == 0%
+    # facts: expectation, measure=error rate
     await s.expect(planc.error_rate() == 0.0)
 
     # > let taken1 = call nurse.orders() on n1
+    # facts: check
     taken1 = await s.call(
         haproxy.nurse,
         "orders",
@@ -477,6 +481,7 @@ async def test_each_of_100_concurrent_requests_gets_exactly_one_response(
     )
 
     # > let taken2 = call nurse.orders() on n2
+    # facts: check
     taken2 = await s.call(
         haproxy.nurse,
         "orders",
@@ -485,6 +490,7 @@ async def test_each_of_100_concurrent_requests_gets_exactly_one_response(
     )
 
     # > let taken3 = call nurse.orders() on n3
+    # facts: check
     taken3 = await s.call(
         haproxy.nurse,
         "orders",
@@ -493,6 +499,7 @@ async def test_each_of_100_concurrent_requests_gets_exactly_one_response(
     )
 
     # > expect python "balance:each_once"(history, [taken1, taken2, taken3])
+    # facts: check, expectation, history, python
     await s.expect(
         planc.python(
             "balance:each_once",

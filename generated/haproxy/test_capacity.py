@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["haproxy", "balancing"],
     severity="medium",
     about="Measures the balancer's throughput with pools of several sizes, and its memory use.",
-    version=4,
+    version=5,
 )
 
 haproxy = planc.library("systems/haproxy.py")
@@ -48,11 +48,6 @@ visitors = planc.workload(
     tags=["exclusive"],
     timeout=90.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["expectation", "own cluster"],
-        measures=["error rate", "latency", "throughput"],
-        workloads=["visitors"],
-    ),
 )
 # ^
 @planc.for_values("size", [2, 8, 32])
@@ -62,6 +57,7 @@ async def test_with_backends_it_serves_150_requests_a_second_99_of_them(
 ) -> None:
 
     # > cluster edge {
+    # facts: own cluster
     await s.cluster(
         "edge",
         planc.nodes(size, haproxy.backend),
@@ -73,16 +69,20 @@ async def test_with_backends_it_serves_150_requests_a_second_99_of_them(
     )
 
     # > run visitors for 5s
+    # facts: workload=visitors
     async with s.run(visitors, seconds=5.0):
         pass
 
     # > expect throughput > 150/s
+    # facts: expectation, measure=throughput
     await s.expect(planc.throughput() > 150.0)
 
     # > expect p99 latency < 1s
+    # facts: expectation, measure=latency
     await s.expect(planc.latency("p99") < 1.0)
 
     # > expect error rate == 0%
+    # facts: expectation, measure=error rate
     await s.expect(planc.error_rate() == 0.0)
 
 
@@ -95,17 +95,13 @@ async def test_with_backends_it_serves_150_requests_a_second_99_of_them(
     catches=["leaks_page_counters"],
     timeout=60.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["expectation"],
-        measures=["memory growth"],
-        workloads=["visitors"],
-    ),
 )
 async def test_its_memory_does_not_grow_with_the_number_of_distinct_pages(
     s: planc.Scenario,
 ) -> None:
 
     # > run visitors for 2s at 500/s
+    # facts: workload=visitors
     async with s.run(visitors, seconds=2.0, rate=500.0):
         pass
 
@@ -113,6 +109,7 @@ async def test_its_memory_does_not_grow_with_the_number_of_distinct_pages(
     s.mark("warm")
 
     # > run visitors for 8s at 500/s
+    # facts: workload=visitors
     async with s.run(visitors, seconds=8.0, rate=500.0):
         pass
 
@@ -120,6 +117,7 @@ async def test_its_memory_does_not_grow_with_the_number_of_distinct_pages(
     s.mark("end")
 
     # > expect memory growth of lb between "warm" and "end" < 4MiB
+    # facts: expectation, measure=memory growth
     await s.expect(
         planc.memory_growth(
             planc.node(edge, "lb"),

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["haproxy", "balancing", "hashing"],
     severity="high",
     about="A hash of the source or the request selects the backend. When a backend dies, only its keys move.",
-    version=4,
+    version=5,
 )
 
 haproxy = planc.library("systems/haproxy.py")
@@ -112,21 +112,20 @@ searches = planc.workload(
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:most_homes"],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "python"],
-        workloads=["neighbours"],
-    ),
 )
 async def test_each_source_reaches_one_backend(s: planc.Scenario) -> None:
 
     # > run neighbours
+    # facts: workload=neighbours
     async with s.run(neighbours):
         pass
 
     # > let homes = python "balance:most_homes"(history, "process")
+    # facts: check, history, python
     homes = await s.python("balance:most_homes", planc.history(), "process")
 
     # > expect homes == 1
+    # facts: check, expectation
     await s.expect(homes == 1)
 
 
@@ -140,44 +139,48 @@ async def test_each_source_reaches_one_backend(s: planc.Scenario) -> None:
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:most_homes", "balance:moved"],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "python"],
-        faults=["crash"],
-        workloads=["pages"],
-    ),
 )
 async def test_by_path_only_the_keys_of_a_dead_backend_move(s: planc.Scenario) -> None:
 
     # > run pages
+    # facts: workload=pages
     async with s.run(pages):
         pass
 
     # > let homes = python "balance:most_homes"(history)
+    # facts: check, history, python
     homes = await s.python("balance:most_homes", planc.history())
 
     # > expect homes == 1
+    # facts: check, expectation
     await s.expect(homes == 1)
 
     # > crash n2
+    # facts: fault=crash
     await s.do(planc.crash(planc.node(by_uri, "n2")))
 
     # > eventually within 5s lb.status.n2.state == "DOWN"
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(by_uri, "lb"))["n2"]["state"] == "DOWN",
         within=5.0,
     )
 
     # > run pages
+    # facts: workload=pages
     async with s.run(pages):
         pass
 
     # > let moved = python "balance:moved"(history, "n2")
+    # facts: check, history, python
     moved = await s.python("balance:moved", planc.history(), "n2")
 
     # > expect moved.of_the_others == 0%
+    # facts: check, expectation
     await s.expect(moved["of_the_others"] == 0.0)
 
     # > expect moved.of_all > 15% and moved.of_all <= 50%
+    # facts: check, expectation
     await s.expect(
         planc.both(
             moved["of_all"] > planc.quantity("15%"),
@@ -196,46 +199,50 @@ async def test_by_path_only_the_keys_of_a_dead_backend_move(s: planc.Scenario) -
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:most_homes", "balance:moved"],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "python"],
-        faults=["crash"],
-        workloads=["users"],
-    ),
 )
 async def test_by_header_only_the_keys_of_a_dead_backend_move(
     s: planc.Scenario,
 ) -> None:
 
     # > run users
+    # facts: workload=users
     async with s.run(users):
         pass
 
     # > let homes = python "balance:most_homes"(history)
+    # facts: check, history, python
     homes = await s.python("balance:most_homes", planc.history())
 
     # > expect homes == 1
+    # facts: check, expectation
     await s.expect(homes == 1)
 
     # > crash n2
+    # facts: fault=crash
     await s.do(planc.crash(planc.node(by_header, "n2")))
 
     # > eventually within 5s lb.status.n2.state == "DOWN"
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(by_header, "lb"))["n2"]["state"] == "DOWN",
         within=5.0,
     )
 
     # > run users
+    # facts: workload=users
     async with s.run(users):
         pass
 
     # > let moved = python "balance:moved"(history, "n2")
+    # facts: check, history, python
     moved = await s.python("balance:moved", planc.history(), "n2")
 
     # > expect moved.of_the_others == 0%
+    # facts: check, expectation
     await s.expect(moved["of_the_others"] == 0.0)
 
     # > expect moved.of_all > 15% and moved.of_all <= 50%
+    # facts: check, expectation
     await s.expect(
         planc.both(
             moved["of_all"] > planc.quantity("15%"),
@@ -254,46 +261,50 @@ async def test_by_header_only_the_keys_of_a_dead_backend_move(
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:most_homes", "balance:moved"],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "python"],
-        faults=["crash"],
-        workloads=["searches"],
-    ),
 )
 async def test_by_parameter_only_the_keys_of_a_dead_backend_move(
     s: planc.Scenario,
 ) -> None:
 
     # > run searches
+    # facts: workload=searches
     async with s.run(searches):
         pass
 
     # > let homes = python "balance:most_homes"(history)
+    # facts: check, history, python
     homes = await s.python("balance:most_homes", planc.history())
 
     # > expect homes == 1
+    # facts: check, expectation
     await s.expect(homes == 1)
 
     # > crash n2
+    # facts: fault=crash
     await s.do(planc.crash(planc.node(by_parameter, "n2")))
 
     # > eventually within 5s lb.status.n2.state == "DOWN"
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(by_parameter, "lb"))["n2"]["state"] == "DOWN",
         within=5.0,
     )
 
     # > run searches
+    # facts: workload=searches
     async with s.run(searches):
         pass
 
     # > let moved = python "balance:moved"(history, "n2")
+    # facts: check, history, python
     moved = await s.python("balance:moved", planc.history(), "n2")
 
     # > expect moved.of_the_others == 0%
+    # facts: check, expectation
     await s.expect(moved["of_the_others"] == 0.0)
 
     # > expect moved.of_all > 15% and moved.of_all <= 50%
+    # facts: check, expectation
     await s.expect(
         planc.both(
             moved["of_all"] > planc.quantity("15%"),

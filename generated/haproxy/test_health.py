@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["haproxy", "balancing", "failover"],
     severity="high",
     about="Runs Debian's HAProxy in front of three backends, all as real processes.",
-    version=4,
+    version=5,
 )
 
 haproxy = planc.library("systems/haproxy.py")
@@ -108,35 +108,37 @@ lodgers = planc.workload(
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:shares"],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "python"],
-        workloads=["visitors"],
-    ),
 )
 async def test_a_backend_that_fails_its_health_check_gets_no_request(
     s: planc.Scenario,
 ) -> None:
 
     # > call nurse.falls_ill() on n2
+    # facts: check
     await s.call(haproxy.nurse, "falls_ill", on=planc.node(fair, "n2"))
 
     # > eventually within 1s lb.status.n2.state == "DOWN"
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(fair, "lb"))["n2"]["state"] == "DOWN",
         within=1.0,
     )
 
     # > run visitors for 3s
+    # facts: workload=visitors
     async with s.run(visitors, seconds=3.0):
         pass
 
     # > let share = python "balance:shares"(history)
+    # facts: check, history, python
     share = await s.python("balance:shares", planc.history())
 
     # > expect share.n2 == 0%
+    # facts: check, expectation
     await s.expect(share["n2"] == 0.0)
 
     # > expect share.n1 > 45% and share.n3 > 45%
+    # facts: check, expectation
     await s.expect(
         planc.both(
             share["n1"] > planc.quantity("45%"),
@@ -155,14 +157,11 @@ async def test_a_backend_that_fails_its_health_check_gets_no_request(
     timeout=30.0,
     only_on=["local", "docker"],
     user_code=["balance:shares"],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "python"],
-        workloads=["early_guests", "late_guests"],
-    ),
 )
 async def test_a_recovered_backend_returns_with_a_slow_start(s: planc.Scenario) -> None:
 
     # > call nurse.falls_ill() on n2
+    # facts: check
     await s.call(haproxy.nurse, "falls_ill", on=planc.node(gentle, "n2"))
 
     # > wait until lb.status.n2.state == "DOWN" within 5s
@@ -172,6 +171,7 @@ async def test_a_recovered_backend_returns_with_a_slow_start(s: planc.Scenario) 
     )
 
     # > call nurse.gets_well() on n2
+    # facts: check
     await s.call(haproxy.nurse, "gets_well", on=planc.node(gentle, "n2"))
 
     # > wait until lb.status.n2.state == "UP" within 5s
@@ -181,29 +181,36 @@ async def test_a_recovered_backend_returns_with_a_slow_start(s: planc.Scenario) 
     )
 
     # > run early_guests for 1s
+    # facts: workload=early_guests
     async with s.run(early_guests, seconds=1.0):
         pass
 
     # > eventually within 10s lb.status.n2.weight == 100
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(gentle, "lb"))["n2"]["weight"] == 100,
         within=10.0,
     )
 
     # > run late_guests for 2s
+    # facts: workload=late_guests
     async with s.run(late_guests, seconds=2.0):
         pass
 
     # > let early = python "balance:shares"(history, "early_guests")
+    # facts: check, history, python
     early = await s.python("balance:shares", planc.history(), "early_guests")
 
     # > let late = python "balance:shares"(history, "late_guests")
+    # facts: check, history, python
     late = await s.python("balance:shares", planc.history(), "late_guests")
 
     # > expect early.n2 > 0% and early.n2 < 25%
+    # facts: check, expectation
     await s.expect(planc.both(early["n2"] > 0.0, early["n2"] < planc.quantity("25%")))
 
     # > expect late.n2 > 30%
+    # facts: check, expectation
     await s.expect(late["n2"] > planc.quantity("30%"))
 
 
@@ -216,23 +223,20 @@ async def test_a_recovered_backend_returns_with_a_slow_start(s: planc.Scenario) 
     catches=["no_health_checks", "no_retry"],
     timeout=30.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "expectation"],
-        measures=["error rate"],
-        faults=["crash"],
-        workloads=["lodgers"],
-    ),
 )
 async def test_a_backend_is_killed_under_load_and_its_requests_are_retried(
     s: planc.Scenario,
 ) -> None:
 
     # > run lodgers for 8s {
+    # facts: workload=lodgers
     async with s.run(lodgers, seconds=8.0) as run:
         # > at 2s crash n1 for 3s
+        # facts: fault=crash
         run.at(2.0, planc.crash(planc.node(patient, "n1"), seconds=3.0))
 
         # > at 2s eventually within 3s lb.status.n1.state == "DOWN"
+        # facts: check, expectation
         run.at(
             2.0,
             planc.do_eventually(
@@ -242,12 +246,14 @@ async def test_a_backend_is_killed_under_load_and_its_requests_are_retried(
         )
 
     # > eventually within 5s lb.status.n1.state == "UP"
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(patient, "lb"))["n1"]["state"] == "UP",
         within=5.0,
     )
 
     # > expect error rate == 0%
+    # facts: expectation, measure=error rate
     await s.expect(planc.error_rate() == 0.0)
 
 
@@ -260,27 +266,25 @@ async def test_a_backend_is_killed_under_load_and_its_requests_are_retried(
     catches=["no_retry"],
     timeout=30.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "expectation"],
-        measures=["error rate"],
-        faults=["pause"],
-        workloads=["lodgers"],
-    ),
 )
 async def test_a_backend_hangs_with_requests_in_flight_and_they_are(
     s: planc.Scenario,
 ) -> None:
 
     # > run lodgers for 7s {
+    # facts: workload=lodgers
     async with s.run(lodgers, seconds=7.0) as run:
         # > at 1s pause n1 for 4s
+        # facts: fault=pause
         run.at(1.0, planc.pause(planc.node(patient, "n1"), seconds=4.0))
 
     # > eventually within 5s lb.status.n1.state == "UP"
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(patient, "lb"))["n1"]["state"] == "UP",
         within=5.0,
     )
 
     # > expect error rate == 0%
+    # facts: expectation, measure=error rate
     await s.expect(planc.error_rate() == 0.0)

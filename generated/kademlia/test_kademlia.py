@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["p2p"],
     severity="medium",
     about="Runs the unmodified Kademlia library from PyPI over UDP, on the simulator and on real processes.",
-    version=4,
+    version=5,
 )
 
 dht = planc.library("systems/dht.py")
@@ -44,19 +44,20 @@ authors = planc.workload(
     covers=["p2p-connect", "p2p-discovery"],
     catches=["ack_without_store"],
     timeout=60.0,
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_every_node_has_peers_and_finds_a_value_that_another_node(
     s: planc.Scenario,
 ) -> None:
 
     # > eventually within 20s min(nodes(network).status.known) >= 8
+    # facts: check, expectation
     await s.eventually(
         planc.min_(planc.status_of(planc.nodes_of(network))["known"]) >= 8,
         within=20.0,
     )
 
     # > call directory.write("colour", "green") on n1
+    # facts: check
     await s.call(
         dht.directory,
         "write",
@@ -68,9 +69,11 @@ async def test_every_node_has_peers_and_finds_a_value_that_another_node(
     # > for n in nodes(network) {
     for n in await s.each(planc.nodes_of(network)):
         # > let found = call directory.read("colour") on n
+        # facts: check
         found = await s.call(dht.directory, "read", "colour", on=n, may_fail=True)
 
         # > expect found == "green"
+        # facts: check, expectation
         await s.expect(found == "green")
 
 
@@ -82,12 +85,6 @@ async def test_every_node_has_peers_and_finds_a_value_that_another_node(
     covers=["p2p-survive-30"],
     catches=["no_replicas"],
     timeout=120.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation"],
-        measures=["error rate"],
-        faults=["crash"],
-        workloads=["authors"],
-    ),
 )
 async def test_stored_values_are_found_when_30_of_the_nodes_are_dead(
     s: planc.Scenario,
@@ -100,14 +97,18 @@ async def test_stored_values_are_found_when_30_of_the_nodes_are_dead(
     )
 
     # > run authors
+    # facts: workload=authors
     async with s.run(authors):
         pass
 
     # > expect error rate == 0%
+    # facts: expectation, measure=error rate
     await s.expect(planc.error_rate() == 0.0)
 
     # > crash any 6 of network
+    # facts: fault=crash
     await s.do(planc.crash(planc.any_of(6, network)))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

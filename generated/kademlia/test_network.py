@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["p2p"],
     severity="medium",
     about="Runs the Kademlia library from PyPI over UDP, under packet loss, latency and a temporary partition.",
-    version=4,
+    version=5,
 )
 
 dht = planc.library("systems/dht.py")
@@ -45,12 +45,6 @@ authors = planc.workload(
     covers=["p2p-reliability"],
     catches=["no_replicas"],
     timeout=120.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation"],
-        measures=["error rate"],
-        faults=["drop"],
-        workloads=["authors"],
-    ),
 )
 async def test_stored_values_are_found_although_one_packet_in_ten_is_lost(
     s: planc.Scenario,
@@ -63,13 +57,16 @@ async def test_stored_values_are_found_although_one_packet_in_ten_is_lost(
     )
 
     # > drop 10% on links of network
+    # facts: fault=drop
     await s.do(planc.drop(planc.links_of(network), planc.quantity("10%")))
 
     # > run authors
+    # facts: workload=authors
     async with s.run(authors):
         pass
 
     # > expect error rate < 10%
+    # facts: expectation, measure=error rate
     await s.expect(planc.error_rate() < planc.quantity("10%"))
 
     # > for number in [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, ...
@@ -77,6 +74,7 @@ async def test_stored_values_are_found_although_one_packet_in_ten_is_lost(
         [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19],
     ):
         # > expect call directory.read("authors-{number}") has value != none
+        # facts: check, expectation
         await s.expect(
             planc.answers(
                 planc.do_call(dht.directory, "read", planc.text("authors-", number)),
@@ -85,6 +83,7 @@ async def test_stored_values_are_found_although_one_packet_in_ten_is_lost(
         )
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -96,7 +95,6 @@ async def test_stored_values_are_found_although_one_packet_in_ten_is_lost(
     covers=["p2p-discovery"],
     catches=["short_timeout"],
     timeout=120.0,
-    facts=planc.facts(features=["check", "expectation"], faults=["slow"]),
 )
 async def test_every_node_finds_stored_values_although_every_packet_takes(
     s: planc.Scenario,
@@ -109,6 +107,7 @@ async def test_every_node_finds_stored_values_although_every_packet_takes(
     )
 
     # > call directory.write("colour", "green") on n1
+    # facts: check
     await s.call(
         dht.directory,
         "write",
@@ -118,14 +117,17 @@ async def test_every_node_finds_stored_values_although_every_packet_takes(
     )
 
     # > slow links of network by 40ms
+    # facts: fault=slow
     await s.do(planc.slow(planc.links_of(network), planc.quantity("40ms")))
 
     # > for n in nodes(network) {
     for n in await s.each(planc.nodes_of(network)):
         # > let found = call directory.read("colour") on n
+        # facts: check
         found = await s.call(dht.directory, "read", "colour", on=n, may_fail=True)
 
         # > expect found == "green"
+        # facts: check, expectation
         await s.expect(found == "green")
 
 
@@ -137,11 +139,6 @@ async def test_every_node_finds_stored_values_although_every_packet_takes(
     covers=["p2p-partition", "p2p-resilience"],
     catches=["no_peer_refresh"],
     timeout=120.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation"],
-        faults=["partition"],
-        workloads=["authors"],
-    ),
 )
 async def test_a_partitioned_network_merges_after_the_heal(s: planc.Scenario) -> None:
 
@@ -152,18 +149,22 @@ async def test_a_partitioned_network_merges_after_the_heal(s: planc.Scenario) ->
     )
 
     # > run authors
+    # facts: workload=authors
     async with s.run(authors):
         pass
 
     # > partition zone east of network | zone west of network
+    # facts: fault=partition
     await s.do(
         planc.partition(planc.zone("east", network), planc.zone("west", network)),
     )
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
     # > call directory.write("morning", "east") on n1
+    # facts: check
     await s.call(
         dht.directory,
         "write",
@@ -173,6 +174,7 @@ async def test_a_partitioned_network_merges_after_the_heal(s: planc.Scenario) ->
     )
 
     # > call directory.write("evening", "west") on n11
+    # facts: check
     await s.call(
         dht.directory,
         "write",
@@ -182,6 +184,7 @@ async def test_a_partitioned_network_merges_after_the_heal(s: planc.Scenario) ->
     )
 
     # > let hidden = call directory.read("morning") on n11
+    # facts: check
     hidden = await s.call(
         dht.directory,
         "read",
@@ -191,18 +194,21 @@ async def test_a_partitioned_network_merges_after_the_heal(s: planc.Scenario) ->
     )
 
     # > expect hidden == none
+    # facts: check, expectation
     await s.expect(hidden == None)
 
     # > heal
     await s.do(planc.heal())
 
     # > eventually within 40s min(nodes(network).status.far) >= 4
+    # facts: check, expectation
     await s.eventually(
         planc.min_(planc.status_of(planc.nodes_of(network))["far"]) >= 4,
         within=40.0,
     )
 
     # > let morning = call directory.read("morning") on n20
+    # facts: check
     morning = await s.call(
         dht.directory,
         "read",
@@ -212,6 +218,7 @@ async def test_a_partitioned_network_merges_after_the_heal(s: planc.Scenario) ->
     )
 
     # > let evening = call directory.read("evening") on n10
+    # facts: check
     evening = await s.call(
         dht.directory,
         "read",
@@ -221,4 +228,5 @@ async def test_a_partitioned_network_merges_after_the_heal(s: planc.Scenario) ->
     )
 
     # > expect morning == "east" and evening == "west"
+    # facts: check, expectation
     await s.expect(planc.both(morning == "east", evening == "west"))

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["p2p", "exclusive"],
     severity="medium",
     about="Runs the Kademlia library from PyPI. Twenty clients query one node concurrently.",
-    version=4,
+    version=5,
 )
 
 dht = planc.library("systems/dht.py")
@@ -55,11 +55,6 @@ crowd = planc.workload(
         "local": "its limits hold only on a dedicated machine",
         "docker": "its limits hold only on a dedicated machine",
     },
-    facts=planc.facts(
-        features=["expectation", "own cluster"],
-        measures=["error rate", "latency", "throughput"],
-        workloads=["crowd"],
-    ),
 )
 # ^
 @planc.for_values("size", [5, 10, 20])
@@ -69,6 +64,7 @@ async def test_among_peers_one_serves_twenty_concurrent_clients_at_100(
 ) -> None:
 
     # > cluster network {
+    # facts: own cluster
     network = await s.cluster(
         "network",
         planc.nodes(size, dht.dht),
@@ -82,14 +78,18 @@ async def test_among_peers_one_serves_twenty_concurrent_clients_at_100(
     )
 
     # > run crowd
+    # facts: workload=crowd
     async with s.run(crowd):
         pass
 
     # > expect throughput > 100/s
+    # facts: expectation, measure=throughput
     await s.expect(planc.throughput() > 100.0)
 
     # > expect p95 latency < 500ms
+    # facts: expectation, measure=latency
     await s.expect(planc.latency("p95") < planc.quantity("500ms"))
 
     # > expect error rate == 0%
+    # facts: expectation, measure=error rate
     await s.expect(planc.error_rate() == 0.0)

@@ -12,10 +12,10 @@ PLAN = planc.plan(
     tags=["consensus", "etcd", "kubernetes"],
     severity="critical",
     about="Each scenario deploys the Helm chart again. With --adopt, all of them share a running release.",
-    version=4,
+    version=5,
 )
 
-etcd = planc.library("../_planc/etcd.py")
+etcd = planc.library("@planc/etcd.plan")
 
 # > cluster store {
 store = planc.cluster(
@@ -70,12 +70,6 @@ local_reads = planc.workload(
     catches=["separate_clusters"],
     only_on=["kubernetes"],
     fault_targets={"crash": ["store"]},
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["crash"],
-        workloads=["registers"],
-    ),
 )
 async def test_the_leader_is_killed(s: planc.Scenario) -> None:
 
@@ -83,20 +77,25 @@ async def test_the_leader_is_killed(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=30.0)
 
     # > run registers for 8s {
+    # facts: workload=registers
     async with s.run(registers, seconds=8.0) as run:
         # > at 2s crash leader(store) for 3s
+        # facts: fault=crash
         run.at(2.0, planc.crash(planc.leader(store), seconds=3.0))
 
     # > eventually within 30s count(leaders(store)) == 1 and ready(store)
+    # facts: check, expectation
     await s.eventually(
         planc.both(planc.count(planc.leaders(store)) == 1, planc.is_ready(store)),
         within=30.0,
     )
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -108,12 +107,6 @@ async def test_the_leader_is_killed(s: planc.Scenario) -> None:
     covers=["con-partition"],
     catches=["separate_clusters"],
     only_on=["kubernetes"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["partition"],
-        workloads=["registers"],
-    ),
 )
 async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
 
@@ -124,22 +117,28 @@ async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
     term = s.let("term", planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]))
 
     # > run registers for 10s {
+    # facts: workload=registers
     async with s.run(registers, seconds=10.0) as run:
         # > at 2s partition leader(store) | others for 5s
+        # facts: fault=partition
         run.at(2.0, planc.partition(planc.leader(store), planc.others(), seconds=5.0))
 
     # > eventually within 30s count(leaders(store)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=30.0)
 
     # > expect max(nodes(store).status.raftTerm) > term
+    # facts: check, expectation
     await s.expect(
         planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]) > term,
     )
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -151,12 +150,6 @@ async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
     covers=["con-linear"],
     catches=["separate_clusters"],
     only_on=["kubernetes"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["slow"],
-        workloads=["registers"],
-    ),
 )
 async def test_the_leader_s_links_are_slow(s: planc.Scenario) -> None:
 
@@ -164,8 +157,10 @@ async def test_the_leader_s_links_are_slow(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=30.0)
 
     # > run registers for 8s {
+    # facts: workload=registers
     async with s.run(registers, seconds=8.0) as run:
         # > at 2s slow links between leader(store) and others by 100ms for 4s
+        # facts: fault=slow
         run.at(
             2.0,
             planc.slow(
@@ -176,9 +171,11 @@ async def test_the_leader_s_links_are_slow(s: planc.Scenario) -> None:
         )
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -190,12 +187,6 @@ async def test_the_leader_s_links_are_slow(s: planc.Scenario) -> None:
     covers=["con-lifecycle"],
     catches=["separate_clusters"],
     only_on=["kubernetes"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["rollout"],
-        workloads=["registers"],
-    ),
 )
 async def test_all_pods_are_rolled_out(s: planc.Scenario) -> None:
 
@@ -203,17 +194,22 @@ async def test_all_pods_are_rolled_out(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=30.0)
 
     # > run registers for 60s {
+    # facts: workload=registers
     async with s.run(registers, seconds=60.0) as run:
         # > at 2s roll out store
+        # facts: fault=rollout
         run.at(2.0, planc.rollout(store))
 
     # > eventually within 30s count(leaders(store)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=30.0)
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -225,12 +221,6 @@ async def test_all_pods_are_rolled_out(s: planc.Scenario) -> None:
     covers=["con-lifecycle"],
     catches=["separate_clusters"],
     only_on=["kubernetes"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["delete_pod", "evict"],
-        workloads=["registers"],
-    ),
 )
 async def test_a_pod_is_deleted_and_another_is_evicted(s: planc.Scenario) -> None:
 
@@ -238,23 +228,29 @@ async def test_a_pod_is_deleted_and_another_is_evicted(s: planc.Scenario) -> Non
     await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=30.0)
 
     # > run registers for 40s {
+    # facts: workload=registers
     async with s.run(registers, seconds=40.0) as run:
         # > at 2s delete pod of n1
+        # facts: fault=delete_pod
         run.at(2.0, planc.inject("delete_pod", planc.node(store, "n1")))
 
         # > at 20s evict n2
+        # facts: fault=evict
         run.at(20.0, planc.inject("evict", planc.node(store, "n2")))
 
     # > eventually within 30s count(leaders(store)) == 1 and ready(store)
+    # facts: check, expectation
     await s.eventually(
         planc.both(planc.count(planc.leaders(store)) == 1, planc.is_ready(store)),
         within=30.0,
     )
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -265,12 +261,6 @@ async def test_a_pod_is_deleted_and_another_is_evicted(s: planc.Scenario) -> Non
     clusters=[store],
     covers=["con-stale"],
     only_on=["kubernetes"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["partition"],
-        workloads=["local_reads"],
-    ),
 )
 async def test_a_partitioned_member_serves_stale_reads_and_the_checker(
     s: planc.Scenario,
@@ -280,8 +270,10 @@ async def test_a_partitioned_member_serves_stale_reads_and_the_checker(
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=30.0)
 
     # > run local_reads for 9s {
+    # facts: workload=local_reads
     async with s.run(local_reads, seconds=9.0) as run:
         # > at 2s partition any 1 of followers(store) | others for 4s
+        # facts: fault=partition
         run.at(
             2.0,
             planc.partition(
@@ -292,10 +284,13 @@ async def test_a_partitioned_member_serves_stale_reads_and_the_checker(
         )
 
     # > eventually within 30s count(leaders(store)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=30.0)
 
     # > expect history is not linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_not("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["vm"],
     severity="high",
     about="Runs QEMU in software emulation, driven through QMP by a host agent. The guest counts its boots and its uptime.",
-    version=4,
+    version=5,
 )
 
 hypervisor = planc.library("systems/hypervisor.py")
@@ -75,40 +75,48 @@ launches = planc.workload(
     catches=["resumes_when_stopped"],
     timeout=60.0,
     only_on=["local"],
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None:
 
     # > call control.create("box", 16)
+    # facts: check
     await s.call(hypervisor.control, "create", "box", 16)
 
     # > expect host.status.box == "created"
+    # facts: check, expectation
     await s.expect(planc.status_of(planc.node(host, "host"))["box"] == "created")
 
     # > call control.start("box")
+    # facts: check
     await s.call(hypervisor.control, "start", "box")
 
     # > call control.pause("box")
+    # facts: check
     await s.call(hypervisor.control, "pause", "box")
 
     # > let paused = call control.look("box")
+    # facts: check
     paused = await s.call(hypervisor.control, "look", "box", may_fail=True)
 
     # > wait 300ms
     await s.wait(planc.quantity("300ms"))
 
     # > let later = call control.look("box")
+    # facts: check
     later = await s.call(hypervisor.control, "look", "box", may_fail=True)
 
     # > expect paused.qemu == "paused" and later.counted == paused.counted
+    # facts: check, expectation
     await s.expect(
         planc.both(paused["qemu"] == "paused", later["counted"] == paused["counted"]),
     )
 
     # > call control.resume("box")
+    # facts: check
     await s.call(hypervisor.control, "resume", "box")
 
     # > eventually within 2s call control.look("box") has value.counted > lat...
+    # facts: check, expectation
     await s.eventually(
         planc.answers(
             planc.do_call(hypervisor.control, "look", "box"),
@@ -118,12 +126,15 @@ async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None
     )
 
     # > call control.stop("box")
+    # facts: check
     await s.call(hypervisor.control, "stop", "box")
 
     # > expect host.status.box == "stopped"
+    # facts: check, expectation
     await s.expect(planc.status_of(planc.node(host, "host"))["box"] == "stopped")
 
     # > expect call control.resume("box") fails
+    # facts: check, expectation
     await s.expect(planc.fails(planc.do_call(hypervisor.control, "resume", "box")))
 
 
@@ -136,17 +147,19 @@ async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None
     catches=["resumes_when_stopped"],
     timeout=120.0,
     only_on=["local"],
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_no_illegal_state_transition_is_accepted(s: planc.Scenario) -> None:
 
     # > call control.create("host", 16)
+    # facts: check
     await s.call(hypervisor.control, "create", "host", 16)
 
     # > explore life for 60 steps
+    # facts: check, expectation
     await s.explore(life, steps=60)
 
     # > expect every illegal transition is refused
+    # facts: check, expectation
     await s.expect(planc.every_illegal_transition_is_refused())
 
 
@@ -159,22 +172,20 @@ async def test_no_illegal_state_transition_is_accepted(s: planc.Scenario) -> Non
     catches=["checks_stale_state"],
     timeout=120.0,
     only_on=["local"],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["linearizable"],
-        workloads=["tinkerers"],
-    ),
 )
 async def test_concurrent_transitions_end_in_a_legal_state(s: planc.Scenario) -> None:
 
     # > call control.create("box-0", 16)
+    # facts: check
     await s.call(hypervisor.control, "create", "box-0", 16)
 
     # > run tinkerers
+    # facts: workload=tinkerers
     async with s.run(tinkerers):
         pass
 
     # > expect history is linearizable as python "lifecycle:lifecycle"
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable", model="lifecycle:lifecycle"))
 
 
@@ -187,23 +198,27 @@ async def test_concurrent_transitions_end_in_a_legal_state(s: planc.Scenario) ->
     catches=["no_exit_detection"],
     timeout=60.0,
     only_on=["local"],
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_a_machine_that_crashes_is_restarted(s: planc.Scenario) -> None:
 
     # > call control.create("box", 16)
+    # facts: check
     await s.call(hypervisor.control, "create", "box", 16)
 
     # > call control.start("box")
+    # facts: check
     await s.call(hypervisor.control, "start", "box")
 
     # > let box = call control.look("box")
+    # facts: check
     box = await s.call(hypervisor.control, "look", "box", may_fail=True)
 
     # > exec "kill -9 {box.pid}" on host
+    # facts: check
     await s.exec(planc.text("kill -9 ", box["pid"]), on=planc.node(host, "host"))
 
     # > eventually within 5s call control.look("box") has value.crashes == 1 ...
+    # facts: check, expectation
     await s.eventually(
         planc.answers(
             planc.do_call(hypervisor.control, "look", "box"),
@@ -216,6 +231,7 @@ async def test_a_machine_that_crashes_is_restarted(s: planc.Scenario) -> None:
     )
 
     # > expect host.status.box == "running"
+    # facts: check, expectation
     await s.expect(planc.status_of(planc.node(host, "host"))["box"] == "running")
 
 
@@ -228,16 +244,17 @@ async def test_a_machine_that_crashes_is_restarted(s: planc.Scenario) -> None:
     catches=["overcommits_memory"],
     timeout=60.0,
     only_on=["local"],
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_a_machine_is_refused_when_the_host_lacks_memory(
     s: planc.Scenario,
 ) -> None:
 
     # > call control.create("large", 250)
+    # facts: check
     await s.call(hypervisor.control, "create", "large", 250)
 
     # > let refused = http PUT "{url(host, http)}/machines/larger?memory=16"
+    # facts: check
     refused = await s.http(
         "PUT",
         planc.text(
@@ -248,6 +265,7 @@ async def test_a_machine_is_refused_when_the_host_lacks_memory(
     )
 
     # > expect refused.code == 409 and refused.json.error contains "no memory...
+    # facts: check, expectation
     await s.expect(
         planc.both(
             refused["code"] == 409,
@@ -256,9 +274,11 @@ async def test_a_machine_is_refused_when_the_host_lacks_memory(
     )
 
     # > call control.remove("large")
+    # facts: check
     await s.call(hypervisor.control, "remove", "large")
 
     # > call control.create("larger", 16)
+    # facts: check
     await s.call(hypervisor.control, "create", "larger", 16)
 
 
@@ -271,19 +291,21 @@ async def test_a_machine_is_refused_when_the_host_lacks_memory(
     catches=["keeps_diskless_vm"],
     timeout=60.0,
     only_on=["local"],
-    facts=planc.facts(features=["check", "expectation"], faults=["fill_disk"]),
 )
 async def test_a_machine_is_refused_when_the_host_lacks_disk_space_and(
     s: planc.Scenario,
 ) -> None:
 
     # > call control.create("first", 16)
+    # facts: check
     await s.call(hypervisor.control, "create", "first", 16)
 
     # > fill disk of host
+    # facts: fault=fill_disk
     await s.do(planc.fill_disk(planc.node(host, "host")))
 
     # > let refused = http PUT "{url(host, http)}/machines/second?memory=16"
+    # facts: check
     refused = await s.http(
         "PUT",
         planc.text(
@@ -294,6 +316,7 @@ async def test_a_machine_is_refused_when_the_host_lacks_disk_space_and(
     )
 
     # > expect refused.code == 409 and refused.json.error contains "no disk l...
+    # facts: check, expectation
     await s.expect(
         planc.both(
             refused["code"] == 409,
@@ -305,9 +328,11 @@ async def test_a_machine_is_refused_when_the_host_lacks_disk_space_and(
     await s.do(planc.heal())
 
     # > call control.create("second", 16)
+    # facts: check
     await s.call(hypervisor.control, "create", "second", 16)
 
     # > call control.start("first")
+    # facts: check
     await s.call(hypervisor.control, "start", "first")
 
 
@@ -325,11 +350,6 @@ async def test_a_machine_is_refused_when_the_host_lacks_disk_space_and(
     timeout=60.0,
     only_on=["local"],
     units={"load": "/s"},
-    facts=planc.facts(
-        features=["check", "expectation"],
-        measures=["error rate", "latency"],
-        workloads=["launches"],
-    ),
 )
 # ^
 @planc.for_values("load", [1.0, 4.0, 16.0])
@@ -343,16 +363,20 @@ async def test_machines_start_quickly_at_a_load_of(
         ["box-0", "box-1", "box-2", "box-3", "box-4", "box-5", "box-6", "box-7"],
     ):
         # > call control.create(name, 16)
+        # facts: check
         await s.call(hypervisor.control, "create", name, 16)
 
     # > run launches at load
+    # facts: workload=launches
     async with s.run(launches, rate=load):
         pass
 
     # > expect error rate == 0%
+    # facts: expectation, measure=error rate
     await s.expect(planc.error_rate() == 0.0)
 
     # > expect p50 latency of start < 8s
+    # facts: expectation, measure=latency
     await s.expect(planc.latency("p50", of="start") < 8.0)
 
 
@@ -365,43 +389,53 @@ async def test_machines_start_quickly_at_a_load_of(
     catches=["clone_shares_disk"],
     timeout=60.0,
     only_on=["local"],
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_a_clone_starts_identical_and_is_then_independent(
     s: planc.Scenario,
 ) -> None:
 
     # > call control.create("dolly", 16)
+    # facts: check
     await s.call(hypervisor.control, "create", "dolly", 16)
 
     # > call control.start("dolly")
+    # facts: check
     await s.call(hypervisor.control, "start", "dolly")
 
     # > call control.stop("dolly")
+    # facts: check
     await s.call(hypervisor.control, "stop", "dolly")
 
     # > call control.clone("dolly", "polly")
+    # facts: check
     await s.call(hypervisor.control, "clone", "dolly", "polly")
 
     # > let dolly = call control.look("dolly")
+    # facts: check
     dolly = await s.call(hypervisor.control, "look", "dolly", may_fail=True)
 
     # > let polly = call control.look("polly")
+    # facts: check
     polly = await s.call(hypervisor.control, "look", "polly", may_fail=True)
 
     # > expect polly.disk == dolly.disk
+    # facts: check, expectation
     await s.expect(polly["disk"] == dolly["disk"])
 
     # > call control.start("polly")
+    # facts: check
     await s.call(hypervisor.control, "start", "polly")
 
     # > let started = call control.look("polly")
+    # facts: check
     started = await s.call(hypervisor.control, "look", "polly", may_fail=True)
 
     # > let unchanged = call control.look("dolly")
+    # facts: check
     unchanged = await s.call(hypervisor.control, "look", "dolly", may_fail=True)
 
     # > expect started.starts == 2 and unchanged.disk == dolly.disk
+    # facts: check, expectation
     await s.expect(
         planc.both(started["starts"] == 2, unchanged["disk"] == dolly["disk"]),
     )
@@ -416,10 +450,6 @@ async def test_a_clone_starts_identical_and_is_then_independent(
     catches=["leaks_qemu_process"],
     timeout=120.0,
     only_on=["local"],
-    facts=planc.facts(
-        features=["check", "expectation"],
-        measures=["memory growth", "open files growth"],
-    ),
 )
 async def test_repeatedly_creating_and_removing_machines_leaks_nothing(
     s: planc.Scenario,
@@ -432,21 +462,27 @@ async def test_repeatedly_creating_and_removing_machines_leaks_nothing(
             planc.repeat_every(
                 planc.quantity("1500ms"),
                 # > call control.create("guest", 16)
+                # facts: check
                 planc.do_call(hypervisor.control, "create", "guest", 16),
                 # > call control.start("guest")
+                # facts: check
                 planc.do_call(hypervisor.control, "start", "guest"),
                 # > call control.remove("guest")
+                # facts: check
                 planc.do_call(hypervisor.control, "remove", "guest"),
             ),
         )
 
     # > expect open files growth of host < 5
+    # facts: expectation, measure=open files growth
     await s.expect(planc.open_files_growth(planc.node(host, "host")) < 5)
 
     # > expect memory growth of host < 10MiB
+    # facts: expectation, measure=memory growth
     await s.expect(
         planc.memory_growth(planc.node(host, "host")) < planc.quantity("10MiB"),
     )
 
     # > expect files(host, "machines/*") == []
+    # facts: check, expectation
     await s.expect(planc.files(planc.node(host, "host"), "machines/*") == [])

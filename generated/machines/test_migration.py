@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["vm", "migration"],
     severity="critical",
     about="Runs QEMU in software emulation on two hosts without shared storage. The guest measures its own downtime.",
-    version=4,
+    version=5,
 )
 
 hypervisor = planc.library("systems/hypervisor.py")
@@ -33,20 +33,23 @@ hosts = planc.cluster(
     catches=["migrates_stale_disk"],
     timeout=60.0,
     only_on=["local"],
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_a_stopped_machine_migrates_with_its_disk(s: planc.Scenario) -> None:
 
     # > call control.create("box", 16) on n1
+    # facts: check
     await s.call(hypervisor.control, "create", "box", 16, on=planc.node(hosts, "n1"))
 
     # > call control.start("box") on n1
+    # facts: check
     await s.call(hypervisor.control, "start", "box", on=planc.node(hosts, "n1"))
 
     # > call control.stop("box") on n1
+    # facts: check
     await s.call(hypervisor.control, "stop", "box", on=planc.node(hosts, "n1"))
 
     # > let before = call control.look("box") on n1
+    # facts: check
     before = await s.call(
         hypervisor.control,
         "look",
@@ -56,6 +59,7 @@ async def test_a_stopped_machine_migrates_with_its_disk(s: planc.Scenario) -> No
     )
 
     # > call control.migrate("box", "cold", "n2") on n1
+    # facts: check
     await s.call(
         hypervisor.control,
         "migrate",
@@ -66,6 +70,7 @@ async def test_a_stopped_machine_migrates_with_its_disk(s: planc.Scenario) -> No
     )
 
     # > let after = call control.look("box") on n2
+    # facts: check
     after = await s.call(
         hypervisor.control,
         "look",
@@ -75,17 +80,21 @@ async def test_a_stopped_machine_migrates_with_its_disk(s: planc.Scenario) -> No
     )
 
     # > expect after.disk == before.disk and after.state == "stopped"
+    # facts: check, expectation
     await s.expect(
         planc.both(after["disk"] == before["disk"], after["state"] == "stopped"),
     )
 
     # > expect n1.status == {}
+    # facts: check, expectation
     await s.expect(planc.status_of(planc.node(hosts, "n1")) == {})
 
     # > call control.start("box") on n2
+    # facts: check
     await s.call(hypervisor.control, "start", "box", on=planc.node(hosts, "n2"))
 
     # > let started = call control.look("box") on n2
+    # facts: check
     started = await s.call(
         hypervisor.control,
         "look",
@@ -95,6 +104,7 @@ async def test_a_stopped_machine_migrates_with_its_disk(s: planc.Scenario) -> No
     )
 
     # > expect started.starts == 2
+    # facts: check, expectation
     await s.expect(started["starts"] == 2)
 
 
@@ -107,7 +117,6 @@ async def test_a_stopped_machine_migrates_with_its_disk(s: planc.Scenario) -> No
     catches=["reboots_on_migration"],
     timeout=60.0,
     only_on=["local"],
-    facts=planc.facts(features=["check", "expectation"]),
 )
 # ^
 @planc.for_values("how", ["warm", "live"])
@@ -117,12 +126,15 @@ async def test_a_migration_causes_little_guest_downtime(
 ) -> None:
 
     # > call control.create("box", 16) on n1
+    # facts: check
     await s.call(hypervisor.control, "create", "box", 16, on=planc.node(hosts, "n1"))
 
     # > call control.start("box") on n1
+    # facts: check
     await s.call(hypervisor.control, "start", "box", on=planc.node(hosts, "n1"))
 
     # > let before = call control.look("box") on n1
+    # facts: check
     before = await s.call(
         hypervisor.control,
         "look",
@@ -132,6 +144,7 @@ async def test_a_migration_causes_little_guest_downtime(
     )
 
     # > call control.migrate("box", how, "n2") on n1
+    # facts: check
     await s.call(
         hypervisor.control,
         "migrate",
@@ -142,6 +155,7 @@ async def test_a_migration_causes_little_guest_downtime(
     )
 
     # > let after = call control.look("box") on n2
+    # facts: check
     after = await s.call(
         hypervisor.control,
         "look",
@@ -151,6 +165,7 @@ async def test_a_migration_causes_little_guest_downtime(
     )
 
     # > expect after.qemu == "running" and after.starts == before.starts
+    # facts: check, expectation
     await s.expect(
         planc.both(after["qemu"] == "running", after["starts"] == before["starts"]),
     )
@@ -162,9 +177,11 @@ async def test_a_migration_causes_little_guest_downtime(
     )
 
     # > expect stood_still < 5
+    # facts: check, expectation
     await s.expect(stood_still < 5)
 
     # > expect n1.status == {}
+    # facts: check, expectation
     await s.expect(planc.status_of(planc.node(hosts, "n1")) == {})
 
 
@@ -177,19 +194,21 @@ async def test_a_migration_causes_little_guest_downtime(
     catches=["pauses_to_migrate"],
     timeout=60.0,
     only_on=["local"],
-    facts=planc.facts(features=["check", "expectation"], faults=["limit"]),
 )
 async def test_a_slow_network_does_not_increase_the_downtime_of_a_migration(
     s: planc.Scenario,
 ) -> None:
 
     # > call control.create("box", 16) on n1
+    # facts: check
     await s.call(hypervisor.control, "create", "box", 16, on=planc.node(hosts, "n1"))
 
     # > call control.start("box") on n1
+    # facts: check
     await s.call(hypervisor.control, "start", "box", on=planc.node(hosts, "n1"))
 
     # > limit links between n1 and n2 to 1Mbit/s
+    # facts: fault=limit
     await s.do(
         planc.limit(
             planc.links_between(planc.node(hosts, "n1"), planc.node(hosts, "n2")),
@@ -198,6 +217,7 @@ async def test_a_slow_network_does_not_increase_the_downtime_of_a_migration(
     )
 
     # > let before = call control.look("box") on n1
+    # facts: check
     before = await s.call(
         hypervisor.control,
         "look",
@@ -207,6 +227,7 @@ async def test_a_slow_network_does_not_increase_the_downtime_of_a_migration(
     )
 
     # > call control.migrate("box", "live", "n2") on n1
+    # facts: check
     await s.call(
         hypervisor.control,
         "migrate",
@@ -217,6 +238,7 @@ async def test_a_slow_network_does_not_increase_the_downtime_of_a_migration(
     )
 
     # > let after = call control.look("box") on n2
+    # facts: check
     after = await s.call(
         hypervisor.control,
         "look",
@@ -226,9 +248,11 @@ async def test_a_slow_network_does_not_increase_the_downtime_of_a_migration(
     )
 
     # > expect after.at - before.at > 6
+    # facts: check, expectation
     await s.expect(after["at"] - before["at"] > 6)
 
     # > expect (after.at - before.at) - (after.counted - before.counted) < 5
+    # facts: check, expectation
     await s.expect(
         after["at"] - before["at"] - (after["counted"] - before["counted"]) < 5,
     )
@@ -243,19 +267,21 @@ async def test_a_slow_network_does_not_increase_the_downtime_of_a_migration(
     catches=["stops_source_early"],
     timeout=60.0,
     only_on=["local"],
-    facts=planc.facts(features=["check", "expectation"], faults=["crash", "limit"]),
 )
 async def test_when_the_destination_dies_during_a_migration_the_machine(
     s: planc.Scenario,
 ) -> None:
 
     # > call control.create("box", 16) on n1
+    # facts: check
     await s.call(hypervisor.control, "create", "box", 16, on=planc.node(hosts, "n1"))
 
     # > call control.start("box") on n1
+    # facts: check
     await s.call(hypervisor.control, "start", "box", on=planc.node(hosts, "n1"))
 
     # > limit links between n1 and n2 to 1Mbit/s
+    # facts: fault=limit
     await s.do(
         planc.limit(
             planc.links_between(planc.node(hosts, "n1"), planc.node(hosts, "n2")),
@@ -266,6 +292,7 @@ async def test_when_the_destination_dies_during_a_migration_the_machine(
     # > over 10s {
     async with s.over(10.0) as run:
         # > at 0s expect call control.migrate("box", "live", "n2") on n1 fails
+        # facts: check, expectation
         run.at(
             0.0,
             planc.do_expect(
@@ -283,9 +310,11 @@ async def test_when_the_destination_dies_during_a_migration_the_machine(
         )
 
         # > at 3s crash n2
+        # facts: fault=crash
         run.at(3.0, planc.crash(planc.node(hosts, "n2")))
 
     # > let box = call control.look("box") on n1
+    # facts: check
     box = await s.call(
         hypervisor.control,
         "look",
@@ -295,6 +324,7 @@ async def test_when_the_destination_dies_during_a_migration_the_machine(
     )
 
     # > expect box.qemu == "running" and box.starts == 1
+    # facts: check, expectation
     await s.expect(planc.both(box["qemu"] == "running", box["starts"] == 1))
 
     # > heal
@@ -312,6 +342,7 @@ async def test_when_the_destination_dies_during_a_migration_the_machine(
     )
 
     # > call control.migrate("box", "live", "n2") on n1
+    # facts: check
     await s.call(
         hypervisor.control,
         "migrate",
@@ -322,6 +353,7 @@ async def test_when_the_destination_dies_during_a_migration_the_machine(
     )
 
     # > let moved = call control.look("box") on n2
+    # facts: check
     moved = await s.call(
         hypervisor.control,
         "look",
@@ -331,4 +363,5 @@ async def test_when_the_destination_dies_during_a_migration_the_machine(
     )
 
     # > expect moved.qemu == "running" and moved.starts == 1
+    # facts: check, expectation
     await s.expect(planc.both(moved["qemu"] == "running", moved["starts"] == 1))

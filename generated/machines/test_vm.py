@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="compute team",
     tags=["vm"],
     severity="medium",
-    version=4,
+    version=5,
 )
 
 vm = planc.library("systems/vm.py")
@@ -46,44 +46,52 @@ life = planc.machine(
     clusters=[host],
     covers=["vm-lifecycle"],
     timeout=20.0,
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None:
 
     # > expect host.box.status.state == "created"
+    # facts: check, expectation
     await s.expect(planc.status_of(planc.node(host, "box"))["state"] == "created")
 
     # > call control.start("box")
+    # facts: check
     await s.call(vm.control, "start", "box")
 
     # > eventually within 2s host.box.status.state == "running"
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(host, "box"))["state"] == "running",
         within=2.0,
     )
 
     # > call control.pause("box")
+    # facts: check
     await s.call(vm.control, "pause", "box")
 
     # > eventually within 2s host.box.status.state == "paused"
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(host, "box"))["state"] == "paused",
         within=2.0,
     )
 
     # > call control.resume("box")
+    # facts: check
     await s.call(vm.control, "resume", "box")
 
     # > eventually within 2s host.box.status.state == "running"
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(host, "box"))["state"] == "running",
         within=2.0,
     )
 
     # > call control.stop("box")
+    # facts: check
     await s.call(vm.control, "stop", "box")
 
     # > eventually within 2s host.box.status.state == "stopped"
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(host, "box"))["state"] == "stopped",
         within=2.0,
@@ -98,12 +106,13 @@ async def test_created_running_paused_running_stopped(s: planc.Scenario) -> None
     covers=["vm-illegal"],
     catches=["resumes_when_stopped"],
     timeout=60.0,
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_no_illegal_transition_is_accepted(s: planc.Scenario) -> None:
 
     # > explore life for 200 steps
+    # facts: check, expectation
     await s.explore(life, steps=200)
 
     # > expect every illegal transition is refused
+    # facts: check, expectation
     await s.expect(planc.every_illegal_transition_is_refused())

@@ -10,10 +10,10 @@ PLAN = planc.plan(
     source="plans/mariadb/durability.plan",
     tags=["mariadb", "disk"],
     severity="critical",
-    version=4,
+    version=5,
 )
 
-mariadb = planc.library("../_planc/mariadb.py")
+mariadb = planc.library("@planc/mariadb.plan")
 
 # > cluster db {
 db = planc.cluster(
@@ -48,22 +48,20 @@ traffic = planc.workload(
         "planc_libraries.mariadb_replication:form",
         mariadb.registers,
     ],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["crash"],
-        workloads=["traffic"],
-    ),
 )
 async def test_writes_survive_a_crash(s: planc.Scenario) -> None:
 
     # > run traffic for 5s {
+    # facts: workload=traffic
     async with s.run(traffic, seconds=5.0) as run:
         # > at 2s crash n1 for 500ms
+        # facts: fault=crash
         run.at(2.0, planc.crash(planc.node(db, "n1"), seconds=planc.quantity("500ms")))
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

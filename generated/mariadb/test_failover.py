@@ -10,10 +10,10 @@ PLAN = planc.plan(
     source="plans/mariadb/failover.plan",
     tags=["mariadb", "failover"],
     severity="critical",
-    version=4,
+    version=5,
 )
 
-mariadb = planc.library("../_planc/mariadb.py")
+mariadb = planc.library("@planc/mariadb.plan")
 
 
 # > scenario "control: a semi-synchronous replica has every acknowledged ...
@@ -28,17 +28,13 @@ mariadb = planc.library("../_planc/mariadb.py")
         "planc_libraries.mariadb_replication:form",
         mariadb.registers,
     ],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "own cluster"],
-        faults=["crash", "partition"],
-        workloads=["mariadb_load"],
-    ),
 )
 async def test_control_a_semi_synchronous_replica_has_every_acknowledged(
     s: planc.Scenario,
 ) -> None:
 
     # > cluster mariadb_nodes {
+    # facts: own cluster
     mariadb_nodes = await s.cluster(
         "mariadb_nodes",
         planc.nodes(2, mariadb.mariadb),
@@ -46,8 +42,10 @@ async def test_control_a_semi_synchronous_replica_has_every_acknowledged(
     )
 
     # > run mariadb_load for 8s {
+    # facts: workload=mariadb_load
     async with s.run(mariadb.mariadb_load, seconds=8.0) as run:
         # > at 2s partition n1 | n2 for 3s
+        # facts: fault=partition
         run.at(
             2.0,
             planc.partition(
@@ -58,20 +56,24 @@ async def test_control_a_semi_synchronous_replica_has_every_acknowledged(
         )
 
         # > at 3s crash n1
+        # facts: fault=crash
         run.at(3.0, planc.crash(planc.node(mariadb_nodes, "n1")))
 
         # > at 4s call admin.promote() on n2
+        # facts: check
         run.at(
             4.0,
             planc.do_call(mariadb.admin, "promote", on=planc.node(mariadb_nodes, "n2")),
         )
 
     # > expect n2.status.role == "primary"
+    # facts: check, expectation
     await s.expect(
         planc.status_of(planc.node(mariadb_nodes, "n2"))["role"] == "primary",
     )
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -87,25 +89,23 @@ async def test_control_a_semi_synchronous_replica_has_every_acknowledged(
         "planc_libraries.mariadb_replication:form",
         mariadb.registers,
     ],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "own cluster"],
-        faults=["crash", "partition"],
-        workloads=["mariadb_load"],
-    ),
 )
 async def test_an_asynchronous_replica_loses_acknowledged_writes(
     s: planc.Scenario,
 ) -> None:
 
     # > cluster mariadb_nodes {
+    # facts: own cluster
     mariadb_nodes = await s.cluster(
         "mariadb_nodes",
         planc.nodes(2, mariadb.mariadb),
     )
 
     # > run mariadb_load for 8s {
+    # facts: workload=mariadb_load
     async with s.run(mariadb.mariadb_load, seconds=8.0) as run:
         # > at 2s partition n1 | n2 for 3s
+        # facts: fault=partition
         run.at(
             2.0,
             planc.partition(
@@ -116,13 +116,16 @@ async def test_an_asynchronous_replica_loses_acknowledged_writes(
         )
 
         # > at 3s crash n1
+        # facts: fault=crash
         run.at(3.0, planc.crash(planc.node(mariadb_nodes, "n1")))
 
         # > at 4s call admin.promote() on n2
+        # facts: check
         run.at(
             4.0,
             planc.do_call(mariadb.admin, "promote", on=planc.node(mariadb_nodes, "n2")),
         )
 
     # > expect some acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.some_acknowledged_write_is_lost())

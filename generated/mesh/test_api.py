@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="mesh team",
     tags=["redis", "http"],
     severity="medium",
-    version=4,
+    version=5,
 )
 
 mesh_2 = planc.library("systems/mesh.py")
@@ -41,7 +41,6 @@ mesh = planc.cluster(
     covers=["mesh-api"],
     catches=["always_200"],
     timeout=40.0,
-    facts=planc.facts(features=["check", "expectation"]),
 )
 # ^
 @planc.cases(
@@ -64,6 +63,7 @@ async def test_gets(
 ) -> None:
 
     # > let reply = http method "{url(gate, http)}{path}" body "{body}"
+    # facts: check
     reply = await s.http(
         method,
         planc.text(planc.url(planc.node(mesh, "gate"), "http"), path),
@@ -72,6 +72,7 @@ async def test_gets(
     )
 
     # > expect reply.code == status
+    # facts: check, expectation
     await s.expect(reply["code"] == status)
 
 
@@ -83,16 +84,17 @@ async def test_gets(
     covers=["mesh-api"],
     catches=["leaks_internals"],
     timeout=40.0,
-    facts=planc.facts(features=["check", "expectation"], faults=["crash"]),
 )
 async def test_an_unexpected_error_gets_500_and_a_redis_outage_gets_503(
     s: planc.Scenario,
 ) -> None:
 
     # > call operator.set("results:odd", "no stream")
+    # facts: check
     await s.call(mesh_2.operator, "set", "results:odd", "no stream")
 
     # > let odd = http GET "{url(gate, http)}/results?topic=odd"
+    # facts: check
     odd = await s.http(
         "GET",
         planc.text(planc.url(planc.node(mesh, "gate"), "http"), "/results?topic=odd"),
@@ -100,17 +102,21 @@ async def test_an_unexpected_error_gets_500_and_a_redis_outage_gets_503(
     )
 
     # > expect odd.code == 500
+    # facts: check, expectation
     await s.expect(odd["code"] == 500)
 
     # > expect odd.json == { error: "this should not happen, and is in our lo...
+    # facts: check, expectation
     await s.expect(
         odd["json"] == {"error": "this should not happen, and is in our log"},
     )
 
     # > crash redis
+    # facts: fault=crash
     await s.do(planc.crash(planc.node(mesh, "redis")))
 
     # > let away = http GET "{url(gate, http)}/health"
+    # facts: check
     away = await s.http(
         "GET",
         planc.text(planc.url(planc.node(mesh, "gate"), "http"), "/health"),
@@ -118,9 +124,11 @@ async def test_an_unexpected_error_gets_500_and_a_redis_outage_gets_503(
     )
 
     # > expect away.code == 503
+    # facts: check, expectation
     await s.expect(away["code"] == 503)
 
     # > expect away.json == { error: "the store is away or full: try again" }
+    # facts: check, expectation
     await s.expect(away["json"] == {"error": "the store is away or full: try again"})
 
 
@@ -131,13 +139,13 @@ async def test_an_unexpected_error_gets_500_and_a_redis_outage_gets_503(
     covers=["mesh-api"],
     catches=["always_200"],
     timeout=40.0,
-    facts=planc.facts(features=["check", "expectation", "own cluster"]),
 )
 async def test_a_client_above_its_limit_gets_429_with_a_time_to_retry(
     s: planc.Scenario,
 ) -> None:
 
     # > cluster mesh {
+    # facts: own cluster
     mesh = await s.cluster(
         "mesh",
         planc.nodes(1, mesh_2.store, name="redis"),
@@ -146,6 +154,7 @@ async def test_a_client_above_its_limit_gets_429_with_a_time_to_retry(
     )
 
     # > let reply = http POST "{url(gate, http)}/enqueue" json { topic: "work...
+    # facts: check
     reply = await s.http(
         "POST",
         planc.text(planc.url(planc.node(mesh, "gate"), "http"), "/enqueue"),
@@ -154,11 +163,13 @@ async def test_a_client_above_its_limit_gets_429_with_a_time_to_retry(
     )
 
     # > expect reply.code == 429 and reply.headers["retry-after"] == "1"
+    # facts: check, expectation
     await s.expect(
         planc.both(reply["code"] == 429, reply["headers"]["retry-after"] == "1"),
     )
 
     # > expect gate.status.open == 0
+    # facts: check, expectation
     await s.expect(planc.status_of(planc.node(mesh, "gate"))["open"] == 0)
 
 
@@ -170,13 +181,13 @@ async def test_a_client_above_its_limit_gets_429_with_a_time_to_retry(
     covers=["mesh-api"],
     catches=["overlapping_pages"],
     timeout=40.0,
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_paginated_results_contain_each_result_once(s: planc.Scenario) -> None:
 
     # > for value in [1, 2, 3, 4, 5] {
     for value in await s.each([1, 2, 3, 4, 5]):
         # > call desk.submit({ do: "echo", value: value })
+        # facts: check
         await s.call(
             mesh_2.desk,
             "submit",
@@ -184,12 +195,14 @@ async def test_paginated_results_contain_each_result_once(s: planc.Scenario) -> 
         )
 
     # > eventually within 5s gate.status.done == 5
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(mesh, "gate"))["done"] == 5,
         within=5.0,
     )
 
     # > let first_page = http GET "{url(gate, http)}/results?topic=work&count=3"
+    # facts: check
     first_page = await s.http(
         "GET",
         planc.text(
@@ -200,6 +213,7 @@ async def test_paginated_results_contain_each_result_once(s: planc.Scenario) -> 
     )
 
     # > let second_page = http GET "{url(gate, http)}/results?topic=work&coun...
+    # facts: check
     second_page = await s.http(
         "GET",
         planc.text(
@@ -211,9 +225,11 @@ async def test_paginated_results_contain_each_result_once(s: planc.Scenario) -> 
     )
 
     # > expect len(first_page.json.results) == 3
+    # facts: check, expectation
     await s.expect(planc.len_(first_page["json"]["results"]) == 3)
 
     # > expect len(second_page.json.results) == 2
+    # facts: check, expectation
     await s.expect(planc.len_(second_page["json"]["results"]) == 2)
 
 
@@ -225,11 +241,11 @@ async def test_paginated_results_contain_each_result_once(s: planc.Scenario) -> 
     covers=["mesh-agents"],
     catches=["no_membership_expiry"],
     timeout=40.0,
-    facts=planc.facts(features=["check", "expectation"], faults=["crash", "stop"]),
 )
 async def test_agents_are_listed_only_while_they_are_alive(s: planc.Scenario) -> None:
 
     # > expect call desk.agents() has value == { a1: 0, a2: 0 }
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_call(mesh_2.desk, "agents"),
@@ -238,9 +254,11 @@ async def test_agents_are_listed_only_while_they_are_alive(s: planc.Scenario) ->
     )
 
     # > stop a1
+    # facts: fault=stop
     await s.do(planc.stop(planc.node(mesh, "a1")))
 
     # > expect call desk.agents() has value == { a2: 0 }
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_call(mesh_2.desk, "agents"),
@@ -249,9 +267,11 @@ async def test_agents_are_listed_only_while_they_are_alive(s: planc.Scenario) ->
     )
 
     # > crash a2
+    # facts: fault=crash
     await s.do(planc.crash(planc.node(mesh, "a2")))
 
     # > eventually within 3s call desk.agents() has value == {}
+    # facts: check, expectation
     await s.eventually(
         planc.answers(planc.do_call(mesh_2.desk, "agents"), planc.var("value") == {}),
         within=3.0,

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="mesh team",
     tags=["redis", "http"],
     severity="high",
-    version=4,
+    version=5,
 )
 
 mesh_2 = planc.library("systems/mesh.py")
@@ -76,25 +76,23 @@ flood = planc.workload(
     catches=["truncates_payloads"],
     timeout=60.0,
     user_code=[mesh_2.visitor],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["exactly-once"],
-        workloads=["letters"],
-    ),
 )
 async def test_tasks_of_a_hundred_kilobytes_arrive_intact(s: planc.Scenario) -> None:
 
     # > run letters
+    # facts: workload=letters
     async with s.run(letters):
         pass
 
     # > eventually within 20s gate1.status.open == 0
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(mesh, "gate1"))["open"] == 0,
         within=20.0,
     )
 
     # > expect history is exactly-once
+    # facts: check, expectation, history, property=exactly-once
     await s.expect(planc.history().is_("exactly-once"))
 
 
@@ -107,34 +105,33 @@ async def test_tasks_of_a_hundred_kilobytes_arrive_intact(s: planc.Scenario) -> 
     catches=["timestamp_as_id"],
     timeout=90.0,
     user_code=[mesh_2.visitor],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["exactly-once", "unique-ids"],
-        measures=["error rate"],
-        workloads=["crowd"],
-    ),
 )
 async def test_tasks_of_fifty_concurrent_clients_complete_and_get_unique(
     s: planc.Scenario,
 ) -> None:
 
     # > run crowd
+    # facts: workload=crowd
     async with s.run(crowd):
         pass
 
     # > eventually within 30s gate1.status.open == 0
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(mesh, "gate1"))["open"] == 0,
         within=30.0,
     )
 
     # > expect history is unique-ids
+    # facts: check, expectation, history, property=unique-ids
     await s.expect(planc.history().is_("unique-ids"))
 
     # > expect history is exactly-once
+    # facts: check, expectation, history, property=exactly-once
     await s.expect(planc.history().is_("exactly-once"))
 
     # > expect error rate == 0%
+    # facts: expectation, measure=error rate
     await s.expect(planc.error_rate() == 0.0)
 
 
@@ -146,18 +143,13 @@ async def test_tasks_of_fifty_concurrent_clients_complete_and_get_unique(
     catches=["no_backpressure"],
     timeout=60.0,
     user_code=[mesh_2.visitor],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "own cluster"],
-        properties=["exactly-once"],
-        faults=["start"],
-        workloads=["flood"],
-    ),
 )
 async def test_tasks_that_cannot_complete_in_time_are_refused_on_submission(
     s: planc.Scenario,
 ) -> None:
 
     # > cluster mesh {
+    # facts: own cluster
     mesh = await s.cluster(
         "mesh",
         planc.nodes(1, mesh_2.store, name="redis"),
@@ -167,10 +159,12 @@ async def test_tasks_that_cannot_complete_in_time_are_refused_on_submission(
     )
 
     # > run flood
+    # facts: workload=flood
     async with s.run(flood):
         pass
 
     # > expect gate1.status.open >= 40 and gate1.status.open <= 45
+    # facts: check, expectation
     await s.expect(
         planc.both(
             planc.status_of(planc.node(mesh, "gate1"))["open"] >= 40,
@@ -179,6 +173,7 @@ async def test_tasks_that_cannot_complete_in_time_are_refused_on_submission(
     )
 
     # > start a1, a2, a3
+    # facts: fault=start
     await s.do(
         planc.start(
             planc.group(
@@ -190,12 +185,14 @@ async def test_tasks_that_cannot_complete_in_time_are_refused_on_submission(
     )
 
     # > eventually within 20s gate1.status.open == 0
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(mesh, "gate1"))["open"] == 0,
         within=20.0,
     )
 
     # > expect history is exactly-once
+    # facts: check, expectation, history, property=exactly-once
     await s.expect(planc.history().is_("exactly-once"))
 
 
@@ -207,17 +204,13 @@ async def test_tasks_that_cannot_complete_in_time_are_refused_on_submission(
     catches=["limit_per_process"],
     timeout=60.0,
     user_code=[mesh_2.visitor],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "own cluster"],
-        properties=["exactly-once"],
-        workloads=["steady"],
-    ),
 )
 async def test_the_rate_limit_of_a_client_holds_across_all_api_processes(
     s: planc.Scenario,
 ) -> None:
 
     # > cluster mesh {
+    # facts: own cluster
     mesh = await s.cluster(
         "mesh",
         planc.nodes(1, mesh_2.store, name="redis"),
@@ -227,16 +220,19 @@ async def test_the_rate_limit_of_a_client_holds_across_all_api_processes(
     )
 
     # > run steady for 5s
+    # facts: workload=steady
     async with s.run(steady, seconds=5.0):
         pass
 
     # > eventually within 5s gate1.status.open == 0
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(mesh, "gate1"))["open"] == 0,
         within=5.0,
     )
 
     # > expect gate1.status.done >= 80 and gate1.status.done <= 124
+    # facts: check, expectation
     await s.expect(
         planc.both(
             planc.status_of(planc.node(mesh, "gate1"))["done"] >= 80,
@@ -245,6 +241,7 @@ async def test_the_rate_limit_of_a_client_holds_across_all_api_processes(
     )
 
     # > expect history is exactly-once
+    # facts: check, expectation, history, property=exactly-once
     await s.expect(planc.history().is_("exactly-once"))
 
 
@@ -258,20 +255,16 @@ async def test_the_rate_limit_of_a_client_holds_across_all_api_processes(
     timeout=60.0,
     only_on=["local", "docker"],
     user_code=[mesh_2.visitor],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["exactly-once"],
-        measures=["availability"],
-        workloads=["steady"],
-    ),
 )
 async def test_a_full_redis_refuses_new_tasks_keeps_existing_ones_and(
     s: planc.Scenario,
 ) -> None:
 
     # > run steady for 7s {
+    # facts: workload=steady
     async with s.run(steady, seconds=7.0) as run:
         # > at 2s call operator.limit_memory("1mb") on redis
+        # facts: check
         run.at(
             2.0,
             planc.do_call(
@@ -283,6 +276,7 @@ async def test_a_full_redis_refuses_new_tasks_keeps_existing_ones_and(
         )
 
         # > at 4s call operator.limit_memory("64mb") on redis
+        # facts: check
         run.at(
             4.0,
             planc.do_call(
@@ -294,13 +288,16 @@ async def test_a_full_redis_refuses_new_tasks_keeps_existing_ones_and(
         )
 
     # > eventually within 20s gate1.status.open == 0
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(mesh, "gate1"))["open"] == 0,
         within=20.0,
     )
 
     # > expect availability < 100%
+    # facts: expectation, measure=availability
     await s.expect(planc.availability() < planc.quantity("100%"))
 
     # > expect history is exactly-once
+    # facts: check, expectation, history, property=exactly-once
     await s.expect(planc.history().is_("exactly-once"))

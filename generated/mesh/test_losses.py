@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="mesh team",
     tags=["redis", "agents"],
     severity="critical",
-    version=4,
+    version=5,
 )
 
 mesh_2 = planc.library("systems/mesh.py")
@@ -54,33 +54,33 @@ fewer_tasks = planc.workload(
     catches=["never_reclaims_tasks", "ack_before_processing"],
     timeout=60.0,
     user_code=[mesh_2.visitor],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["exactly-once"],
-        faults=["crash"],
-        workloads=["tasks"],
-    ),
 )
 async def test_killing_agents_loses_no_task(s: planc.Scenario) -> None:
 
     # > run tasks for 6s {
+    # facts: workload=tasks
     async with s.run(tasks, seconds=6.0) as run:
         # > at 1s crash a1 for 2s
+        # facts: fault=crash
         run.at(1.0, planc.crash(planc.node(mesh, "a1"), seconds=2.0))
 
         # > at 2s crash a2 for 2s
+        # facts: fault=crash
         run.at(2.0, planc.crash(planc.node(mesh, "a2"), seconds=2.0))
 
         # > at 3s crash a3 for 2s
+        # facts: fault=crash
         run.at(3.0, planc.crash(planc.node(mesh, "a3"), seconds=2.0))
 
     # > eventually within 15s gate.status.open == 0
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
         within=15.0,
     )
 
     # > expect history is exactly-once
+    # facts: check, expectation, history, property=exactly-once
     await s.expect(planc.history().is_("exactly-once"))
 
 
@@ -93,44 +93,44 @@ async def test_killing_agents_loses_no_task(s: planc.Scenario) -> None:
     catches=["duplicate_results"],
     timeout=60.0,
     user_code=[mesh_2.visitor],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["exactly-once"],
-        faults=["pause"],
-        workloads=["fewer_tasks"],
-    ),
 )
 async def test_a_task_that_was_delivered_to_two_agents_has_one_result(
     s: planc.Scenario,
 ) -> None:
 
     # > run fewer_tasks for 8s {
+    # facts: workload=fewer_tasks
     async with s.run(fewer_tasks, seconds=8.0) as run:
         # > at 1s pause a1 for 1500ms
+        # facts: fault=pause
         run.at(
             1.0,
             planc.pause(planc.node(mesh, "a1"), seconds=planc.quantity("1500ms")),
         )
 
         # > at 3s pause a2 for 1500ms
+        # facts: fault=pause
         run.at(
             3.0,
             planc.pause(planc.node(mesh, "a2"), seconds=planc.quantity("1500ms")),
         )
 
         # > at 5s pause a3 for 1500ms
+        # facts: fault=pause
         run.at(
             5.0,
             planc.pause(planc.node(mesh, "a3"), seconds=planc.quantity("1500ms")),
         )
 
     # > eventually within 15s gate.status.open == 0
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
         within=15.0,
     )
 
     # > expect history is exactly-once
+    # facts: check, expectation, history, property=exactly-once
     await s.expect(planc.history().is_("exactly-once"))
 
 
@@ -143,18 +143,13 @@ async def test_a_task_that_was_delivered_to_two_agents_has_one_result(
     catches=["trims_pending_tasks"],
     timeout=60.0,
     user_code=[mesh_2.visitor],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["exactly-once"],
-        faults=["start", "stop"],
-        workloads=["tasks"],
-    ),
 )
 async def test_tasks_wait_for_hours_until_an_agent_processes_them(
     s: planc.Scenario,
 ) -> None:
 
     # > stop a1, a2, a3
+    # facts: fault=stop
     await s.do(
         planc.stop(
             planc.group(
@@ -166,19 +161,23 @@ async def test_tasks_wait_for_hours_until_an_agent_processes_them(
     )
 
     # > run tasks for 2s
+    # facts: workload=tasks
     async with s.run(tasks, seconds=2.0):
         pass
 
     # > start a1
+    # facts: fault=start
     await s.do(planc.start(planc.node(mesh, "a1")))
 
     # > eventually within 15s gate.status.open == 0
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
         within=15.0,
     )
 
     # > expect history is exactly-once
+    # facts: check, expectation, history, property=exactly-once
     await s.expect(planc.history().is_("exactly-once"))
 
 
@@ -191,27 +190,23 @@ async def test_tasks_wait_for_hours_until_an_agent_processes_them(
     catches=["no_persistence"],
     timeout=90.0,
     user_code=[mesh_2.visitor],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["exactly-once"],
-        measures=["recovery"],
-        faults=["crash", "drop"],
-        workloads=["fewer_tasks"],
-    ),
 )
 async def test_no_task_is_lost_in_intermittent_and_extended_redis_outages(
     s: planc.Scenario,
 ) -> None:
 
     # > run fewer_tasks for 16s {
+    # facts: workload=fewer_tasks
     async with s.run(fewer_tasks, seconds=16.0) as run:
         # > at 1s crash redis for 500ms
+        # facts: fault=crash
         run.at(
             1.0,
             planc.crash(planc.node(mesh, "redis"), seconds=planc.quantity("500ms")),
         )
 
         # > at 3s drop 25% on links of redis for 3s
+        # facts: fault=drop
         run.at(
             3.0,
             planc.drop(
@@ -222,18 +217,22 @@ async def test_no_task_is_lost_in_intermittent_and_extended_redis_outages(
         )
 
         # > at 7s crash redis for 4s
+        # facts: fault=crash
         run.at(7.0, planc.crash(planc.node(mesh, "redis"), seconds=4.0))
 
     # > eventually within 20s gate.status.open == 0
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
         within=20.0,
     )
 
     # > expect history is exactly-once
+    # facts: check, expectation, history, property=exactly-once
     await s.expect(planc.history().is_("exactly-once"))
 
     # > expect recovery after each fault < 6s
+    # facts: expectation, measure=recovery
     await s.expect(planc.recovery() < 6.0)
 
 
@@ -246,20 +245,16 @@ async def test_no_task_is_lost_in_intermittent_and_extended_redis_outages(
     catches=["retries_after_timeout"],
     timeout=60.0,
     user_code=[mesh_2.visitor],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["exactly-once"],
-        faults=["pause", "slow"],
-        workloads=["fewer_tasks"],
-    ),
 )
 async def test_a_command_that_times_out_on_a_slow_redis_is_not_executed(
     s: planc.Scenario,
 ) -> None:
 
     # > run fewer_tasks for 12s {
+    # facts: workload=fewer_tasks
     async with s.run(fewer_tasks, seconds=12.0) as run:
         # > slow links of redis by 100ms +/- 50ms
+        # facts: fault=slow
         run.do(
             planc.slow(
                 planc.links_of(planc.node(mesh, "redis")),
@@ -269,22 +264,26 @@ async def test_a_command_that_times_out_on_a_slow_redis_is_not_executed(
         )
 
         # > at 2s pause redis for 2500ms
+        # facts: fault=pause
         run.at(
             2.0,
             planc.pause(planc.node(mesh, "redis"), seconds=planc.quantity("2500ms")),
         )
 
         # > at 7s pause redis for 2500ms
+        # facts: fault=pause
         run.at(
             7.0,
             planc.pause(planc.node(mesh, "redis"), seconds=planc.quantity("2500ms")),
         )
 
     # > eventually within 20s gate.status.open == 0
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
         within=20.0,
     )
 
     # > expect history is exactly-once
+    # facts: check, expectation, history, property=exactly-once
     await s.expect(planc.history().is_("exactly-once"))

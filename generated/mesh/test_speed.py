@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="mesh team",
     tags=["redis", "performance"],
     severity="medium",
-    version=4,
+    version=5,
 )
 
 mesh_2 = planc.library("systems/mesh.py")
@@ -69,11 +69,6 @@ letters = planc.workload(
     catches=["sleeps_after_task"],
     tags=["exclusive"],
     timeout=90.0,
-    facts=planc.facts(
-        features=["check", "expectation"],
-        measures=["error rate", "latency", "throughput"],
-        workloads=["one", "ten"],
-    ),
 )
 async def test_a_hundred_tasks_a_second_from_one_client_two_hundred_from(
     s: planc.Scenario,
@@ -83,6 +78,7 @@ async def test_a_hundred_tasks_a_second_from_one_client_two_hundred_from(
     s.mark("one")
 
     # > run one for 3s
+    # facts: workload=one
     async with s.run(one, seconds=3.0):
         pass
 
@@ -90,6 +86,7 @@ async def test_a_hundred_tasks_a_second_from_one_client_two_hundred_from(
     s.mark("ten")
 
     # > run ten for 3s
+    # facts: workload=ten
     async with s.run(ten, seconds=3.0):
         pass
 
@@ -97,22 +94,27 @@ async def test_a_hundred_tasks_a_second_from_one_client_two_hundred_from(
     s.mark("end")
 
     # > expect throughput on one between "one" and "ten" >= 95/s
+    # facts: expectation, measure=throughput
     await s.expect(
         planc.throughput(on=one, window=planc.between_marks("one", "ten")) >= 95.0,
     )
 
     # > expect throughput on ten between "ten" and "end" >= 190/s
+    # facts: expectation, measure=throughput
     await s.expect(
         planc.throughput(on=ten, window=planc.between_marks("ten", "end")) >= 190.0,
     )
 
     # > expect mean latency < 100ms
+    # facts: expectation, measure=latency
     await s.expect(planc.latency("mean") < planc.quantity("100ms"))
 
     # > expect error rate < 1%
+    # facts: expectation, measure=error rate
     await s.expect(planc.error_rate() < planc.quantity("1%"))
 
     # > eventually within 5s gate.status.open == 0
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
         within=5.0,
@@ -126,17 +128,13 @@ async def test_a_hundred_tasks_a_second_from_one_client_two_hundred_from(
     covers=["mesh-throughput"],
     catches=["sleeps_after_task"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation", "own cluster"],
-        measures=["error rate", "throughput"],
-        workloads=["ten"],
-    ),
 )
 async def test_at_fifty_tasks_a_second_two_agents_do_not_fall_behind(
     s: planc.Scenario,
 ) -> None:
 
     # > cluster mesh {
+    # facts: own cluster
     mesh = await s.cluster(
         "mesh",
         planc.nodes(1, mesh_2.store, name="redis"),
@@ -146,16 +144,20 @@ async def test_at_fifty_tasks_a_second_two_agents_do_not_fall_behind(
     )
 
     # > run ten for 15s at 50/s
+    # facts: workload=ten
     async with s.run(ten, seconds=15.0, rate=50.0):
         pass
 
     # > expect gate.status.open < 50
+    # facts: check, expectation
     await s.expect(planc.status_of(planc.node(mesh, "gate"))["open"] < 50)
 
     # > expect throughput >= 48/s
+    # facts: expectation, measure=throughput
     await s.expect(planc.throughput() >= 48.0)
 
     # > expect error rate < 1%
+    # facts: expectation, measure=error rate
     await s.expect(planc.error_rate() < planc.quantity("1%"))
 
 
@@ -169,15 +171,11 @@ async def test_at_fifty_tasks_a_second_two_agents_do_not_fall_behind(
     timeout=100.0,
     only_on=["local", "docker"],
     user_code=[mesh_2.visitor],
-    facts=planc.facts(
-        features=["expectation"],
-        measures=["memory growth"],
-        workloads=["letters"],
-    ),
 )
 async def test_memory_does_not_grow_with_the_tasks(s: planc.Scenario) -> None:
 
     # > run letters until gate.status.done > 200 within 30s
+    # facts: workload=letters
     async with s.run(
         letters,
         until=planc.status_of(planc.node(mesh, "gate"))["done"] > 200,
@@ -189,6 +187,7 @@ async def test_memory_does_not_grow_with_the_tasks(s: planc.Scenario) -> None:
     s.mark("warm")
 
     # > run letters until gate.status.done > 800 within 60s
+    # facts: workload=letters
     async with s.run(
         letters,
         until=planc.status_of(planc.node(mesh, "gate"))["done"] > 800,
@@ -200,6 +199,7 @@ async def test_memory_does_not_grow_with_the_tasks(s: planc.Scenario) -> None:
     s.mark("end")
 
     # > expect memory growth of a1, a2, a3, a4, gate between "warm" and "end"...
+    # facts: expectation, measure=memory growth
     await s.expect(
         planc.memory_growth(
             planc.items(

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="mesh team",
     tags=["redis", "agents"],
     severity="high",
-    version=4,
+    version=5,
 )
 
 mesh_2 = planc.library("systems/mesh.py")
@@ -42,14 +42,11 @@ tasks = planc.workload(
     covers=["mesh-task"],
     catches=["skips_earlier_tasks"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation", "own cluster"],
-        faults=["start"],
-    ),
 )
 async def test_a_task_is_accepted_processed_and_has_a_result(s: planc.Scenario) -> None:
 
     # > cluster late {
+    # facts: own cluster
     late = await s.cluster(
         "late",
         planc.nodes(1, mesh_2.store, name="redis"),
@@ -58,6 +55,7 @@ async def test_a_task_is_accepted_processed_and_has_a_result(s: planc.Scenario) 
     )
 
     # > let id = call desk.submit({ do: "echo", value: "hello" })
+    # facts: check
     id_ = await s.call(
         mesh_2.desk,
         "submit",
@@ -66,18 +64,22 @@ async def test_a_task_is_accepted_processed_and_has_a_result(s: planc.Scenario) 
     )
 
     # > start a
+    # facts: fault=start
     await s.do(planc.start(planc.node(late, "a")))
 
     # > eventually within 5s gate.status == { open: 0, done: 1, dead: 0 }
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(late, "gate")) == {"open": 0, "done": 1, "dead": 0},
         within=5.0,
     )
 
     # > let results = call desk.results()
+    # facts: check
     results = await s.call(mesh_2.desk, "results", may_fail=True)
 
     # > expect results == [{ id: id, value: "hello", agent: "a" }]
+    # facts: check, expectation
     await s.expect(
         results
         == planc.items(
@@ -95,30 +97,29 @@ async def test_a_task_is_accepted_processed_and_has_a_result(s: planc.Scenario) 
     catches=["group_per_agent"],
     timeout=60.0,
     user_code=[mesh_2.visitor],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["exactly-once"],
-        workloads=["tasks"],
-    ),
 )
 async def test_three_agents_share_the_tasks_and_no_task_goes_to_two_of_them(
     s: planc.Scenario,
 ) -> None:
 
     # > run tasks for 4s
+    # facts: workload=tasks
     async with s.run(tasks, seconds=4.0):
         pass
 
     # > eventually within 10s gate.status.open == 0
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(mesh, "gate"))["open"] == 0,
         within=10.0,
     )
 
     # > expect history is exactly-once
+    # facts: check, expectation, history, property=exactly-once
     await s.expect(planc.history().is_("exactly-once"))
 
     # > eventually within 2s call desk.agents() has value.a1 + value.a2 + val...
+    # facts: check, expectation
     await s.eventually(
         planc.answers(
             planc.do_call(mesh_2.desk, "agents"),
@@ -128,9 +129,11 @@ async def test_three_agents_share_the_tasks_and_no_task_goes_to_two_of_them(
     )  # fmt: skip
 
     # > let taken = call desk.agents()
+    # facts: check
     taken = await s.call(mesh_2.desk, "agents", may_fail=True)
 
     # > expect min(taken.a1, taken.a2, taken.a3) > 20
+    # facts: check, expectation
     await s.expect(planc.min_(taken["a1"], taken["a2"], taken["a3"]) > 20)
 
 
@@ -142,13 +145,13 @@ async def test_three_agents_share_the_tasks_and_no_task_goes_to_two_of_them(
     covers=["mesh-dead-letter"],
     catches=["retries_forever"],
     timeout=60.0,
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_a_task_that_fails_three_times_goes_to_the_dead_letter(
     s: planc.Scenario,
 ) -> None:
 
     # > let id = call desk.submit({ do: "fly", value: "home" })
+    # facts: check
     id_ = await s.call(
         mesh_2.desk,
         "submit",
@@ -157,21 +160,26 @@ async def test_a_task_that_fails_three_times_goes_to_the_dead_letter(
     )
 
     # > call desk.submit({ do: "echo", value: "hello" })
+    # facts: check
     await s.call(mesh_2.desk, "submit", {"do": "echo", "value": "hello"})
 
     # > eventually within 10s gate.status == { open: 0, done: 1, dead: 1 }
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(mesh, "gate")) == {"open": 0, "done": 1, "dead": 1},
         within=10.0,
     )
 
     # > let letters = call desk.letters()
+    # facts: check
     letters = await s.call(mesh_2.desk, "letters", may_fail=True)
 
     # > expect letters[0].id == id
+    # facts: check, expectation
     await s.expect(letters[0]["id"] == id_)
 
     # > expect letters[0].reason == "cannot fly home"
+    # facts: check, expectation
     await s.expect(letters[0]["reason"] == "cannot fly home")
 
 
@@ -183,25 +191,28 @@ async def test_a_task_that_fails_three_times_goes_to_the_dead_letter(
     covers=["mesh-shutdown"],
     catches=["no_graceful_shutdown"],
     timeout=60.0,
-    facts=planc.facts(features=["check", "expectation"], faults=["stop"]),
 )
 async def test_an_agent_finishes_its_current_task_on_graceful_shutdown(
     s: planc.Scenario,
 ) -> None:
 
     # > call desk.submit({ do: "echo", value: "slow", ms: 800 })
+    # facts: check
     await s.call(mesh_2.desk, "submit", {"do": "echo", "value": "slow", "ms": 800})
 
     # > call desk.submit({ do: "echo", value: "slow", ms: 800 })
+    # facts: check
     await s.call(mesh_2.desk, "submit", {"do": "echo", "value": "slow", "ms": 800})
 
     # > call desk.submit({ do: "echo", value: "slow", ms: 800 })
+    # facts: check
     await s.call(mesh_2.desk, "submit", {"do": "echo", "value": "slow", "ms": 800})
 
     # > wait 300ms
     await s.wait(planc.quantity("300ms"))
 
     # > stop a1, a2, a3
+    # facts: fault=stop
     await s.do(
         planc.stop(
             planc.group(
@@ -213,6 +224,7 @@ async def test_an_agent_finishes_its_current_task_on_graceful_shutdown(
     )
 
     # > expect gate.status == { open: 0, done: 3, dead: 0 }
+    # facts: check, expectation
     await s.expect(
         planc.status_of(planc.node(mesh, "gate")) == {"open": 0, "done": 3, "dead": 0},
     )

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="models team",
     tags=["models", "metrics"],
     severity="high",
-    version=4,
+    version=5,
 )
 
 models = planc.library("systems/models.py")
@@ -42,19 +42,15 @@ askers = planc.workload(
     catches=["no_retry"],
     timeout=60.0,
     user_code=["texts:poem"],
-    facts=planc.facts(
-        features=["check", "expectation", "python"],
-        measures=["error rate"],
-        faults=["crash"],
-        workloads=["askers"],
-    ),
 )
 async def test_a_worker_dies_and_its_models_keep_serving(s: planc.Scenario) -> None:
 
     # > let poem = python "texts:poem"(1000)
+    # facts: check, python
     poem = await s.python("texts:poem", 1000)
 
     # > call library.store("poems", poem)
+    # facts: check
     await s.call(models.library, "store", "poems", poem)
 
     # > wait until call library.look("poems") has value.copies == 2 within 5s
@@ -67,14 +63,18 @@ async def test_a_worker_dies_and_its_models_keep_serving(s: planc.Scenario) -> N
     )
 
     # > run askers for 6s {
+    # facts: workload=askers
     async with s.run(askers, seconds=6.0) as run:
         # > at 2s crash w1 for 2s
+        # facts: fault=crash
         run.at(2.0, planc.crash(planc.node(farm, "w1"), seconds=2.0))
 
         # > at 4s crash w2 for 2s
+        # facts: fault=crash
         run.at(4.0, planc.crash(planc.node(farm, "w2"), seconds=2.0))
 
     # > expect error rate == 0%
+    # facts: expectation, measure=error rate
     await s.expect(planc.error_rate() == 0.0)
 
 
@@ -87,20 +87,17 @@ async def test_a_worker_dies_and_its_models_keep_serving(s: planc.Scenario) -> N
     catches=["attempts_as_responses"],
     timeout=60.0,
     user_code=["counted:outcomes", "texts:poem"],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "python"],
-        faults=["crash"],
-        workloads=["askers"],
-    ),
 )
 async def test_the_metrics_agree_with_what_the_clients_observed(
     s: planc.Scenario,
 ) -> None:
 
     # > let poem = python "texts:poem"(1000)
+    # facts: check, python
     poem = await s.python("texts:poem", 1000)
 
     # > call library.store("poems", poem)
+    # facts: check
     await s.call(models.library, "store", "poems", poem)
 
     # > wait until call library.look("poems") has value.copies == 2 within 5s
@@ -113,20 +110,26 @@ async def test_the_metrics_agree_with_what_the_clients_observed(
     )
 
     # > run askers for 4s {
+    # facts: workload=askers
     async with s.run(askers, seconds=4.0) as run:
         # > at 1s crash w1 for 1s
+        # facts: fault=crash
         run.at(1.0, planc.crash(planc.node(farm, "w1"), seconds=1.0))
 
         # > at 3s crash w2 for 1s
+        # facts: fault=crash
         run.at(3.0, planc.crash(planc.node(farm, "w2"), seconds=1.0))
 
     # > let seen = python "counted:outcomes"(history)
+    # facts: check, history, python
     seen = await s.python("counted:outcomes", planc.history())
 
     # > expect seen.ok > 100 and seen.unknown == 0
+    # facts: check, expectation
     await s.expect(planc.both(seen["ok"] > 100, seen["unknown"] == 0))
 
     # > expect metric(head, "answers_total") == seen.ok
+    # facts: check, expectation
     await s.expect(
         planc.metric(planc.node(farm, "head"), "answers_total") == seen["ok"],
     )
@@ -141,20 +144,17 @@ async def test_the_metrics_agree_with_what_the_clients_observed(
     catches=["reload_drops_workers"],
     timeout=60.0,
     user_code=["texts:poem"],
-    facts=planc.facts(
-        features=["check", "expectation", "python"],
-        measures=["error rate"],
-        workloads=["askers"],
-    ),
 )
 async def test_settings_change_under_load_and_no_request_is_lost(
     s: planc.Scenario,
 ) -> None:
 
     # > let poem = python "texts:poem"(1000)
+    # facts: check, python
     poem = await s.python("texts:poem", 1000)
 
     # > call library.store("poems", poem)
+    # facts: check
     await s.call(models.library, "store", "poems", poem)
 
     # > wait until call library.look("poems") has value.copies == 2 within 5s
@@ -167,20 +167,25 @@ async def test_settings_change_under_load_and_no_request_is_lost(
     )
 
     # > run askers for 6s {
+    # facts: workload=askers
     async with s.run(askers, seconds=6.0) as run:
         # > at 2s call library.configure({ copies: 3 })
+        # facts: check
         run.at(2.0, planc.do_call(models.library, "configure", {"copies": 3}))
 
         # > at 4s call library.configure({ copies: 3, patience: 0.5 })
+        # facts: check
         run.at(
             4.0,
             planc.do_call(models.library, "configure", {"copies": 3, "patience": 0.5}),
         )
 
     # > expect error rate == 0%
+    # facts: expectation, measure=error rate
     await s.expect(planc.error_rate() == 0.0)
 
     # > expect call library.look("poems") has value.copies == 3
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_call(models.library, "look", "poems"),

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="models team",
     tags=["models", "api"],
     severity="medium",
-    version=4,
+    version=5,
 )
 
 models = planc.library("systems/models.py")
@@ -47,7 +47,6 @@ settings = planc.let(
     covers=["cfg-validate"],
     catches=["unvalidated_settings"],
     timeout=60.0,
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_invalid_settings_are_refused_with_a_clear_message_and(
     s: planc.Scenario,
@@ -57,15 +56,18 @@ async def test_invalid_settings_are_refused_with_a_clear_message_and(
     async for trial in s.generated("wanted", 100, like=settings):
         async with trial as wanted:
             # > call library.configure(wanted)
+            # facts: check
             await s.call(models.library, "configure", wanted)
 
     # > call library.configure({ copies: 1 })
+    # facts: check
     await s.call(models.library, "configure", {"copies": 1})
 
     # > for wanted in 200 values unlike settings {
     async for trial in s.generated("wanted", 200, unlike=settings):
         async with trial as wanted:
             # > let reply = http PUT "{url(head, api)}/v2/settings" json wanted
+            # facts: check
             reply = await s.http(
                 "PUT",
                 planc.text(planc.url(planc.node(farm, "head"), "api"), "/v2/settings"),
@@ -74,17 +76,21 @@ async def test_invalid_settings_are_refused_with_a_clear_message_and(
             )
 
             # > expect reply.code == 422
+            # facts: check, expectation
             await s.expect(reply["code"] == 422)
 
             # > expect reply.json.error matches "(?s)^.+: [A-Z]"
+            # facts: check, expectation
             await s.expect(planc.matches(reply["json"]["error"], "(?s)^.+: [A-Z]"))
 
             # > expect not (reply.text matches "pydantic|Traceback")
+            # facts: check, expectation
             await s.expect(
                 planc.negate(planc.matches(reply["text"], "pydantic|Traceback")),
             )
 
     # > expect call library.settings() has value.copies == 1
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_call(models.library, "settings"),
@@ -102,14 +108,15 @@ async def test_invalid_settings_are_refused_with_a_clear_message_and(
     catches=["breaks_old_clients"],
     timeout=30.0,
     user_code=["texts:poem"],
-    facts=planc.facts(features=["check", "expectation", "python"]),
 )
 async def test_a_v1_client_works_against_the_v2_server(s: planc.Scenario) -> None:
 
     # > let poem = python "texts:poem"(1000)
+    # facts: check, python
     poem = await s.python("texts:poem", 1000)
 
     # > call library.store("poems", poem)
+    # facts: check
     await s.call(models.library, "store", "poems", poem)
 
     # > wait until call library.look("poems") has value.copies == 2 within 5s
@@ -122,6 +129,7 @@ async def test_a_v1_client_works_against_the_v2_server(s: planc.Scenario) -> Non
     )
 
     # > expect call old_reader.size("poems") has value == len(poem)
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_call(models.old_reader, "size", "poems"),
@@ -130,6 +138,7 @@ async def test_a_v1_client_works_against_the_v2_server(s: planc.Scenario) -> Non
     )
 
     # > expect call old_reader.count("poems", "midnight") has value == 84
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_call(models.old_reader, "count", "poems", "midnight"),
@@ -148,14 +157,15 @@ async def test_a_v1_client_works_against_the_v2_server(s: planc.Scenario) -> Non
     timeout=60.0,
     only_on=["local"],
     user_code=["browser:asks", "texts:poem"],
-    facts=planc.facts(features=["check", "expectation", "python"]),
 )
 async def test_a_user_queries_a_model_on_its_web_page(s: planc.Scenario) -> None:
 
     # > let poem = python "texts:poem"(1000)
+    # facts: check, python
     poem = await s.python("texts:poem", 1000)
 
     # > call library.store("poems", poem)
+    # facts: check
     await s.call(models.library, "store", "poems", poem)
 
     # > wait until call library.look("poems") has value.copies == 2 within 5s
@@ -168,6 +178,7 @@ async def test_a_user_queries_a_model_on_its_web_page(s: planc.Scenario) -> None
     )
 
     # > let shown = python "browser:asks"(url(head, api), "midnight")
+    # facts: check, python
     shown = await s.python(
         "browser:asks",
         planc.url(planc.node(farm, "head"), "api"),
@@ -175,4 +186,5 @@ async def test_a_user_queries_a_model_on_its_web_page(s: planc.Scenario) -> None
     )
 
     # > expect shown == "midnight: 84 times"
+    # facts: check, expectation
     await s.expect(shown == "midnight: 84 times")

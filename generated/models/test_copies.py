@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="models team",
     tags=["models", "replication"],
     severity="high",
-    version=4,
+    version=5,
 )
 
 models = planc.library("systems/models.py")
@@ -33,17 +33,15 @@ farm = planc.cluster(
     catches=["no_transfer_resume"],
     timeout=60.0,
     user_code=["texts:poem"],
-    facts=planc.facts(
-        features=["check", "expectation", "python"],
-        faults=["crash", "limit"],
-    ),
 )
 async def test_a_transfer_resumes_after_a_crash(s: planc.Scenario) -> None:
 
     # > let poem = python "texts:poem"(100000)
+    # facts: check, python
     poem = await s.python("texts:poem", 100000)
 
     # > limit links of w1, w2 to 2Mbit/s
+    # facts: fault=limit
     await s.do(
         planc.limit(
             planc.links_of(planc.group(planc.node(farm, "w1"), planc.node(farm, "w2"))),
@@ -55,6 +53,7 @@ async def test_a_transfer_resumes_after_a_crash(s: planc.Scenario) -> None:
     await s.do(
         planc.together(
             # > call library.store("raven", poem)
+            # facts: check
             planc.do_call(models.library, "store", "raven", poem),
             # > wait 1s
             planc.do_wait(1.0),
@@ -62,9 +61,11 @@ async def test_a_transfer_resumes_after_a_crash(s: planc.Scenario) -> None:
     )
 
     # > crash w1 for 1s
+    # facts: fault=crash
     await s.do(planc.crash(planc.node(farm, "w1"), seconds=1.0))
 
     # > eventually within 20s call library.look("raven") has value.copies == 2
+    # facts: check, expectation
     await s.eventually(
         planc.answers(
             planc.do_call(models.library, "look", "raven"),
@@ -74,6 +75,7 @@ async def test_a_transfer_resumes_after_a_crash(s: planc.Scenario) -> None:
     )
 
     # > expect head.status.sent < 2.2 * len(poem)
+    # facts: check, expectation
     await s.expect(
         planc.status_of(planc.node(farm, "head"))["sent"] < 2.2 * planc.len_(poem),
     )
@@ -88,22 +90,21 @@ async def test_a_transfer_resumes_after_a_crash(s: planc.Scenario) -> None:
     catches=["resumes_at_bytes_sent"],
     timeout=60.0,
     user_code=["texts:poem"],
-    facts=planc.facts(
-        features=["check", "expectation", "python"],
-        faults=["limit", "lose_unsynced"],
-    ),
 )
 async def test_a_replica_is_complete_again_after_a_power_loss(
     s: planc.Scenario,
 ) -> None:
 
     # > let poem = python "texts:poem"(100000)
+    # facts: check, python
     poem = await s.python("texts:poem", 100000)
 
     # > let model = call library.store("raven", poem)
+    # facts: check
     model = await s.call(models.library, "store", "raven", poem, may_fail=True)
 
     # > limit links of w1, w2 to 2Mbit/s
+    # facts: fault=limit
     await s.do(
         planc.limit(
             planc.links_of(planc.group(planc.node(farm, "w1"), planc.node(farm, "w2"))),
@@ -115,9 +116,11 @@ async def test_a_replica_is_complete_again_after_a_power_loss(
     await s.wait(1.0)
 
     # > lose unsynced writes of w1 for 1s
+    # facts: fault=lose_unsynced
     await s.do(planc.lose_unsynced(planc.node(farm, "w1"), seconds=1.0))
 
     # > eventually within 20s call library.look("raven") has value.copies == 2
+    # facts: check, expectation
     await s.eventually(
         planc.answers(
             planc.do_call(models.library, "look", "raven"),
@@ -131,6 +134,7 @@ async def test_a_replica_is_complete_again_after_a_power_loss(
         planc.items([planc.node(farm, "w1"), planc.node(farm, "w2")]),
     ):
         # > expect http GET "{url(one, work)}/models/raven" has json.sha256 == mo...
+        # facts: check, expectation
         await s.expect(
             planc.answers(
                 planc.do_http(
@@ -150,16 +154,13 @@ async def test_a_replica_is_complete_again_after_a_power_loss(
     catches=["ignores_capacity", "counts_dead_replicas"],
     timeout=60.0,
     user_code=["texts:poem"],
-    facts=planc.facts(
-        features=["check", "expectation", "own cluster", "python"],
-        faults=["crash"],
-    ),
 )
 async def test_models_are_placed_by_capacity_and_those_of_a_lost_worker(
     s: planc.Scenario,
 ) -> None:
 
     # > cluster farm {
+    # facts: own cluster
     farm = await s.cluster(
         "farm",
         planc.nodes(4, models.worker, name="w"),
@@ -175,14 +176,17 @@ async def test_models_are_placed_by_capacity_and_those_of_a_lost_worker(
     )
 
     # > let poem = python "texts:poem"(13000)
+    # facts: check, python
     poem = await s.python("texts:poem", 13000)
 
     # > for name in ["raven", "lenore", "bells"] {
     for name in await s.each(["raven", "lenore", "bells"]):
         # > call library.store(name, poem)
+        # facts: check
         await s.call(models.library, "store", name, poem)
 
         # > eventually within 5s call library.look(name) has value.copies == 2
+        # facts: check, expectation
         await s.eventually(
             planc.answers(
                 planc.do_call(models.library, "look", name),
@@ -192,6 +196,7 @@ async def test_models_are_placed_by_capacity_and_those_of_a_lost_worker(
         )
 
     # > crash w4 for good
+    # facts: fault=crash
     await s.do(planc.crash(planc.node(farm, "w4"), seconds=planc.for_good()))
 
     # > wait until head.status.alive == 3 within 5s
@@ -203,6 +208,7 @@ async def test_models_are_placed_by_capacity_and_those_of_a_lost_worker(
     # > for name in ["raven", "lenore", "bells"] {
     for name in await s.each(["raven", "lenore", "bells"]):
         # > eventually within 10s call library.look(name) has value.copies == 2
+        # facts: check, expectation
         await s.eventually(
             planc.answers(
                 planc.do_call(models.library, "look", name),

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="models team",
     tags=["models", "jobs"],
     severity="high",
-    version=4,
+    version=5,
 )
 
 models = planc.library("systems/models.py")
@@ -32,16 +32,17 @@ farm = planc.cluster(
     covers=["mod-workflow"],
     catches=["forgets_jobs", "reruns_retried_steps"],
     timeout=60.0,
-    facts=planc.facts(features=["check", "expectation"], faults=["crash"]),
 )
 async def test_a_job_resumes_after_a_coordinator_crash_and_no_step_runs(
     s: planc.Scenario,
 ) -> None:
 
     # > let pass = call office.login("ann")
+    # facts: check
     pass_ = await s.call(models.office, "login", "ann", may_fail=True)
 
     # > let job = call office.submit(pass, ["fetch", "train", "test", "publis...
+    # facts: check
     job = await s.call(
         models.office,
         "submit",
@@ -60,9 +61,11 @@ async def test_a_job_resumes_after_a_coordinator_crash_and_no_step_runs(
     )
 
     # > crash head for 500ms
+    # facts: fault=crash
     await s.do(planc.crash(planc.node(farm, "head"), seconds=planc.quantity("500ms")))
 
     # > eventually within 10s call office.look(pass, job) has value.state == ...
+    # facts: check, expectation
     await s.eventually(
         planc.answers(
             planc.do_call(models.office, "look", pass_, job),
@@ -78,6 +81,7 @@ async def test_a_job_resumes_after_a_coordinator_crash_and_no_step_runs(
         ),
     ):
         # > expect http GET "{url(one, work)}/steps" has not (text matches ":[2-9]")
+        # facts: check, expectation
         await s.expect(
             planc.answers(
                 planc.do_http("GET", planc.text(planc.url(one, "work"), "/steps")),
@@ -95,22 +99,25 @@ async def test_a_job_resumes_after_a_coordinator_crash_and_no_step_runs(
     catches=["restart_voids_tokens", "forgets_jobs"],
     timeout=60.0,
     user_code=["texts:poem"],
-    facts=planc.facts(features=["check", "expectation", "python"], faults=["crash"]),
 )
 async def test_a_user_logs_in_submits_a_job_watches_it_and_returns_after_a(
     s: planc.Scenario,
 ) -> None:
 
     # > let poem = python "texts:poem"(1000)
+    # facts: check, python
     poem = await s.python("texts:poem", 1000)
 
     # > call library.store("poems", poem)
+    # facts: check
     await s.call(models.library, "store", "poems", poem)
 
     # > let pass = call office.login("ann")
+    # facts: check
     pass_ = await s.call(models.office, "login", "ann", may_fail=True)
 
     # > let job = call office.submit(pass, ["fetch", "train"])
+    # facts: check
     job = await s.call(
         models.office,
         "submit",
@@ -120,6 +127,7 @@ async def test_a_user_logs_in_submits_a_job_watches_it_and_returns_after_a(
     )
 
     # > eventually within 5s call office.look(pass, job) has value.state == "...
+    # facts: check, expectation
     await s.eventually(
         planc.answers(
             planc.do_call(models.office, "look", pass_, job),
@@ -129,6 +137,7 @@ async def test_a_user_logs_in_submits_a_job_watches_it_and_returns_after_a(
     )
 
     # > crash head, w1 for 500ms
+    # facts: fault=crash
     await s.do(
         planc.crash(
             planc.group(planc.node(farm, "head"), planc.node(farm, "w1")),
@@ -137,6 +146,7 @@ async def test_a_user_logs_in_submits_a_job_watches_it_and_returns_after_a(
     )
 
     # > eventually within 10s call office.look(pass, job) has value.state == ...
+    # facts: check, expectation
     await s.eventually(
         planc.answers(
             planc.do_call(models.office, "look", pass_, job),
@@ -146,6 +156,7 @@ async def test_a_user_logs_in_submits_a_job_watches_it_and_returns_after_a(
     )
 
     # > eventually within 5s call library.answer("poems", "midnight") has val...
+    # facts: check, expectation
     await s.eventually(
         planc.answers(
             planc.do_call(models.library, "answer", "poems", "midnight"),

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="models team",
     tags=["models", "shards"],
     severity="medium",
-    version=4,
+    version=5,
 )
 
 models = planc.library("systems/models.py")
@@ -59,10 +59,6 @@ readers = planc.workload(
     catches=["hash_modulo", "reshards_on_join"],
     timeout=60.0,
     units={"most": "ratio"},
-    facts=planc.facts(
-        features=["check", "durability", "expectation"],
-        workloads=["readers", "writers"],
-    ),
 )
 # ^
 @planc.cases(
@@ -79,22 +75,28 @@ async def test_by_a_fourth_worker_takes_over_its_share_and_no_more(
 ) -> None:
 
     # > call library.configure({ shares: way })
+    # facts: check
     await s.call(models.library, "configure", planc.record({"shares": way}))
 
     # > call library.join(url(w1, work))
+    # facts: check
     await s.call(models.library, "join", planc.url(planc.node(farm, "w1"), "work"))
 
     # > run writers
+    # facts: workload=writers
     async with s.run(writers):
         pass
 
     # > call library.join(url(w2, work))
+    # facts: check
     await s.call(models.library, "join", planc.url(planc.node(farm, "w2"), "work"))
 
     # > call library.join(url(w3, work))
+    # facts: check
     await s.call(models.library, "join", planc.url(planc.node(farm, "w3"), "work"))
 
     # > let joined = call library.join(url(w4, work))
+    # facts: check
     joined = await s.call(
         models.library,
         "join",
@@ -103,11 +105,14 @@ async def test_by_a_fourth_worker_takes_over_its_share_and_no_more(
     )
 
     # > expect joined.moved > 0 and joined.moved <= most * 100
+    # facts: check, expectation
     await s.expect(planc.both(joined["moved"] > 0, joined["moved"] <= most * 100))
 
     # > run readers
+    # facts: workload=readers
     async with s.run(readers):
         pass
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["queue", "disk"],
     severity="high",
     about="Mosquitto saves after it responds, so a message survives a crash only if there was time to save it.",
-    version=4,
+    version=5,
 )
 
 mosquitto = planc.library("systems/mosquitto.py")
@@ -42,32 +42,31 @@ sensors = planc.workload(
     catches=["saves_seldom"],
     timeout=40.0,
     only_on=["local"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history", "host program"],
-        properties=["linearizable"],
-        faults=["crash", "signal"],
-        workloads=["sensors"],
-    ),
 )
 async def test_retained_messages_survive_a_reload_and_a_crash(
     s: planc.Scenario,
 ) -> None:
 
     # > run sensors for 4s {
+    # facts: host program, workload=sensors
     async with s.run(sensors, seconds=4.0) as run:
         # > at 2s send HUP to n1
+        # facts: fault=signal
         run.at(2.0, planc.inject("signal", planc.node(broker, "n1"), "HUP"))
 
     # > over 1s {
     async with s.over(1.0) as run:
         # > at 500ms crash n1
+        # facts: fault=crash
         run.at(planc.quantity("500ms"), planc.crash(planc.node(broker, "n1")))
 
     # > wait until ready(n1) within 5s
     await s.wait_until(planc.is_ready(planc.node(broker, "n1")), within=5.0)
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

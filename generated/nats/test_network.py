@@ -12,10 +12,10 @@ PLAN = planc.plan(
     tags=["nats", "messages", "network"],
     severity="critical",
     about="The leader is partitioned or paused under load. Clients still reach it and must not get a false acknowledgement.",
-    version=4,
+    version=5,
 )
 
-nats = planc.library("../_planc/nats.py")
+nats = planc.library("@planc/nats.plan")
 
 # > cluster bus {
 bus = planc.cluster(
@@ -44,12 +44,6 @@ shop = planc.workload(
     timeout=60.0,
     only_on=["local", "docker"],
     user_code=[nats.stream],
-    facts=planc.facts(
-        features=["check", "durability", "expectation"],
-        measures=["throughput"],
-        faults=["partition"],
-        workloads=["shop"],
-    ),
 )
 async def test_the_leader_is_cut_off_from_the_others(s: planc.Scenario) -> None:
 
@@ -57,20 +51,26 @@ async def test_the_leader_is_cut_off_from_the_others(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(bus)) == 1, within=10.0)
 
     # > call stream.create() on bus
+    # facts: check
     await s.call(nats.stream, "create", on=bus)
 
     # > run shop for 14s {
+    # facts: workload=shop
     async with s.run(shop, seconds=14.0) as run:
         # > at 2s partition leader(bus) | others for 6s
+        # facts: fault=partition
         run.at(2.0, planc.partition(planc.leader(bus), planc.others(), seconds=6.0))
 
     # > eventually within 15s count(leaders(bus)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(bus)) == 1, within=15.0)
 
     # > expect throughput > 5/s
+    # facts: expectation, measure=throughput
     await s.expect(planc.throughput() > 5.0)
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -84,12 +84,6 @@ async def test_the_leader_is_cut_off_from_the_others(s: planc.Scenario) -> None:
     timeout=60.0,
     only_on=["local", "docker"],
     user_code=[nats.stream],
-    facts=planc.facts(
-        features=["check", "durability", "expectation"],
-        measures=["throughput"],
-        faults=["pause"],
-        workloads=["shop"],
-    ),
 )
 async def test_the_leader_is_paused_and_resumes_after_another_is_elected(
     s: planc.Scenario,
@@ -99,18 +93,24 @@ async def test_the_leader_is_paused_and_resumes_after_another_is_elected(
     await s.wait_until(planc.count(planc.leaders(bus)) == 1, within=10.0)
 
     # > call stream.create() on bus
+    # facts: check
     await s.call(nats.stream, "create", on=bus)
 
     # > run shop for 14s {
+    # facts: workload=shop
     async with s.run(shop, seconds=14.0) as run:
         # > at 2s pause leader(bus) for 6s
+        # facts: fault=pause
         run.at(2.0, planc.pause(planc.leader(bus), seconds=6.0))
 
     # > eventually within 15s count(leaders(bus)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(bus)) == 1, within=15.0)
 
     # > expect throughput > 5/s
+    # facts: expectation, measure=throughput
     await s.expect(planc.throughput() > 5.0)
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

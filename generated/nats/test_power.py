@@ -12,10 +12,10 @@ PLAN = planc.plan(
     tags=["nats", "messages", "disk"],
     severity="critical",
     about="All three servers lose their unsynced data. Only servers that sync before they acknowledge keep every message.",
-    version=4,
+    version=5,
 )
 
-nats = planc.library("../_planc/nats.py")
+nats = planc.library("@planc/nats.plan")
 
 # > cluster bus {
 bus = planc.cluster(
@@ -44,11 +44,6 @@ shop = planc.workload(
     timeout=60.0,
     only_on=["local", "docker"],
     user_code=[nats.stream],
-    facts=planc.facts(
-        features=["check", "durability", "expectation"],
-        faults=["lose_unsynced"],
-        workloads=["shop"],
-    ),
 )
 async def test_all_servers_lose_power_at_once(s: planc.Scenario) -> None:
 
@@ -56,15 +51,20 @@ async def test_all_servers_lose_power_at_once(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(bus)) == 1, within=10.0)
 
     # > call stream.create() on bus
+    # facts: check
     await s.call(nats.stream, "create", on=bus)
 
     # > run shop for 8s {
+    # facts: workload=shop
     async with s.run(shop, seconds=8.0) as run:
         # > at 3s lose unsynced writes of bus for 1s
+        # facts: fault=lose_unsynced
         run.at(3.0, planc.lose_unsynced(bus, seconds=1.0))
 
     # > eventually within 15s count(leaders(bus)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(bus)) == 1, within=15.0)
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

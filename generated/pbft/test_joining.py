@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="ledger team",
     tags=["byzantine"],
     severity="high",
-    version=4,
+    version=5,
 )
 
 pbft = planc.library("systems/pbft.py")
@@ -47,27 +47,26 @@ entries = planc.workload(
     catches=["unverified_decisions"],
     timeout=60.0,
     user_code=[pbft.registers],
-    facts=planc.facts(
-        features=["check", "expectation"],
-        faults=["lie", "start"],
-        workloads=["entries"],
-    ),
 )
 async def test_a_replica_that_joins_late_rejects_forged_decisions(
     s: planc.Scenario,
 ) -> None:
 
     # > run entries for 2s
+    # facts: workload=entries
     async with s.run(entries, seconds=2.0):
         pass
 
     # > make n2 lie
+    # facts: fault=lie
     await s.do(planc.lie(planc.node(ledger, "n2")))
 
     # > start n4
+    # facts: fault=start
     await s.do(planc.start(planc.node(ledger, "n4")))
 
     # > eventually within 5s n4.status.decided == n1.status.decided
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(
             planc.node(ledger, "n4"),
@@ -77,6 +76,7 @@ async def test_a_replica_that_joins_late_rejects_forged_decisions(
     )
 
     # > expect n4.status.data == n1.status.data
+    # facts: check, expectation
     await s.expect(
         planc.status_of(
             planc.node(ledger, "n4"),
@@ -94,23 +94,19 @@ async def test_a_replica_that_joins_late_rejects_forged_decisions(
     catches=["view_change_on_one_vote", "unverified_accusations"],
     timeout=60.0,
     user_code=[pbft.registers],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["lie", "start"],
-        workloads=["entries"],
-    ),
 )
 async def test_a_byzantine_late_joiner_cannot_replace_the_primary_or_get(
     s: planc.Scenario,
 ) -> None:
 
     # > run entries for 6s {
+    # facts: workload=entries
     async with s.run(entries, seconds=6.0) as run:
         # > at 1s {
         run.at(
             1.0,
             # > start n4
+            # facts: fault=start
             planc.start(planc.node(ledger, "n4")),
             # > wait until n4.status.ok within 20s
             planc.do_wait_until(
@@ -118,14 +114,18 @@ async def test_a_byzantine_late_joiner_cannot_replace_the_primary_or_get(
                 within=20.0,
             ),
             # > make n4 lie for 3s
+            # facts: fault=lie
             planc.lie(planc.node(ledger, "n4"), seconds=3.0),
         )
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect n1.status.term == 0
+    # facts: check, expectation
     await s.expect(planc.status_of(planc.node(ledger, "n1"))["term"] == 0)
 
     # > expect n1.status.culprits == []
+    # facts: check, expectation
     await s.expect(planc.status_of(planc.node(ledger, "n1"))["culprits"] == [])

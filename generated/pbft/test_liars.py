@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="ledger team",
     tags=["byzantine"],
     severity="critical",
-    version=4,
+    version=5,
 )
 
 pbft = planc.library("systems/pbft.py")
@@ -66,33 +66,32 @@ many_entries = planc.workload(
     catches=["unverified_requests"],
     timeout=60.0,
     user_code=[pbft.registers],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["recovery"],
-        faults=["lie"],
-        workloads=["entries"],
-    ),
 )
 async def test_a_primary_that_forges_client_requests_is_not_followed(
     s: planc.Scenario,
 ) -> None:
 
     # > run entries for 5s {
+    # facts: workload=entries
     async with s.run(entries, seconds=5.0) as run:
         # > at 1s make n1 lie
+        # facts: fault=lie
         run.at(1.0, planc.lie(planc.node(ledger, "n1")))
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect recovery after each fault < 2s
+    # facts: expectation, measure=recovery
     await s.expect(planc.recovery() < 2.0)
 
     # > expect leader(ledger).name != "n1"
+    # facts: check, expectation
     await s.expect(planc.leader(ledger)["name"] != "n1")
 
     # > expect call registers.read("forged") has outcome == "ok" and value ==...
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_call(pbft.registers, "read", "forged"),
@@ -110,34 +109,33 @@ async def test_a_primary_that_forges_client_requests_is_not_followed(
     catches=["no_dedup"],
     timeout=60.0,
     user_code=[pbft.registers],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["recovery"],
-        faults=["replay"],
-        workloads=["entries"],
-    ),
 )
 async def test_a_request_that_the_primary_replays_is_not_executed_twice(
     s: planc.Scenario,
 ) -> None:
 
     # > call registers.write("early", "old")
+    # facts: check
     await s.call(pbft.registers, "write", "early", "old")
 
     # > run entries for 1s
+    # facts: workload=entries
     async with s.run(entries, seconds=1.0):
         pass
 
     # > call registers.write("early", "new")
+    # facts: check
     await s.call(pbft.registers, "write", "early", "new")
 
     # > run entries for 4s {
+    # facts: workload=entries
     async with s.run(entries, seconds=4.0) as run:
         # > at 500ms make n1 replay
+        # facts: fault=replay
         run.at(planc.quantity("500ms"), planc.replay(planc.node(ledger, "n1")))
 
     # > expect call registers.read("early") has value == "new"
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_call(pbft.registers, "read", "early"),
@@ -146,9 +144,11 @@ async def test_a_request_that_the_primary_replays_is_not_executed_twice(
     )
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect recovery after each fault < 2s
+    # facts: expectation, measure=recovery
     await s.expect(planc.recovery() < 2.0)
 
 
@@ -162,33 +162,32 @@ async def test_a_request_that_the_primary_replays_is_not_executed_twice(
     tags=["exclusive"],
     timeout=60.0,
     user_code=["agreement:contradictions", pbft.registers_of_seven],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "python"],
-        properties=["linearizable"],
-        measures=["throughput"],
-        faults=["equivocate", "lie"],
-        workloads=["many_entries"],
-    ),
 )
 async def test_two_byzantine_replicas_of_seven_break_neither_agreement_nor(
     s: planc.Scenario,
 ) -> None:
 
     # > run many_entries for 5s {
+    # facts: workload=many_entries
     async with s.run(many_entries, seconds=5.0) as run:
         # > at 1s make n1 equivocate
+        # facts: fault=equivocate
         run.at(1.0, planc.equivocate(planc.node(large, "n1")))
 
         # > at 1s make n3 lie
+        # facts: fault=lie
         run.at(1.0, planc.lie(planc.node(large, "n3")))
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect throughput during faults >= 25/s
+    # facts: expectation, measure=throughput
     await s.expect(planc.throughput(window=planc.during_faults()) >= 25.0)
 
     # > let contradictions = python "agreement:contradictions"(nodes(large).n...
+    # facts: check, python
     contradictions = await s.python(
         "agreement:contradictions",
         planc.nodes_of(large)["name"],
@@ -196,6 +195,7 @@ async def test_two_byzantine_replicas_of_seven_break_neither_agreement_nor(
     )
 
     # > expect contradictions == []
+    # facts: check, expectation
     await s.expect(contradictions == [])
 
 
@@ -208,17 +208,13 @@ async def test_two_byzantine_replicas_of_seven_break_neither_agreement_nor(
     catches=["waits_for_all"],
     timeout=60.0,
     user_code=["agreement:contradictions", pbft.registers],
-    facts=planc.facts(
-        features=["check", "expectation", "python"],
-        faults=["equivocate", "partition", "partition_one_way"],
-        workloads=["entries"],
-    ),
 )
 async def test_two_equivocating_replicas_of_four_break_agreement(
     s: planc.Scenario,
 ) -> None:
 
     # > make n1, n2 equivocate
+    # facts: fault=equivocate
     await s.do(
         planc.equivocate(
             planc.group(planc.node(ledger, "n1"), planc.node(ledger, "n2")),
@@ -226,9 +222,11 @@ async def test_two_equivocating_replicas_of_four_break_agreement(
     )
 
     # > partition n3 | n4
+    # facts: fault=partition
     await s.do(planc.partition(planc.node(ledger, "n3"), planc.node(ledger, "n4")))
 
     # > partition n4 -> n1, n2
+    # facts: fault=partition_one_way
     await s.do(
         planc.partition_one_way(
             planc.node(ledger, "n4"),
@@ -237,10 +235,12 @@ async def test_two_equivocating_replicas_of_four_break_agreement(
     )
 
     # > run entries for 3s
+    # facts: workload=entries
     async with s.run(entries, seconds=3.0):
         pass
 
     # > let contradictions = python "agreement:contradictions"(["n3", "n4"], ...
+    # facts: check, python
     contradictions = await s.python(
         "agreement:contradictions",
         ["n3", "n4"],
@@ -253,6 +253,7 @@ async def test_two_equivocating_replicas_of_four_break_agreement(
     )
 
     # > expect contradictions != []
+    # facts: check, expectation
     await s.expect(contradictions != [])
 
 
@@ -264,26 +265,23 @@ async def test_two_equivocating_replicas_of_four_break_agreement(
     covers=["byz-too-many"],
     timeout=60.0,
     user_code=[pbft.registers],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["lie"],
-        workloads=["entries"],
-    ),
 )
 async def test_two_replicas_of_four_that_send_the_same_false_reply_deceive(
     s: planc.Scenario,
 ) -> None:
 
     # > run entries for 4s {
+    # facts: workload=entries
     async with s.run(entries, seconds=4.0) as run:
         # > at 1s make n3, n4 lie
+        # facts: fault=lie
         run.at(
             1.0,
             planc.lie(planc.group(planc.node(ledger, "n3"), planc.node(ledger, "n4"))),
         )
 
     # > expect history is not linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_not("linearizable"))
 
 
@@ -296,36 +294,36 @@ async def test_two_replicas_of_four_that_send_the_same_false_reply_deceive(
     catches=["small_quorum", "waits_for_all"],
     timeout=60.0,
     user_code=["agreement:contradictions", pbft.registers],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "python"],
-        properties=["linearizable"],
-        measures=["recovery"],
-        faults=["equivocate", "lie", "silence"],
-        workloads=["entries"],
-    ),
 )
 async def test_one_replica_of_four_that_sends_false_replies_has_no_effect(
     s: planc.Scenario,
 ) -> None:
 
     # > run entries for 6s {
+    # facts: workload=entries
     async with s.run(entries, seconds=6.0) as run:
         # > at 1s silence n2 for 1s
+        # facts: fault=silence
         run.at(1.0, planc.silence(planc.node(ledger, "n2"), seconds=1.0))
 
         # > at 2s make n3 lie for 1s
+        # facts: fault=lie
         run.at(2.0, planc.lie(planc.node(ledger, "n3"), seconds=1.0))
 
         # > at 3s make n1 equivocate
+        # facts: fault=equivocate
         run.at(3.0, planc.equivocate(planc.node(ledger, "n1")))
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect recovery after each fault < 2s
+    # facts: expectation, measure=recovery
     await s.expect(planc.recovery() < 2.0)
 
     # > let contradictions = python "agreement:contradictions"(nodes(ledger)....
+    # facts: check, python
     contradictions = await s.python(
         "agreement:contradictions",
         planc.nodes_of(ledger)["name"],
@@ -333,4 +331,5 @@ async def test_one_replica_of_four_that_sends_false_replies_has_no_effect(
     )
 
     # > expect contradictions == []
+    # facts: check, expectation
     await s.expect(contradictions == [])

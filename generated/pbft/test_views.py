@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="ledger team",
     tags=["byzantine"],
     severity="critical",
-    version=4,
+    version=5,
 )
 
 pbft = planc.library("systems/pbft.py")
@@ -46,28 +46,26 @@ entries = planc.workload(
     catches=["no_view_change"],
     timeout=60.0,
     user_code=[pbft.registers],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["recovery"],
-        faults=["silence"],
-        workloads=["entries"],
-    ),
 )
 async def test_a_primary_that_falls_silent_is_replaced(s: planc.Scenario) -> None:
 
     # > run entries for 8s {
+    # facts: workload=entries
     async with s.run(entries, seconds=8.0) as run:
         # > at 2s silence n1 for 4s
+        # facts: fault=silence
         run.at(2.0, planc.silence(planc.node(ledger, "n1"), seconds=4.0))
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect recovery after each fault < 2s
+    # facts: expectation, measure=recovery
     await s.expect(planc.recovery() < 2.0)
 
     # > expect leader(ledger).name != "n1"
+    # facts: check, expectation
     await s.expect(planc.leader(ledger)["name"] != "n1")
 
 
@@ -80,21 +78,16 @@ async def test_a_primary_that_falls_silent_is_replaced(s: planc.Scenario) -> Non
     catches=["small_quorum", "ignores_convictions"],
     timeout=60.0,
     user_code=["agreement:contradictions", pbft.registers],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "python"],
-        properties=["linearizable"],
-        measures=["availability"],
-        faults=["equivocate"],
-        workloads=["entries"],
-    ),
 )
 async def test_an_equivocating_primary_is_convicted_by_its_own_votes(
     s: planc.Scenario,
 ) -> None:
 
     # > run entries for 8s {
+    # facts: workload=entries
     async with s.run(entries, seconds=8.0) as run:
         # > at 2s make n1 equivocate
+        # facts: fault=equivocate
         run.at(2.0, planc.equivocate(planc.node(ledger, "n1")))
 
         # > at 5s mark "isolated"
@@ -104,21 +97,27 @@ async def test_an_equivocating_primary_is_convicted_by_its_own_votes(
         run.at(planc.quantity("7500ms"), planc.do_mark("end"))
 
     # > expect n2.status.culprits == ["n1"]
+    # facts: check, expectation
     await s.expect(planc.status_of(planc.node(ledger, "n2"))["culprits"] == ["n1"])
 
     # > expect n3.status.culprits == ["n1"]
+    # facts: check, expectation
     await s.expect(planc.status_of(planc.node(ledger, "n3"))["culprits"] == ["n1"])
 
     # > expect n4.status.culprits == ["n1"]
+    # facts: check, expectation
     await s.expect(planc.status_of(planc.node(ledger, "n4"))["culprits"] == ["n1"])
 
     # > expect leader(ledger).name != "n1"
+    # facts: check, expectation
     await s.expect(planc.leader(ledger)["name"] != "n1")
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect availability between "isolated" and "end" >= 99%
+    # facts: expectation, measure=availability
     await s.expect(
         planc.availability(
             window=planc.between_marks("isolated", "end"),
@@ -127,6 +126,7 @@ async def test_an_equivocating_primary_is_convicted_by_its_own_votes(
     )
 
     # > let contradictions = python "agreement:contradictions"(nodes(ledger)....
+    # facts: check, python
     contradictions = await s.python(
         "agreement:contradictions",
         planc.nodes_of(ledger)["name"],
@@ -134,6 +134,7 @@ async def test_an_equivocating_primary_is_convicted_by_its_own_votes(
     )
 
     # > expect contradictions == []
+    # facts: check, expectation
     await s.expect(contradictions == [])
 
 
@@ -146,24 +147,20 @@ async def test_an_equivocating_primary_is_convicted_by_its_own_votes(
     catches=["small_quorum"],
     timeout=60.0,
     user_code=["agreement:contradictions", pbft.registers],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "python"],
-        properties=["linearizable"],
-        measures=["recovery"],
-        faults=["lie", "partition"],
-        workloads=["entries"],
-    ),
 )
 async def test_with_a_byzantine_replica_neither_side_of_a_partition(
     s: planc.Scenario,
 ) -> None:
 
     # > run entries for 12s {
+    # facts: workload=entries
     async with s.run(entries, seconds=12.0) as run:
         # > make n2 lie
+        # facts: fault=lie
         run.do(planc.lie(planc.node(ledger, "n2")))
 
         # > at 1s partition n1, n2 | n3, n4 for 3s
+        # facts: fault=partition
         run.at(
             1.0,
             planc.partition(
@@ -174,15 +171,19 @@ async def test_with_a_byzantine_replica_neither_side_of_a_partition(
         )
 
         # > at 6s partition leader(ledger) | others for 2s
+        # facts: fault=partition
         run.at(6.0, planc.partition(planc.leader(ledger), planc.others(), seconds=2.0))
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect recovery after each fault < 5s
+    # facts: expectation, measure=recovery
     await s.expect(planc.recovery() < 5.0)
 
     # > let contradictions = python "agreement:contradictions"(nodes(ledger)....
+    # facts: check, python
     contradictions = await s.python(
         "agreement:contradictions",
         planc.nodes_of(ledger)["name"],
@@ -190,6 +191,7 @@ async def test_with_a_byzantine_replica_neither_side_of_a_partition(
     )
 
     # > expect contradictions == []
+    # facts: check, expectation
     await s.expect(contradictions == [])
 
 
@@ -201,18 +203,13 @@ async def test_with_a_byzantine_replica_neither_side_of_a_partition(
     catches=["drops_prepared_requests"],
     timeout=60.0,
     user_code=["agreement:contradictions", pbft.registers],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "own cluster", "python"],
-        properties=["linearizable"],
-        faults=["partition", "slow"],
-        workloads=["entries"],
-    ),
 )
 async def test_a_decision_that_only_the_old_primary_knows_survives_the(
     s: planc.Scenario,
 ) -> None:
 
     # > cluster ledger {
+    # facts: own cluster
     ledger = await s.cluster(
         "ledger",
         planc.nodes(4, pbft.replica),
@@ -220,6 +217,7 @@ async def test_a_decision_that_only_the_old_primary_knows_survives_the(
     )
 
     # > slow links n1 -> n2, n3, n4 by 400ms
+    # facts: fault=slow
     await s.do(
         planc.slow(
             planc.links_to(
@@ -235,6 +233,7 @@ async def test_a_decision_that_only_the_old_primary_knows_survives_the(
     )
 
     # > slow links between n2 and n3, n4 by 400ms
+    # facts: fault=slow
     await s.do(
         planc.slow(
             planc.links_between(
@@ -246,6 +245,7 @@ async def test_a_decision_that_only_the_old_primary_knows_survives_the(
     )
 
     # > slow links between n3 and n4 by 400ms
+    # facts: fault=slow
     await s.do(
         planc.slow(
             planc.links_between(planc.node(ledger, "n3"), planc.node(ledger, "n4")),
@@ -254,6 +254,7 @@ async def test_a_decision_that_only_the_old_primary_knows_survives_the(
     )
 
     # > run entries for 7s {
+    # facts: workload=entries
     async with s.run(entries, seconds=7.0) as run:
         # > at 0s {
         run.at(
@@ -264,6 +265,7 @@ async def test_a_decision_that_only_the_old_primary_knows_survives_the(
                 within=3.0,
             ),
             # > partition n1 | n2 | n3 | n4 for 700ms
+            # facts: fault=partition
             planc.partition(
                 planc.node(ledger, "n1"),
                 planc.node(ledger, "n2"),
@@ -274,6 +276,7 @@ async def test_a_decision_that_only_the_old_primary_knows_survives_the(
             # > wait 700ms
             planc.do_wait(planc.quantity("700ms")),
             # > partition n1 | n2, n3, n4 for 4s
+            # facts: fault=partition
             planc.partition(
                 planc.node(ledger, "n1"),
                 planc.group(
@@ -289,13 +292,16 @@ async def test_a_decision_that_only_the_old_primary_knows_survives_the(
     await s.do(planc.heal())
 
     # > run entries for 3s
+    # facts: workload=entries
     async with s.run(entries, seconds=3.0):
         pass
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > let contradictions = python "agreement:contradictions"(nodes(ledger)....
+    # facts: check, python
     contradictions = await s.python(
         "agreement:contradictions",
         planc.nodes_of(ledger)["name"],
@@ -303,4 +309,5 @@ async def test_a_decision_that_only_the_old_primary_knows_survives_the(
     )
 
     # > expect contradictions == []
+    # facts: check, expectation
     await s.expect(contradictions == [])

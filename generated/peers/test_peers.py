@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["p2p", "messages"],
     severity="high",
     about="Small peers send directly to each other over high-latency, low-bandwidth and flapping links.",
-    version=4,
+    version=5,
 )
 
 peers = planc.library("systems/peers.py")
@@ -87,16 +87,11 @@ parcels = planc.workload(
     covers=["p2p-direct", "p2p-ordering"],
     catches=["requeues_out_of_order", "no_dedup"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["exactly-once", "ordered-per-sender"],
-        faults=["cut", "partition", "slow"],
-        workloads=["from_n1", "from_n3", "reader"],
-    ),
 )
 async def test_a_message_arrives_once_and_in_order(s: planc.Scenario) -> None:
 
     # > slow links n2 -> n1 by 100ms
+    # facts: fault=slow
     await s.do(
         planc.slow(
             planc.links_to(planc.node(friends, "n2"), planc.node(friends, "n1")),
@@ -105,6 +100,7 @@ async def test_a_message_arrives_once_and_in_order(s: planc.Scenario) -> None:
     )
 
     # > run from_n1, from_n3, reader for 12s {
+    # facts: workload=from_n1, workload=from_n3, workload=reader
     async with s.run(from_n1, from_n3, reader, seconds=12.0) as run:
         # > at 1s {
         run.at(
@@ -113,11 +109,13 @@ async def test_a_message_arrives_once_and_in_order(s: planc.Scenario) -> None:
             planc.repeat_every(
                 planc.between(planc.quantity("200ms"), planc.quantity("500ms")),
                 # > cut connections of n1
+                # facts: fault=cut
                 planc.cut(planc.node(friends, "n1")),
             ),
         )
 
         # > at 5s partition n1 | n2 for 4s
+        # facts: fault=partition
         run.at(
             5.0,
             planc.partition(
@@ -128,13 +126,16 @@ async def test_a_message_arrives_once_and_in_order(s: planc.Scenario) -> None:
         )
 
     # > run reader for 8s
+    # facts: workload=reader
     async with s.run(reader, seconds=8.0):
         pass
 
     # > expect history is exactly-once
+    # facts: check, expectation, history, property=exactly-once
     await s.expect(planc.history().is_("exactly-once"))
 
     # > expect history is ordered-per-sender
+    # facts: check, expectation, history, property=ordered-per-sender
     await s.expect(planc.history().is_("ordered-per-sender"))
 
 
@@ -152,7 +153,6 @@ async def test_a_message_arrives_once_and_in_order(s: planc.Scenario) -> None:
     timeout=60.0,
     units={"size": "bytes"},
     user_code=["payloads:letters"],
-    facts=planc.facts(features=["check", "expectation", "python"]),
 )
 # ^
 @planc.for_values(
@@ -167,9 +167,11 @@ async def test_a_message_arrives_once_and_in_order(s: planc.Scenario) -> None:
 async def test_a_message_of_arrives_intact(s: planc.Scenario, size: planc.Expr) -> None:
 
     # > let sent = python "payloads:letters"(size)
+    # facts: check, python
     sent = await s.python("payloads:letters", size)
 
     # > call letters.send(sent) on n1
+    # facts: check
     await s.call(peers.letters, "send", sent, on=planc.node(friends, "n1"))
 
     # > wait until n2.status.waiting == 1 within 30s
@@ -179,6 +181,7 @@ async def test_a_message_of_arrives_intact(s: planc.Scenario, size: planc.Expr) 
     )
 
     # > let arrived = call letters.receive() on n2
+    # facts: check
     arrived = await s.call(
         peers.letters,
         "receive",
@@ -187,6 +190,7 @@ async def test_a_message_of_arrives_intact(s: planc.Scenario, size: planc.Expr) 
     )
 
     # > expect arrived == sent
+    # facts: check, expectation
     await s.expect(arrived == sent)
 
 
@@ -198,34 +202,33 @@ async def test_a_message_of_arrives_intact(s: planc.Scenario, size: planc.Expr) 
     covers=["p2p-latency"],
     catches=["short_timeout"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["exactly-once", "ordered-per-sender"],
-        measures=["latency"],
-        faults=["slow"],
-        workloads=["rare", "reader"],
-    ),
 )
 async def test_messages_arrive_over_links_of_200_ms(s: planc.Scenario) -> None:
 
     # > slow links of friends by 200ms
+    # facts: fault=slow
     await s.do(planc.slow(planc.links_of(friends), planc.quantity("200ms")))
 
     # > run rare, reader for 20s
+    # facts: workload=rare, workload=reader
     async with s.run(rare, reader, seconds=20.0):
         pass
 
     # > run reader for 5s
+    # facts: workload=reader
     async with s.run(reader, seconds=5.0):
         pass
 
     # > expect history is exactly-once
+    # facts: check, expectation, history, property=exactly-once
     await s.expect(planc.history().is_("exactly-once"))
 
     # > expect history is ordered-per-sender
+    # facts: check, expectation, history, property=ordered-per-sender
     await s.expect(planc.history().is_("ordered-per-sender"))
 
     # > expect p95 latency of send on rare < 1s
+    # facts: expectation, measure=latency
     await s.expect(planc.latency("p95", of="send", on=rare) < 1.0)
 
 
@@ -237,16 +240,11 @@ async def test_messages_arrive_over_links_of_200_ms(s: planc.Scenario) -> None:
     covers=["p2p-bandwidth"],
     catches=["doubles_message_size"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["expectation"],
-        measures=["throughput in bytes"],
-        faults=["limit"],
-        workloads=["parcels", "reader"],
-    ),
 )
 async def test_a_link_of_1_mbit_s_is_fully_used(s: planc.Scenario) -> None:
 
     # > limit links between n1 and n2 to 1Mbit/s
+    # facts: fault=limit
     await s.do(
         planc.limit(
             planc.links_between(planc.node(friends, "n1"), planc.node(friends, "n2")),
@@ -255,6 +253,7 @@ async def test_a_link_of_1_mbit_s_is_fully_used(s: planc.Scenario) -> None:
     )
 
     # > run parcels
+    # facts: workload=parcels
     async with s.run(parcels):
         pass
 
@@ -262,6 +261,7 @@ async def test_a_link_of_1_mbit_s_is_fully_used(s: planc.Scenario) -> None:
     s.mark("begin")
 
     # > run reader for 8s
+    # facts: workload=reader
     async with s.run(reader, seconds=8.0):
         pass
 
@@ -269,6 +269,7 @@ async def test_a_link_of_1_mbit_s_is_fully_used(s: planc.Scenario) -> None:
     s.mark("end")
 
     # > expect throughput in bytes of receive between "begin" and "end" withi...
+    # facts: expectation, measure=throughput in bytes
     await s.expect(
         planc.near(
             planc.throughput_in_bytes(
@@ -289,20 +290,16 @@ async def test_a_link_of_1_mbit_s_is_fully_used(s: planc.Scenario) -> None:
     covers=["p2p-flapping"],
     catches=["requeues_out_of_order"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["exactly-once", "ordered-per-sender"],
-        faults=["flap"],
-        workloads=["from_n1", "from_n3", "reader"],
-    ),
 )
 async def test_messages_arrive_over_links_that_flap_every_second(
     s: planc.Scenario,
 ) -> None:
 
     # > run from_n1, from_n3, reader for 15s {
+    # facts: workload=from_n1, workload=from_n3, workload=reader
     async with s.run(from_n1, from_n3, reader, seconds=15.0) as run:
         # > at 1s flap links between n1, n3 and n2 every 1s for 12s
+        # facts: fault=flap
         run.at(
             1.0,
             planc.flap(
@@ -316,11 +313,14 @@ async def test_messages_arrive_over_links_that_flap_every_second(
         )
 
     # > run reader for 8s
+    # facts: workload=reader
     async with s.run(reader, seconds=8.0):
         pass
 
     # > expect history is exactly-once
+    # facts: check, expectation, history, property=exactly-once
     await s.expect(planc.history().is_("exactly-once"))
 
     # > expect history is ordered-per-sender
+    # facts: check, expectation, history, property=ordered-per-sender
     await s.expect(planc.history().is_("ordered-per-sender"))

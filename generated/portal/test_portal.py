@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["portal"],
     severity="high",
     about="Uses cookies, forms, flows, server-sent events and WebSocket over TLS.",
-    version=4,
+    version=5,
 )
 
 portal = planc.library("systems/portal.py")
@@ -63,24 +63,22 @@ chat = planc.workload(
     "each user gets the conversion of their own upload",
     clusters=[site],
     catches=["shared_upload_buffer"],
-    facts=planc.facts(
-        features=["check", "expectation"],
-        measures=["availability", "latency"],
-        workloads=["conversions"],
-    ),
 )
 async def test_each_user_gets_the_conversion_of_their_own_upload(
     s: planc.Scenario,
 ) -> None:
 
     # > run conversions for 3s
+    # facts: check, workload=conversions
     async with s.run(conversions, seconds=3.0):
         pass
 
     # > expect availability == 100%
+    # facts: expectation, measure=availability
     await s.expect(planc.availability() == planc.quantity("100%"))
 
     # > expect max latency of convert < 3s
+    # facts: expectation, measure=latency
     await s.expect(planc.latency("max", of="convert") < 3.0)
 
 
@@ -89,14 +87,15 @@ async def test_each_user_gets_the_conversion_of_their_own_upload(
     PLAN,
     "a session belongs to the host that logged in",
     clusters=[site],
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_a_session_belongs_to_the_host_that_logged_in(s: planc.Scenario) -> None:
 
     # > call browser.login("alice") from "laptop"
+    # facts: check
     await s.call(portal.browser, "login", "alice", origin="laptop")
 
     # > expect call browser.me() from "laptop" has value == "alice"
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_call(portal.browser, "me", origin="laptop"),
@@ -105,6 +104,7 @@ async def test_a_session_belongs_to_the_host_that_logged_in(s: planc.Scenario) -
     )
 
     # > expect call browser.me() from "phone" has code == 401
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_call(portal.browser, "me", origin="phone"),
@@ -119,32 +119,29 @@ async def test_a_session_belongs_to_the_host_that_logged_in(s: planc.Scenario) -
     "event streams resume after a crash",
     clusters=[site],
     catches=["ignored_event_id"],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["exactly-once", "ordered-per-sender"],
-        measures=["delivery latency"],
-        faults=["crash"],
-        workloads=["posts"],
-        delivery_limit=5.0,
-    ),
 )
 async def test_event_streams_resume_after_a_crash(s: planc.Scenario) -> None:
 
     # > run posts for 8s {
+    # facts: workload=posts
     async with s.run(posts, seconds=8.0) as run:
         # > at 2s crash n1 for 500ms
+        # facts: fault=crash
         run.at(
             2.0,
             planc.crash(planc.node(site, "n1"), seconds=planc.quantity("500ms")),
         )
 
     # > expect history is exactly-once
+    # facts: check, expectation, history, property=exactly-once
     await s.expect(planc.history().is_("exactly-once"))
 
     # > expect history is ordered-per-sender
+    # facts: check, expectation, history, property=ordered-per-sender
     await s.expect(planc.history().is_("ordered-per-sender"))
 
     # > expect max delivery latency before faults < 5s
+    # facts: expectation, measure=delivery latency, delivery limit=5.0
     await s.expect(
         planc.measure("delivery latency", "max", window=planc.before_faults()) < 5.0,
     )
@@ -156,25 +153,22 @@ async def test_event_streams_resume_after_a_crash(s: planc.Scenario) -> None:
     "sockets resume where they left off",
     clusters=[site],
     catches=["repeated_on_resume"],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["exactly-once", "watch-complete"],
-        measures=["delivery latency"],
-        workloads=["chat"],
-        delivery_limit=2.0,
-    ),
 )
 async def test_sockets_resume_where_they_left_off(s: planc.Scenario) -> None:
 
     # > run chat for 5s
+    # facts: workload=chat
     async with s.run(chat, seconds=5.0):
         pass
 
     # > expect history is exactly-once
+    # facts: check, expectation, history, property=exactly-once
     await s.expect(planc.history().is_("exactly-once"))
 
     # > expect history is watch-complete
+    # facts: check, expectation, history, property=watch-complete
     await s.expect(planc.history().is_("watch-complete"))
 
     # > expect p99 delivery latency < 2s
+    # facts: expectation, measure=delivery latency, delivery limit=2.0
     await s.expect(planc.measure("delivery latency", "p99") < 2.0)

@@ -10,10 +10,10 @@ PLAN = planc.plan(
     source="plans/postgres/durability.plan",
     tags=["postgres", "disk"],
     severity="critical",
-    version=4,
+    version=5,
 )
 
-postgres = planc.library("../_planc/postgres.py")
+postgres = planc.library("@planc/postgres.plan")
 
 # > cluster db {
 db = planc.cluster(
@@ -60,30 +60,29 @@ documents = planc.workload(
     catches=["async_commit"],
     timeout=90.0,
     user_code=[postgres.counters, postgres.lists, postgres.registers],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["crash", "lose_unsynced"],
-        workloads=["traffic"],
-    ),
 )
 async def test_writes_survive_a_crash_and_a_power_loss(s: planc.Scenario) -> None:
 
     # > run traffic for 8s {
+    # facts: workload=traffic
     async with s.run(traffic, seconds=8.0) as run:
         # > at 2s crash n1 for 500ms
+        # facts: fault=crash
         run.at(2.0, planc.crash(planc.node(db, "n1"), seconds=planc.quantity("500ms")))
 
         # > at 5s lose unsynced writes of n1 for 500ms
+        # facts: fault=lose_unsynced
         run.at(
             5.0,
             planc.lose_unsynced(planc.node(db, "n1"), seconds=planc.quantity("500ms")),
         )
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -96,30 +95,29 @@ async def test_writes_survive_a_crash_and_a_power_loss(s: planc.Scenario) -> Non
     catches=["async_commit"],
     timeout=90.0,
     user_code=[postgres.counters, postgres.lists, postgres.registers],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["fill_disk", "lose_unsynced"],
-        workloads=["documents"],
-    ),
 )
 async def test_a_full_disk_refuses_writes_and_a_later_power_loss_drops_no(
     s: planc.Scenario,
 ) -> None:
 
     # > run documents for 6s {
+    # facts: workload=documents
     async with s.run(documents, seconds=6.0) as run:
         # > at 2s fill disk of n1 for 1s
+        # facts: fault=fill_disk
         run.at(2.0, planc.fill_disk(planc.node(db, "n1"), seconds=1.0))
 
         # > at 4s lose unsynced writes of n1 for 500ms
+        # facts: fault=lose_unsynced
         run.at(
             4.0,
             planc.lose_unsynced(planc.node(db, "n1"), seconds=planc.quantity("500ms")),
         )
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

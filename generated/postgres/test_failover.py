@@ -10,10 +10,10 @@ PLAN = planc.plan(
     source="plans/postgres/failover.plan",
     tags=["postgres", "failover"],
     severity="critical",
-    version=4,
+    version=5,
 )
 
-postgres = planc.library("../_planc/postgres.py")
+postgres = planc.library("@planc/postgres.plan")
 
 # > cluster synchronous {
 synchronous = planc.cluster(
@@ -66,20 +66,16 @@ hasty_traffic = planc.workload(
     catches=["local_commit"],
     timeout=90.0,
     user_code=[postgres.admin, postgres.counters, postgres.lists, postgres.registers],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["crash", "partition"],
-        workloads=["traffic"],
-    ),
 )
 async def test_a_synchronous_standby_has_every_acknowledged_write(
     s: planc.Scenario,
 ) -> None:
 
     # > run traffic for 8s {
+    # facts: workload=traffic
     async with s.run(traffic, seconds=8.0) as run:
         # > at 2s partition n1 | n2 for 3s
+        # facts: fault=partition
         run.at(
             2.0,
             planc.partition(
@@ -90,18 +86,22 @@ async def test_a_synchronous_standby_has_every_acknowledged_write(
         )
 
         # > at 3s crash n1
+        # facts: fault=crash
         run.at(3.0, planc.crash(planc.node(synchronous, "n1")))
 
         # > at 4s call admin.promote() on n2
+        # facts: check
         run.at(
             4.0,
             planc.do_call(postgres.admin, "promote", on=planc.node(synchronous, "n2")),
         )
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
 
@@ -113,19 +113,16 @@ async def test_a_synchronous_standby_has_every_acknowledged_write(
     covers=["con-failover"],
     timeout=90.0,
     user_code=[postgres.admin, postgres.counters, postgres.lists, postgres.registers],
-    facts=planc.facts(
-        features=["check", "durability", "expectation"],
-        faults=["crash", "partition"],
-        workloads=["hasty_traffic"],
-    ),
 )
 async def test_an_asynchronous_standby_loses_acknowledged_writes(
     s: planc.Scenario,
 ) -> None:
 
     # > run hasty_traffic for 8s {
+    # facts: workload=hasty_traffic
     async with s.run(hasty_traffic, seconds=8.0) as run:
         # > at 2s partition n1 | n2 for 3s
+        # facts: fault=partition
         run.at(
             2.0,
             planc.partition(
@@ -136,13 +133,16 @@ async def test_an_asynchronous_standby_loses_acknowledged_writes(
         )
 
         # > at 3s crash n1
+        # facts: fault=crash
         run.at(3.0, planc.crash(planc.node(asynchronous, "n1")))
 
         # > at 4s call admin.promote() on n2
+        # facts: check
         run.at(
             4.0,
             planc.do_call(postgres.admin, "promote", on=planc.node(asynchronous, "n2")),
         )
 
     # > expect some acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.some_acknowledged_write_is_lost())

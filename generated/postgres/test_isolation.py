@@ -9,10 +9,10 @@ PLAN = planc.plan(
     "PostgreSQL isolates transactions at the configured level",
     source="plans/postgres/isolation.plan",
     severity="medium",
-    version=4,
+    version=5,
 )
 
-postgres = planc.library("../_planc/postgres.py")
+postgres = planc.library("@planc/postgres.plan")
 
 # > cluster committed {
 committed = planc.cluster(
@@ -91,19 +91,16 @@ strictly = planc.workload(
     "read committed loses updates",
     clusters=[committed],
     user_code=[postgres.counters, postgres.lists, postgres.registers],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["counter-total"],
-        workloads=["careless"],
-    ),
 )
 async def test_read_committed_loses_updates(s: planc.Scenario) -> None:
 
     # > run careless
+    # facts: workload=careless
     async with s.run(careless):
         pass
 
     # > expect history is not counter-total
+    # facts: check, expectation, history, property=counter-total
     await s.expect(planc.history().is_not("counter-total"))
 
 
@@ -114,19 +111,16 @@ async def test_read_committed_loses_updates(s: planc.Scenario) -> None:
     clusters=[snapshots],
     catches=["read_committed"],
     user_code=[postgres.counters, postgres.lists, postgres.registers],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["counter-total"],
-        workloads=["guarded"],
-    ),
 )
 async def test_repeatable_read_loses_no_update(s: planc.Scenario) -> None:
 
     # > run guarded
+    # facts: workload=guarded
     async with s.run(guarded):
         pass
 
     # > expect history is counter-total
+    # facts: check, expectation, history, property=counter-total
     await s.expect(planc.history().is_("counter-total"))
 
 
@@ -136,22 +130,20 @@ async def test_repeatable_read_loses_no_update(s: planc.Scenario) -> None:
     "repeatable read allows write skew",
     clusters=[snapshots],
     user_code=[postgres.counters, postgres.lists, postgres.registers],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["serializable", "snapshot-isolated"],
-        workloads=["loosely"],
-    ),
 )
 async def test_repeatable_read_allows_write_skew(s: planc.Scenario) -> None:
 
     # > run loosely
+    # facts: workload=loosely
     async with s.run(loosely):
         pass
 
     # > expect history is snapshot-isolated
+    # facts: check, expectation, history, property=snapshot-isolated
     await s.expect(planc.history().is_("snapshot-isolated"))
 
     # > expect history is not serializable
+    # facts: check, expectation, history, property=serializable
     await s.expect(planc.history().is_not("serializable"))
 
 
@@ -162,17 +154,14 @@ async def test_repeatable_read_allows_write_skew(s: planc.Scenario) -> None:
     clusters=[serial],
     catches=["read_committed"],
     user_code=[postgres.counters, postgres.lists, postgres.registers],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["serializable"],
-        workloads=["strictly"],
-    ),
 )
 async def test_serializable_is_serializable(s: planc.Scenario) -> None:
 
     # > run strictly
+    # facts: workload=strictly
     async with s.run(strictly):
         pass
 
     # > expect history is serializable
+    # facts: check, expectation, history, property=serializable
     await s.expect(planc.history().is_("serializable"))

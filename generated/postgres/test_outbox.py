@@ -11,10 +11,10 @@ PLAN = planc.plan(
     owner="database team",
     tags=["postgres", "orders"],
     severity="medium",
-    version=4,
+    version=5,
 )
 
-postgres = planc.library("../_planc/postgres.py")
+postgres = planc.library("@planc/postgres.plan")
 
 # > client shop over sql "psycopg" on port sql {
 shop = planc.client(
@@ -94,17 +94,14 @@ buyers = planc.workload(
     catches=["async_commit"],
     timeout=120.0,
     user_code=[postgres.counters, postgres.lists, postgres.registers, shop],
-    facts=planc.facts(
-        features=["agrees", "appears", "check", "expectation"],
-        faults=["crash"],
-        workloads=["buyers"],
-    ),
 )
 async def test_every_order_is_shipped_once_across_a_crash(s: planc.Scenario) -> None:
 
     # > run buyers for 4s {
+    # facts: workload=buyers
     async with s.run(buyers, seconds=4.0) as run:
         # > at 2s crash db for 500ms
+        # facts: fault=crash
         run.at(2.0, planc.crash(db, seconds=planc.quantity("500ms")))
 
     # > wait until call shop.shipments() on db within 30s
@@ -114,6 +111,7 @@ async def test_every_order_is_shipped_once_across_a_crash(s: planc.Scenario) -> 
     )
 
     # > expect every acknowledged shop.place appears exactly once in call sho...
+    # facts: appears, check, expectation
     await s.expect(
         planc.appears(
             planc.operations_of(shop, "place", acknowledged=True),
@@ -126,6 +124,7 @@ async def test_every_order_is_shipped_once_across_a_crash(s: planc.Scenario) -> 
     )
 
     # > expect every acknowledged shop.place by { label: id } appears at most...
+    # facts: appears, check, expectation
     await s.expect(
         planc.appears(
             planc.operations_of(shop, "place", acknowledged=True),
@@ -137,6 +136,7 @@ async def test_every_order_is_shipped_once_across_a_crash(s: planc.Scenario) -> 
     )
 
     # > expect every acknowledged shop.place by { token: result } appears at ...
+    # facts: appears, check, expectation
     await s.expect(
         planc.appears(
             planc.operations_of(shop, "place", acknowledged=True),
@@ -148,6 +148,7 @@ async def test_every_order_is_shipped_once_across_a_crash(s: planc.Scenario) -> 
     )
 
     # > expect call shop.as_json() on db agrees with call shop.shipments() on...
+    # facts: agrees, check, expectation
     await s.expect(
         planc.agrees(
             planc.do_call(shop, "as_json", on=db),

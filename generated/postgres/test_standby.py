@@ -10,10 +10,10 @@ PLAN = planc.plan(
     source="plans/postgres/standby.plan",
     tags=["postgres", "isolation"],
     severity="high",
-    version=4,
+    version=5,
 )
 
-postgres = planc.library("../_planc/postgres.py")
+postgres = planc.library("@planc/postgres.plan")
 
 # > cluster db {
 db = planc.cluster(
@@ -111,20 +111,16 @@ readers_of_primary = planc.workload(
     clusters=[db],
     timeout=90.0,
     user_code=[postgres.counters, hasty_lists, postgres.lists, postgres.registers],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["snapshot-isolated"],
-        faults=["slow"],
-        workloads=["careful", "hasty", "readers"],
-    ),
 )
 async def test_readers_of_the_primary_and_the_standby_disagree_about_the(
     s: planc.Scenario,
 ) -> None:
 
     # > run readers, careful, hasty for 3s {
+    # facts: workload=careful, workload=hasty, workload=readers
     async with s.run(readers, careful, hasty, seconds=3.0) as run:
         # > at 0s slow links between n1 and n2 by 100ms
+        # facts: fault=slow
         run.at(
             0.0,
             planc.slow(
@@ -134,6 +130,7 @@ async def test_readers_of_the_primary_and_the_standby_disagree_about_the(
         )
 
     # > expect history of readers is not snapshot-isolated
+    # facts: check, expectation, history, property=snapshot-isolated
     await s.expect(planc.history(readers).is_not("snapshot-isolated"))
 
 
@@ -145,18 +142,14 @@ async def test_readers_of_the_primary_and_the_standby_disagree_about_the(
     catches=["read_committed"],
     timeout=90.0,
     user_code=[postgres.counters, hasty_lists, postgres.lists, postgres.registers],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["snapshot-isolated"],
-        faults=["slow"],
-        workloads=["careful", "hasty", "readers_of_primary"],
-    ),
 )
 async def test_readers_of_the_primary_agree(s: planc.Scenario) -> None:
 
     # > run readers_of_primary, careful, hasty for 3s {
+    # facts: workload=careful, workload=hasty, workload=readers_of_primary
     async with s.run(readers_of_primary, careful, hasty, seconds=3.0) as run:
         # > at 0s slow links between n1 and n2 by 100ms
+        # facts: fault=slow
         run.at(
             0.0,
             planc.slow(
@@ -166,4 +159,5 @@ async def test_readers_of_the_primary_agree(s: planc.Scenario) -> None:
         )
 
     # > expect history of readers_of_primary is snapshot-isolated
+    # facts: check, expectation, history, property=snapshot-isolated
     await s.expect(planc.history(readers_of_primary).is_("snapshot-isolated"))

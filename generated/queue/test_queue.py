@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="mail team",
     tags=["messages"],
     severity="medium",
-    version=4,
+    version=5,
 )
 
 mailroom = planc.library("systems/mailroom.py")
@@ -71,25 +71,16 @@ numbering = planc.workload(
     clusters=[mail],
     catches=["delivers_twice"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=[
-            "at-least-once",
-            "exactly-once",
-            "ordered-per-sender",
-            "queue-total",
-        ],
-        faults=["slow"],
-        workloads=["receivers", "senders"],
-    ),
 )
 async def test_an_accepted_message_is_delivered_once_and_in_order(
     s: planc.Scenario,
 ) -> None:
 
     # > run senders, receivers for 8s {
+    # facts: workload=receivers, workload=senders
     async with s.run(senders, receivers, seconds=8.0) as run:
         # > at 2s slow links of all of mail by 10ms +/- 5ms for 2s
+        # facts: fault=slow
         run.at(
             2.0,
             planc.slow(
@@ -101,19 +92,24 @@ async def test_an_accepted_message_is_delivered_once_and_in_order(
         )
 
     # > run receivers for 4s
+    # facts: workload=receivers
     async with s.run(receivers, seconds=4.0):
         pass
 
     # > expect history is queue-total
+    # facts: check, expectation, history, property=queue-total
     await s.expect(planc.history().is_("queue-total"))
 
     # > expect history is at-least-once
+    # facts: check, expectation, history, property=at-least-once
     await s.expect(planc.history().is_("at-least-once"))
 
     # > expect history is exactly-once
+    # facts: check, expectation, history, property=exactly-once
     await s.expect(planc.history().is_("exactly-once"))
 
     # > expect history is ordered-per-sender
+    # facts: check, expectation, history, property=ordered-per-sender
     await s.expect(planc.history().is_("ordered-per-sender"))
 
 
@@ -124,19 +120,16 @@ async def test_an_accepted_message_is_delivered_once_and_in_order(
     clusters=[mail],
     catches=["forgets_elements"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["set-total"],
-        workloads=["labelling"],
-    ),
 )
 async def test_added_labels_are_never_lost(s: planc.Scenario) -> None:
 
     # > run labelling for 3s
+    # facts: workload=labelling
     async with s.run(labelling, seconds=3.0):
         pass
 
     # > expect history is set-total as set
+    # facts: check, expectation, history, property=set-total
     await s.expect(planc.history().is_("set-total", model="set"))
 
 
@@ -147,19 +140,16 @@ async def test_added_labels_are_never_lost(s: planc.Scenario) -> None:
     clusters=[mail],
     catches=["repeats_ids"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["unique-ids"],
-        workloads=["numbering"],
-    ),
 )
 async def test_no_number_is_issued_twice(s: planc.Scenario) -> None:
 
     # > run numbering
+    # facts: workload=numbering
     async with s.run(numbering):
         pass
 
     # > expect history is unique-ids
+    # facts: check, expectation, history, property=unique-ids
     await s.expect(planc.history().is_("unique-ids"))
 
 
@@ -169,25 +159,29 @@ async def test_no_number_is_issued_twice(s: planc.Scenario) -> None:
     "numbers increase with every call",
     clusters=[mail],
     timeout=60.0,
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_numbers_increase_with_every_call(s: planc.Scenario) -> None:
 
     # > let first_number = call numbers.issue() on mail
+    # facts: check
     first_number = await s.call(mailroom.numbers, "issue", on=mail, may_fail=True)
 
     # > repeat 3 times {
     for _ in s.times(3):
         # > call numbers.issue() on mail
+        # facts: check
         await s.call(mailroom.numbers, "issue", on=mail)
 
     # > let last_number = call numbers.issue() on mail
+    # facts: check
     last_number = await s.call(mailroom.numbers, "issue", on=mail, may_fail=True)
 
     # > expect last_number == first_number + 4
+    # facts: check, expectation
     await s.expect(last_number == first_number + 4)
 
     # > expect last([first_number, last_number]) == float(str(last_number))
+    # facts: check, expectation
     await s.expect(
         planc.last(
             planc.items([first_number, last_number]),
@@ -196,6 +190,7 @@ async def test_numbers_increase_with_every_call(s: planc.Scenario) -> None:
     )
 
     # > expect sum([first_number, last_number]) > 0 and not (last_number < fi...
+    # facts: check, expectation
     await s.expect(
         planc.both(
             planc.sum_(planc.items([first_number, last_number])) > 0,
@@ -204,4 +199,5 @@ async def test_numbers_increase_with_every_call(s: planc.Scenario) -> None:
     )
 
     # > stays for 1s all(nodes(mail).running)
+    # facts: check, expectation
     await s.stays(planc.all_(planc.nodes_of(mail)["running"]), seconds=1.0)

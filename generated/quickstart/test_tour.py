@@ -11,7 +11,7 @@ PLAN = planc.plan(
     tags=["consensus", "quickstart"],
     severity="medium",
     about="`make run` runs this plan on the healthy store, and then with a planted bug.",
-    version=4,
+    version=5,
 )
 
 raft = planc.library("../consensus/systems/raft.py")
@@ -44,7 +44,6 @@ registers = planc.workload(
     clusters=[store],
     covers=["con-failover"],
     catches=["no_step_down"],
-    facts=planc.facts(features=["check", "expectation"], faults=["pause"]),
 )
 async def test_a_deposed_leader_steps_down(s: planc.Scenario) -> None:
 
@@ -55,9 +54,11 @@ async def test_a_deposed_leader_steps_down(s: planc.Scenario) -> None:
     old = s.let("old", planc.leader(store))
 
     # > pause old for 1s
+    # facts: fault=pause
     await s.do(planc.pause(old, seconds=1.0))
 
     # > eventually within 3s old.status.role == "follower"
+    # facts: check, expectation
     await s.eventually(planc.status_of(old)["role"] == "follower", within=3.0)
 
 
@@ -68,12 +69,6 @@ async def test_a_deposed_leader_steps_down(s: planc.Scenario) -> None:
     clusters=[store],
     covers=["con-failover"],
     catches=["ack_before_quorum"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["partition"],
-        workloads=["registers"],
-    ),
 )
 async def test_a_partition_loses_no_write(s: planc.Scenario) -> None:
 
@@ -81,15 +76,20 @@ async def test_a_partition_loses_no_write(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > run registers for 4s {
+    # facts: workload=registers
     async with s.run(registers, seconds=4.0) as run:
         # > at 1s partition leader(store) | others for 2s
+        # facts: fault=partition
         run.at(1.0, planc.partition(planc.leader(store), planc.others(), seconds=2.0))
 
         # > always count(leaders(store) by term) <= 1
+        # facts: check, expectation
         run.always(planc.count(planc.leaders(store), by="term") <= 1)
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))

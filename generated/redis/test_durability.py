@@ -12,10 +12,10 @@ PLAN = planc.plan(
     tags=["redis", "disk"],
     severity="critical",
     about="appendfsync `always` keeps everything, `everysec` loses the last second, and `no` loses everything. A full disk refuses writes.",
-    version=4,
+    version=5,
 )
 
-redis = planc.library("../_planc/redis.py")
+redis = planc.library("@planc/redis.plan")
 
 # > cluster store {
 store = planc.cluster(
@@ -78,31 +78,31 @@ relaxed_visits = planc.workload(
     clusters=[store],
     catches=["fsync_every_second"],
     timeout=40.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation"],
-        faults=["lose_unsynced", "start"],
-        workloads=["visits"],
-    ),
 )
 async def test_a_journal_that_is_synced_before_each_response_loses_nothing(
     s: planc.Scenario,
 ) -> None:
 
     # > run visits for 3500ms
+    # facts: workload=visits
     async with s.run(visits, seconds=planc.quantity("3500ms")):
         pass
 
     # > lose unsynced writes of n1
+    # facts: fault=lose_unsynced
     await s.do(planc.lose_unsynced(planc.node(store, "n1")))
 
     # > start n1
+    # facts: fault=start
     await s.do(planc.start(planc.node(store, "n1")))
 
     # > run visits for 1s
+    # facts: workload=visits
     async with s.run(visits, seconds=1.0):
         pass
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -113,31 +113,31 @@ async def test_a_journal_that_is_synced_before_each_response_loses_nothing(
     clusters=[lax],
     covers=["st-fsync"],
     timeout=40.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation"],
-        faults=["lose_unsynced", "start"],
-        workloads=["lax_visits"],
-    ),
 )
 async def test_a_journal_that_is_never_synced_loses_acknowledged_writes(
     s: planc.Scenario,
 ) -> None:
 
     # > run lax_visits for 2s
+    # facts: workload=lax_visits
     async with s.run(lax_visits, seconds=2.0):
         pass
 
     # > lose unsynced writes of n1
+    # facts: fault=lose_unsynced
     await s.do(planc.lose_unsynced(planc.node(lax, "n1")))
 
     # > start n1
+    # facts: fault=start
     await s.do(planc.start(planc.node(lax, "n1")))
 
     # > run lax_visits for 1s
+    # facts: workload=lax_visits
     async with s.run(lax_visits, seconds=1.0):
         pass
 
     # > expect some acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.some_acknowledged_write_is_lost())
 
 
@@ -149,25 +149,24 @@ async def test_a_journal_that_is_never_synced_loses_acknowledged_writes(
     covers=["st-disk-full"],
     timeout=40.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation"],
-        faults=["fill_disk"],
-        workloads=["relaxed_visits"],
-    ),
 )
 async def test_a_full_disk_refuses_writes_until_space_is_freed(
     s: planc.Scenario,
 ) -> None:
 
     # > run relaxed_visits for 6s {
+    # facts: workload=relaxed_visits
     async with s.run(relaxed_visits, seconds=6.0) as run:
         # > at 1s fill disk of n1 for 2s
+        # facts: fault=fill_disk
         run.at(1.0, planc.fill_disk(planc.node(relaxed, "n1"), seconds=2.0))
 
     # > expect n1.running
+    # facts: check, expectation
     await s.expect(planc.node(relaxed, "n1")["running"])
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -179,29 +178,30 @@ async def test_a_full_disk_refuses_writes_until_space_is_freed(
     covers=["st-disk-full"],
     catches=["fsync_every_second"],
     timeout=40.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation"],
-        faults=["fill_disk", "start"],
-        workloads=["visits"],
-    ),
 )
 async def test_a_server_that_syncs_every_write_exits_on_a_full_disk_and(
     s: planc.Scenario,
 ) -> None:
 
     # > run visits for 5s {
+    # facts: workload=visits
     async with s.run(visits, seconds=5.0) as run:
         # > at 1s fill disk of n1 for 2s
+        # facts: fault=fill_disk
         run.at(1.0, planc.fill_disk(planc.node(store, "n1"), seconds=2.0))
 
         # > at 2s expect not n1.running
+        # facts: check, expectation
         run.at(2.0, planc.do_expect(planc.negate(planc.node(store, "n1")["running"])))
 
         # > at 4s start n1
+        # facts: fault=start
         run.at(4.0, planc.start(planc.node(store, "n1")))
 
     # > eventually within 5s n1.running
+    # facts: check, expectation
     await s.eventually(planc.node(store, "n1")["running"], within=5.0)
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

@@ -12,10 +12,10 @@ PLAN = planc.plan(
     tags=["redis", "failover"],
     severity="high",
     about="Runs a primary, two replicas and three sentinels as real processes on this host.",
-    version=4,
+    version=5,
 )
 
-redis = planc.library("../_planc/redis.py")
+redis = planc.library("@planc/redis.plan")
 
 # > cluster store {
 store = planc.cluster(
@@ -49,12 +49,6 @@ sessions = planc.workload(
     catches=["slow_detection"],
     timeout=60.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "expectation"],
-        measures=["availability", "recovery"],
-        faults=["crash"],
-        workloads=["sessions"],
-    ),
 )
 async def test_the_primary_is_killed_and_a_replica_takes_over(
     s: planc.Scenario,
@@ -70,11 +64,14 @@ async def test_the_primary_is_killed_and_a_replica_takes_over(
     )
 
     # > run sessions for 9s {
+    # facts: workload=sessions
     async with s.run(sessions, seconds=9.0) as run:
         # > at 2s crash n1
+        # facts: fault=crash
         run.at(2.0, planc.crash(planc.node(store, "n1")))
 
         # > at 2s eventually within 1s s1.status.primary_state != "ok"
+        # facts: check, expectation
         run.at(
             2.0,
             planc.do_eventually(
@@ -84,12 +81,14 @@ async def test_the_primary_is_killed_and_a_replica_takes_over(
         )
 
         # > at 3s eventually within 5s count(leaders(store)) == 1
+        # facts: check, expectation
         run.at(
             3.0,
             planc.do_eventually(planc.count(planc.leaders(store)) == 1, within=5.0),
         )
 
     # > eventually within 20s n1.status.role == "replica" and count(leaders(s...
+    # facts: check, expectation
     await s.eventually(
         planc.both(
             planc.status_of(planc.node(store, "n1"))["role"] == "replica",
@@ -99,15 +98,18 @@ async def test_the_primary_is_killed_and_a_replica_takes_over(
     )
 
     # > eventually within 5s all(followers(store).status.linked)
+    # facts: check, expectation
     await s.eventually(
         planc.all_(planc.status_of(planc.followers(store))["linked"]),
         within=5.0,
     )
 
     # > expect recovery after each fault < 5s
+    # facts: expectation, measure=recovery
     await s.expect(planc.recovery() < 5.0)
 
     # > expect availability >= 50%
+    # facts: expectation, measure=availability
     await s.expect(planc.availability() >= planc.quantity("50%"))
 
 
@@ -120,7 +122,6 @@ async def test_the_primary_is_killed_and_a_replica_takes_over(
     catches=["isolated_sentinels"],
     timeout=30.0,
     only_on=["local", "docker"],
-    facts=planc.facts(features=["check", "expectation"], faults=["crash"]),
 )
 async def test_without_a_majority_of_sentinels_no_failover_happens(
     s: planc.Scenario,
@@ -136,19 +137,24 @@ async def test_without_a_majority_of_sentinels_no_failover_happens(
     await s.wait(planc.quantity("2500ms"))
 
     # > crash s2
+    # facts: fault=crash
     await s.do(planc.crash(planc.node(store, "s2")))
 
     # > crash s3
+    # facts: fault=crash
     await s.do(planc.crash(planc.node(store, "s3")))
 
     # > crash n1
+    # facts: fault=crash
     await s.do(planc.crash(planc.node(store, "n1")))
 
     # > eventually within 2s s1.status.primary_state != "ok"
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(planc.node(store, "s1"))["primary_state"] != "ok",
         within=2.0,
     )
 
     # > stays for 6s count(leaders(store)) == 0
+    # facts: check, expectation
     await s.stays(planc.count(planc.leaders(store)) == 0, seconds=6.0)

@@ -12,10 +12,10 @@ PLAN = planc.plan(
     tags=["redis", "failover", "partitions"],
     severity="critical",
     about="Split brain: the old primary's acknowledged writes are discarded when it rejoins. The plan counts and bounds the loss.",
-    version=4,
+    version=5,
 )
 
-redis = planc.library("../_planc/redis.py")
+redis = planc.library("@planc/redis.plan")
 
 # > cluster store {
 store = planc.cluster(
@@ -69,11 +69,6 @@ careful_visits = planc.workload(
     timeout=55.0,
     only_on=["local", "docker"],
     user_code=["losses:lost"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history", "python"],
-        faults=["partition"],
-        workloads=["visits"],
-    ),
 )
 async def test_with_the_defaults_it_keeps_acknowledging_writes_throughout(
     s: planc.Scenario,
@@ -89,14 +84,17 @@ async def test_with_the_defaults_it_keeps_acknowledging_writes_throughout(
     )
 
     # > run visits for 8s {
+    # facts: workload=visits
     async with s.run(visits, seconds=8.0) as run:
         # > at 1s partition n1 | others for 6s
+        # facts: fault=partition
         run.at(
             1.0,
             planc.partition(planc.node(store, "n1"), planc.others(), seconds=6.0),
         )
 
     # > eventually within 20s n1.status.role == "replica" and all(followers(s...
+    # facts: check, expectation
     await s.eventually(
         planc.both(
             planc.status_of(planc.node(store, "n1"))["role"] == "replica",
@@ -106,6 +104,7 @@ async def test_with_the_defaults_it_keeps_acknowledging_writes_throughout(
     )
 
     # > let kept = call sets.read("visits-0") on leader(store)
+    # facts: check
     kept = await s.call(
         redis.sets,
         "read",
@@ -115,15 +114,19 @@ async def test_with_the_defaults_it_keeps_acknowledging_writes_throughout(
     )
 
     # > let lost = python "losses:lost"(history, kept)
+    # facts: check, history, python
     lost = await s.python("losses:lost", planc.history(), kept)
 
     # > expect lost.count >= 50
+    # facts: check, expectation
     await s.expect(lost["count"] >= 50)
 
     # > expect lost.seconds >= 4
+    # facts: check, expectation
     await s.expect(lost["seconds"] >= 4)
 
     # > expect some acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.some_acknowledged_write_is_lost())
 
 
@@ -137,11 +140,6 @@ async def test_with_the_defaults_it_keeps_acknowledging_writes_throughout(
     timeout=55.0,
     only_on=["local", "docker"],
     user_code=["losses:lost"],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "python"],
-        faults=["partition"],
-        workloads=["careful_visits"],
-    ),
 )
 async def test_a_primary_that_requires_a_replica_loses_no_more_than_the(
     s: planc.Scenario,
@@ -157,14 +155,17 @@ async def test_a_primary_that_requires_a_replica_loses_no_more_than_the(
     )
 
     # > run careful_visits for 8s {
+    # facts: workload=careful_visits
     async with s.run(careful_visits, seconds=8.0) as run:
         # > at 1s partition n1 | others for 6s
+        # facts: fault=partition
         run.at(
             1.0,
             planc.partition(planc.node(careful, "n1"), planc.others(), seconds=6.0),
         )
 
     # > eventually within 20s n1.status.role == "replica" and all(followers(c...
+    # facts: check, expectation
     await s.eventually(
         planc.both(
             planc.status_of(planc.node(careful, "n1"))["role"] == "replica",
@@ -174,6 +175,7 @@ async def test_a_primary_that_requires_a_replica_loses_no_more_than_the(
     )
 
     # > let kept = call sets.read("careful_visits-0") on leader(careful)
+    # facts: check
     kept = await s.call(
         redis.sets,
         "read",
@@ -183,7 +185,9 @@ async def test_a_primary_that_requires_a_replica_loses_no_more_than_the(
     )
 
     # > let lost = python "losses:lost"(history, kept)
+    # facts: check, history, python
     lost = await s.python("losses:lost", planc.history(), kept)
 
     # > expect lost.seconds < 3.5
+    # facts: check, expectation
     await s.expect(lost["seconds"] < 3.5)

@@ -12,10 +12,10 @@ PLAN = planc.plan(
     tags=["redis", "failover"],
     severity="critical",
     about="Sentinel's known weakness: two primaries acknowledge writes for a few seconds, and the old primary's are discarded.",
-    version=4,
+    version=5,
 )
 
-redis = planc.library("../_planc/redis.py")
+redis = planc.library("@planc/redis.plan")
 
 # > cluster store {
 store = planc.cluster(
@@ -68,11 +68,6 @@ careful_visits = planc.workload(
     catches=["slow_detection"],
     timeout=60.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation"],
-        faults=["pause"],
-        workloads=["visits"],
-    ),
 )
 async def test_with_the_defaults_acknowledged_writes_are_lost(
     s: planc.Scenario,
@@ -88,11 +83,14 @@ async def test_with_the_defaults_acknowledged_writes_are_lost(
     )
 
     # > run visits for 8s {
+    # facts: workload=visits
     async with s.run(visits, seconds=8.0) as run:
         # > at 1s pause n1 for 4s
+        # facts: fault=pause
         run.at(1.0, planc.pause(planc.node(store, "n1"), seconds=4.0))
 
     # > eventually within 20s n1.status.role == "replica" and all(followers(s...
+    # facts: check, expectation
     await s.eventually(
         planc.both(
             planc.status_of(planc.node(store, "n1"))["role"] == "replica",
@@ -102,9 +100,11 @@ async def test_with_the_defaults_acknowledged_writes_are_lost(
     )
 
     # > expect count(leaders(store)) == 1
+    # facts: check, expectation
     await s.expect(planc.count(planc.leaders(store)) == 1)
 
     # > expect some acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.some_acknowledged_write_is_lost())
 
 
@@ -117,11 +117,6 @@ async def test_with_the_defaults_acknowledged_writes_are_lost(
     catches=["no_min_replicas"],
     timeout=60.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation"],
-        faults=["pause", "resume"],
-        workloads=["careful_visits"],
-    ),
 )
 async def test_a_primary_that_requires_a_replica_keeps_its_acknowledged(
     s: planc.Scenario,
@@ -137,6 +132,7 @@ async def test_a_primary_that_requires_a_replica_keeps_its_acknowledged(
     )
 
     # > run careful_visits for 1s
+    # facts: workload=careful_visits
     async with s.run(careful_visits, seconds=1.0):
         pass
 
@@ -150,6 +146,7 @@ async def test_a_primary_that_requires_a_replica_keeps_its_acknowledged(
     )
 
     # > pause n1
+    # facts: fault=pause
     await s.do(planc.pause(planc.node(careful, "n1")))
 
     # > wait until s1.status.primary != n1.ip within 20s
@@ -162,6 +159,7 @@ async def test_a_primary_that_requires_a_replica_keeps_its_acknowledged(
     )
 
     # > resume n1
+    # facts: fault=resume
     await s.do(planc.resume(planc.node(careful, "n1")))
 
     # > wait until n1.status.replicas == 0 within 5s
@@ -171,13 +169,16 @@ async def test_a_primary_that_requires_a_replica_keeps_its_acknowledged(
     )
 
     # > expect count(leaders(careful)) == 2
+    # facts: check, expectation
     await s.expect(planc.count(planc.leaders(careful)) == 2)
 
     # > run careful_visits for 3s
+    # facts: workload=careful_visits
     async with s.run(careful_visits, seconds=3.0):
         pass
 
     # > eventually within 20s n1.status.role == "replica" and all(followers(c...
+    # facts: check, expectation
     await s.eventually(
         planc.both(
             planc.status_of(planc.node(careful, "n1"))["role"] == "replica",
@@ -187,7 +188,9 @@ async def test_a_primary_that_requires_a_replica_keeps_its_acknowledged(
     )
 
     # > expect count(leaders(careful)) == 1
+    # facts: check, expectation
     await s.expect(planc.count(planc.leaders(careful)) == 1)
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

@@ -12,10 +12,10 @@ PLAN = planc.plan(
     tags=["redis", "failover", "partitions"],
     severity="high",
     about="Tests WAIT 1 after every write, counting only writes that a replica confirmed, and SENTINEL FAILOVER under load.",
-    version=4,
+    version=5,
 )
 
-redis = planc.library("../_planc/redis.py")
+redis = planc.library("@planc/redis.plan")
 
 # > cluster store {
 store = planc.cluster(
@@ -68,11 +68,6 @@ handed_over = planc.workload(
     timeout=55.0,
     only_on=["local", "docker"],
     user_code=["losses:lost", redis.replicated_sets],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history", "python"],
-        faults=["partition"],
-        workloads=["counted"],
-    ),
 )
 async def test_writes_that_a_replica_confirmed_are_not_lost(s: planc.Scenario) -> None:
 
@@ -86,14 +81,17 @@ async def test_writes_that_a_replica_confirmed_are_not_lost(s: planc.Scenario) -
     )
 
     # > run counted for 8s {
+    # facts: workload=counted
     async with s.run(counted, seconds=8.0) as run:
         # > at 1s partition n1 | others for 6s
+        # facts: fault=partition
         run.at(
             1.0,
             planc.partition(planc.node(store, "n1"), planc.others(), seconds=6.0),
         )
 
     # > eventually within 20s n1.status.role == "replica" and all(followers(s...
+    # facts: check, expectation
     await s.eventually(
         planc.both(
             planc.status_of(planc.node(store, "n1"))["role"] == "replica",
@@ -103,6 +101,7 @@ async def test_writes_that_a_replica_confirmed_are_not_lost(s: planc.Scenario) -
     )
 
     # > let kept = call replicated_sets.read("counted-0") on leader(store)
+    # facts: check
     kept = await s.call(
         redis.replicated_sets,
         "read",
@@ -112,15 +111,19 @@ async def test_writes_that_a_replica_confirmed_are_not_lost(s: planc.Scenario) -
     )
 
     # > let lost = python "losses:lost"(history, kept)
+    # facts: check, history, python
     lost = await s.python("losses:lost", planc.history(), kept)
 
     # > expect lost.of >= 50
+    # facts: check, expectation
     await s.expect(lost["of"] >= 50)
 
     # > expect lost.count == 0
+    # facts: check, expectation
     await s.expect(lost["count"] == 0)
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -134,10 +137,6 @@ async def test_writes_that_a_replica_confirmed_are_not_lost(s: planc.Scenario) -
     timeout=40.0,
     only_on=["local", "docker"],
     user_code=["losses:lost", redis.replicated_sets],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history", "python"],
-        workloads=["handed_over"],
-    ),
 )
 async def test_a_manual_failover_loses_no_write(s: planc.Scenario) -> None:
 
@@ -151,8 +150,10 @@ async def test_a_manual_failover_loses_no_write(s: planc.Scenario) -> None:
     )
 
     # > run handed_over for 8s {
+    # facts: workload=handed_over
     async with s.run(handed_over, seconds=8.0) as run:
         # > at 2s call sentinel_admin.failover() on s1
+        # facts: check
         run.at(
             2.0,
             planc.do_call(
@@ -163,6 +164,7 @@ async def test_a_manual_failover_loses_no_write(s: planc.Scenario) -> None:
         )
 
     # > eventually within 10s n1.status.role == "replica" and count(leaders(s...
+    # facts: check, expectation
     await s.eventually(
         planc.both(
             planc.status_of(planc.node(strict, "n1"))["role"] == "replica",
@@ -172,6 +174,7 @@ async def test_a_manual_failover_loses_no_write(s: planc.Scenario) -> None:
     )
 
     # > expect s1.status.primary != n1.ip
+    # facts: check, expectation
     await s.expect(
         planc.status_of(
             planc.node(strict, "s1"),
@@ -180,12 +183,14 @@ async def test_a_manual_failover_loses_no_write(s: planc.Scenario) -> None:
     )
 
     # > eventually within 5s all(followers(strict).status.linked)
+    # facts: check, expectation
     await s.eventually(
         planc.all_(planc.status_of(planc.followers(strict))["linked"]),
         within=5.0,
     )
 
     # > let kept = call replicated_sets.read("handed_over-0") on leader(strict)
+    # facts: check
     kept = await s.call(
         redis.replicated_sets,
         "read",
@@ -195,10 +200,13 @@ async def test_a_manual_failover_loses_no_write(s: planc.Scenario) -> None:
     )
 
     # > let lost = python "losses:lost"(history, kept)
+    # facts: check, history, python
     lost = await s.python("losses:lost", planc.history(), kept)
 
     # > expect lost.of >= 50
+    # facts: check, expectation
     await s.expect(lost["of"] >= 50)
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

@@ -12,10 +12,10 @@ PLAN = planc.plan(
     tags=["redis", "messages"],
     severity="medium",
     about="The published task queue runs on real Redis, and on `sim` with the library's stand-in.",
-    version=4,
+    version=5,
 )
 
-redis = planc.library("../_planc/redis.py")
+redis = planc.library("@planc/redis.plan")
 
 # > service worker {
 worker = planc.service(
@@ -62,24 +62,21 @@ submissions = planc.workload(
     clusters=[jobs],
     catches=["rare_sweeps"],
     user_code=[producer],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["at-least-once"],
-        faults=["crash"],
-        workloads=["submissions"],
-    ),
 )
 async def test_the_jobs_of_a_crashed_worker_run_again(s: planc.Scenario) -> None:
 
     # > run submissions for 4s {
+    # facts: workload=submissions
     async with s.run(submissions, seconds=4.0) as run:
         # > at 2s crash w1 for 1s
+        # facts: fault=crash
         run.at(2.0, planc.crash(planc.node(jobs, "w1"), seconds=1.0))
 
     # > wait 15s
     await s.wait(15.0)
 
     # > expect history is at-least-once
+    # facts: check, expectation, history, property=at-least-once
     await s.expect(planc.history().is_("at-least-once"))
 
 
@@ -90,30 +87,28 @@ async def test_the_jobs_of_a_crashed_worker_run_again(s: planc.Scenario) -> None
     clusters=[jobs],
     catches=["fsync_every_second"],
     user_code=[producer],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["at-least-once"],
-        faults=["lose_unsynced", "start"],
-        workloads=["submissions"],
-    ),
 )
 async def test_accepted_jobs_survive_a_power_cut_of_the_broker(
     s: planc.Scenario,
 ) -> None:
 
     # > run submissions for 4s {
+    # facts: workload=submissions
     async with s.run(submissions, seconds=4.0) as run:
         # > at 2500ms lose unsynced writes of broker
+        # facts: fault=lose_unsynced
         run.at(
             planc.quantity("2500ms"),
             planc.lose_unsynced(planc.node(jobs, "broker")),
         )
 
         # > at 3s start broker
+        # facts: fault=start
         run.at(3.0, planc.start(planc.node(jobs, "broker")))
 
     # > wait 15s
     await s.wait(15.0)
 
     # > expect history is at-least-once
+    # facts: check, expectation, history, property=at-least-once
     await s.expect(planc.history().is_("at-least-once"))

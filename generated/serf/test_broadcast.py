@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["p2p", "gossip"],
     severity="high",
     about="Twenty agents, some of them dead, gossip events and respond to queries.",
-    version=4,
+    version=5,
 )
 
 serf = planc.library("systems/serf.py")
@@ -33,7 +33,6 @@ town = planc.cluster(
     catches=["wrong_bind_address"],
     timeout=120.0,
     only_on=["local", "docker"],
-    facts=planc.facts(features=["check", "expectation"], faults=["crash"]),
 )
 async def test_an_event_reaches_all_live_agents(s: planc.Scenario) -> None:
 
@@ -44,9 +43,11 @@ async def test_an_event_reaches_all_live_agents(s: planc.Scenario) -> None:
     )
 
     # > crash n3
+    # facts: fault=crash
     await s.do(planc.crash(planc.node(town, "n3")))
 
     # > exec "serf event -rpc-addr={n1.ip}:7373 -coalesce=false the-shop-is-o...
+    # facts: check
     await s.exec(
         planc.text(
             "serf event -rpc-addr=",
@@ -59,6 +60,7 @@ async def test_an_event_reaches_all_live_agents(s: planc.Scenario) -> None:
     # > for n in running(town) {
     for n in await s.each(planc.running(town)):
         # > eventually within 40s log(n) contains "user-event: the-shop-is-open"
+        # facts: check, expectation
         await s.eventually(
             planc.contains(planc.log_of(n), "user-event: the-shop-is-open"),
             within=40.0,
@@ -74,7 +76,6 @@ async def test_an_event_reaches_all_live_agents(s: planc.Scenario) -> None:
     catches=["wrong_bind_address", "always_wan_timing"],
     timeout=120.0,
     only_on=["local", "docker"],
-    facts=planc.facts(features=["check", "expectation"], faults=["crash"]),
 )
 async def test_with_30_of_the_agents_dead_the_others_detect_it_and_still(
     s: planc.Scenario,
@@ -87,21 +88,25 @@ async def test_with_30_of_the_agents_dead_the_others_detect_it_and_still(
     )
 
     # > crash any 6 of town
+    # facts: fault=crash
     await s.do(planc.crash(planc.any_of(6, town)))
 
     # > eventually within 25s min(running(town).status.failed) == 6
+    # facts: check, expectation
     await s.eventually(
         planc.min_(planc.status_of(planc.running(town))["failed"]) == 6,
         within=25.0,
     )
 
     # > expect min(running(town).status.alive) == 14
+    # facts: check, expectation
     await s.expect(planc.min_(planc.status_of(planc.running(town))["alive"]) == 14)
 
     # > let teller = any 1 of running(town)
     teller = s.let("teller", planc.any_of(1, planc.running(town)))
 
     # > exec "serf event -rpc-addr={teller.ip}:7373 -coalesce=false we-are-fo...
+    # facts: check
     await s.exec(
         planc.text(
             "serf event -rpc-addr=",
@@ -114,6 +119,7 @@ async def test_with_30_of_the_agents_dead_the_others_detect_it_and_still(
     # > for n in running(town) {
     for n in await s.each(planc.running(town)):
         # > eventually within 40s log(n) contains "user-event: we-are-fourteen"
+        # facts: check, expectation
         await s.eventually(
             planc.contains(planc.log_of(n), "user-event: we-are-fourteen"),
             within=40.0,

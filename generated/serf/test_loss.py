@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["p2p", "gossip"],
     severity="high",
     about="Packet loss must neither cause a false failure detection nor hide a real failure.",
-    version=4,
+    version=5,
 )
 
 serf = planc.library("systems/serf.py")
@@ -34,10 +34,6 @@ town = planc.cluster(
     timeout=120.0,
     only_on=["local", "docker"],
     user_code=["agents:declared_dead"],
-    facts=planc.facts(
-        features=["check", "expectation", "python"],
-        faults=["crash", "drop"],
-    ),
 )
 async def test_under_loss_all_agents_detect_a_dead_agent_and_no_live_agent(
     s: planc.Scenario,
@@ -52,12 +48,15 @@ async def test_under_loss_all_agents_detect_a_dead_agent_and_no_live_agent(
     # > over 35s {
     async with s.over(35.0) as run:
         # > drop 5% on links of town
+        # facts: fault=drop
         run.do(planc.drop(planc.links_of(town), planc.quantity("5%")))
 
         # > at 10s crash n7
+        # facts: fault=crash
         run.at(10.0, planc.crash(planc.node(town, "n7")))
 
         # > at 10s eventually within 25s min(running(town).status.failed) == 1
+        # facts: check, expectation
         run.at(
             10.0,
             planc.do_eventually(
@@ -67,9 +66,11 @@ async def test_under_loss_all_agents_detect_a_dead_agent_and_no_live_agent(
         )
 
     # > let dead = python "agents:declared_dead"(log(town))
+    # facts: check, python
     dead = await s.python("agents:declared_dead", planc.log_of(town))
 
     # > expect dead == ["n7"]
+    # facts: check, expectation
     await s.expect(dead == ["n7"])
 
 
@@ -82,7 +83,6 @@ async def test_under_loss_all_agents_detect_a_dead_agent_and_no_live_agent(
     catches=["wrong_bind_address"],
     timeout=120.0,
     only_on=["local", "docker"],
-    facts=planc.facts(features=["check", "expectation"], faults=["drop"]),
 )
 async def test_under_loss_an_event_reaches_all_agents(s: planc.Scenario) -> None:
 
@@ -93,9 +93,11 @@ async def test_under_loss_an_event_reaches_all_agents(s: planc.Scenario) -> None
     )
 
     # > drop 5% on links of town
+    # facts: fault=drop
     await s.do(planc.drop(planc.links_of(town), planc.quantity("5%")))
 
     # > exec "serf event -rpc-addr={n1.ip}:7373 -coalesce=false the-shop-is-o...
+    # facts: check
     await s.exec(
         planc.text(
             "serf event -rpc-addr=",
@@ -108,6 +110,7 @@ async def test_under_loss_an_event_reaches_all_agents(s: planc.Scenario) -> None
     # > for n in nodes(town) {
     for n in await s.each(planc.nodes_of(town)):
         # > eventually within 40s log(n) contains "user-event: the-shop-is-open"
+        # facts: check, expectation
         await s.eventually(
             planc.contains(planc.log_of(n), "user-event: the-shop-is-open"),
             within=40.0,

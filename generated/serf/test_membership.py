@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["p2p", "gossip"],
     severity="high",
     about="Runs twenty agents of Debian's Serf as real local processes, each with its own host address.",
-    version=4,
+    version=5,
 )
 
 serf = planc.library("systems/serf.py")
@@ -32,25 +32,27 @@ town = planc.cluster(
     catches=["wrong_bind_address"],
     timeout=60.0,
     only_on=["local", "docker"],
-    facts=planc.facts(features=["check", "expectation", "own cluster"]),
 )
 # ^
 @planc.for_values("size", [2, 20])
 async def test_all_agents_find_each_other(s: planc.Scenario, size: planc.Expr) -> None:
 
     # > cluster place {
+    # facts: own cluster
     place = await s.cluster(
         "place",
         planc.nodes(size, serf.serf),
     )
 
     # > eventually within 40s min(nodes(place).status.alive) == size
+    # facts: check, expectation
     await s.eventually(
         planc.min_(planc.status_of(planc.nodes_of(place))["alive"]) == size,
         within=40.0,
     )
 
     # > stays for 3s min(nodes(place).status.alive) == size
+    # facts: check, expectation
     await s.stays(
         planc.min_(planc.status_of(planc.nodes_of(place))["alive"]) == size,
         seconds=3.0,
@@ -67,7 +69,6 @@ async def test_all_agents_find_each_other(s: planc.Scenario, size: planc.Expr) -
     timeout=120.0,
     only_on=["local", "docker"],
     user_code=["agents:declared_dead"],
-    facts=planc.facts(features=["check", "expectation", "python"], faults=["crash"]),
 )
 async def test_all_agents_detect_a_killed_agent_and_no_other_is_declared(
     s: planc.Scenario,
@@ -80,18 +81,22 @@ async def test_all_agents_detect_a_killed_agent_and_no_other_is_declared(
     )
 
     # > crash n7
+    # facts: fault=crash
     await s.do(planc.crash(planc.node(town, "n7")))
 
     # > eventually within 25s min(running(town).status.failed) == 1
+    # facts: check, expectation
     await s.eventually(
         planc.min_(planc.status_of(planc.running(town))["failed"]) == 1,
         within=25.0,
     )
 
     # > let dead = python "agents:declared_dead"(log(town))
+    # facts: check, python
     dead = await s.python("agents:declared_dead", planc.log_of(town))
 
     # > expect dead == ["n7"]
+    # facts: check, expectation
     await s.expect(dead == ["n7"])
 
 
@@ -104,7 +109,6 @@ async def test_all_agents_detect_a_killed_agent_and_no_other_is_declared(
     catches=["wrong_bind_address"],
     timeout=120.0,
     only_on=["local", "docker"],
-    facts=planc.facts(features=["check", "expectation"], faults=["crash", "start"]),
 )
 async def test_a_restarted_agent_rejoins_under_its_name(s: planc.Scenario) -> None:
 
@@ -115,6 +119,7 @@ async def test_a_restarted_agent_rejoins_under_its_name(s: planc.Scenario) -> No
     )
 
     # > crash n7
+    # facts: fault=crash
     await s.do(planc.crash(planc.node(town, "n7")))
 
     # > wait until min(running(town).status.failed) == 1 within 40s
@@ -124,13 +129,16 @@ async def test_a_restarted_agent_rejoins_under_its_name(s: planc.Scenario) -> No
     )
 
     # > start n7
+    # facts: fault=start
     await s.do(planc.start(planc.node(town, "n7")))
 
     # > eventually within 20s min(nodes(town).status.alive) == 20
+    # facts: check, expectation
     await s.eventually(
         planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
         within=20.0,
     )
 
     # > expect max(nodes(town).status.failed) == 0
+    # facts: check, expectation
     await s.expect(planc.max_(planc.status_of(planc.nodes_of(town))["failed"]) == 0)

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["p2p", "gossip"],
     severity="high",
     about="Twenty agents are split into halves. Each half declares the other failed, and they merge after the heal.",
-    version=4,
+    version=5,
 )
 
 serf = planc.library("systems/serf.py")
@@ -34,7 +34,6 @@ town = planc.cluster(
     catches=["no_reconnect", "wrong_bind_address"],
     timeout=150.0,
     only_on=["local", "docker"],
-    facts=planc.facts(features=["check", "expectation"], faults=["partition"]),
 )
 async def test_each_half_sees_only_its_own_members_and_the_halves_merge(
     s: planc.Scenario,
@@ -47,15 +46,18 @@ async def test_each_half_sees_only_its_own_members_and_the_halves_merge(
     )
 
     # > partition zone east of town | zone west of town
+    # facts: fault=partition
     await s.do(planc.partition(planc.zone("east", town), planc.zone("west", town)))
 
     # > eventually within 60s max(nodes(town).status.alive) == 10
+    # facts: check, expectation
     await s.eventually(
         planc.max_(planc.status_of(planc.nodes_of(town))["alive"]) == 10,
         within=60.0,
     )
 
     # > stays for 2s min(nodes(town).status.alive) == 10
+    # facts: check, expectation
     await s.stays(
         planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 10,
         seconds=2.0,
@@ -65,10 +67,12 @@ async def test_each_half_sees_only_its_own_members_and_the_halves_merge(
     await s.do(planc.heal())
 
     # > eventually within 40s min(nodes(town).status.alive) == 20
+    # facts: check, expectation
     await s.eventually(
         planc.min_(planc.status_of(planc.nodes_of(town))["alive"]) == 20,
         within=40.0,
     )
 
     # > expect max(nodes(town).status.failed) == 0
+    # facts: check, expectation
     await s.expect(planc.max_(planc.status_of(planc.nodes_of(town))["failed"]) == 0)

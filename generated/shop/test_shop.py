@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="shop team",
     tags=["web", "security"],
     severity="high",
-    version=4,
+    version=5,
 )
 
 shop = planc.library("systems/shop.py")
@@ -70,7 +70,6 @@ shoppers = planc.workload(
     mocks=[billing],
     catches=["no_role_check"],
     timeout=20.0,
-    facts=planc.facts(features=["check", "expectation"]),
 )
 # ^
 @planc.cases(
@@ -93,9 +92,11 @@ async def test_role_with_on_gets(
 ) -> None:
 
     # > let token = call counter.issue(role)
+    # facts: check
     token = await s.call(shop.counter, "issue", role, may_fail=True)
 
     # > let reply = http method "{url(front, http)}{path}" header Authorizati...
+    # facts: check
     reply = await s.http(
         method,
         planc.text(planc.url(front, "http"), path),
@@ -105,9 +106,11 @@ async def test_role_with_on_gets(
     )
 
     # > expect reply.code == status
+    # facts: check, expectation
     await s.expect(reply["code"] == status)
 
     # > expect reply.headers["content-type"] contains "json"
+    # facts: check, expectation
     await s.expect(planc.contains(reply["headers"]["content-type"], "json"))
 
 
@@ -118,11 +121,11 @@ async def test_role_with_on_gets(
     clusters=[front],
     mocks=[billing],
     timeout=20.0,
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_requests_without_a_token_are_rejected(s: planc.Scenario) -> None:
 
     # > let reply = http GET "{url(front, http)}/items/1" header Authorizatio...
+    # facts: check
     reply = await s.http(
         "GET",
         planc.text(planc.url(front, "http"), "/items/1"),
@@ -131,9 +134,11 @@ async def test_requests_without_a_token_are_rejected(s: planc.Scenario) -> None:
     )
 
     # > expect reply.code == 401
+    # facts: check, expectation
     await s.expect(reply["code"] == 401)
 
     # > expect reply.json matches schema {
+    # facts: check, expectation
     await s.expect(
         planc.matches_schema(
             reply["json"],
@@ -146,6 +151,7 @@ async def test_requests_without_a_token_are_rejected(s: planc.Scenario) -> None:
     )
 
     # > expect lower(reply.text) matches "who are you"
+    # facts: check, expectation
     await s.expect(planc.matches(planc.lower(reply["text"]), "who are you"))
 
 
@@ -158,33 +164,34 @@ async def test_requests_without_a_token_are_rejected(s: planc.Scenario) -> None:
     covers=["ft-degrade", "mod-mock"],
     catches=["fails_with_dependency"],
     timeout=40.0,
-    facts=planc.facts(
-        features=["check", "expectation"],
-        measures=["error rate", "latency"],
-        workloads=["shoppers"],
-    ),
 )
 async def test_a_price_is_shown_although_the_price_service_fails(
     s: planc.Scenario,
 ) -> None:
 
     # > run shoppers for 8s
+    # facts: workload=shoppers
     async with s.run(shoppers, seconds=8.0):
         pass
 
     # > expect len(billing.requests) > 50
+    # facts: check, expectation
     await s.expect(planc.len_(billing["requests"]) > 50)
 
     # > expect error rate == 0%
+    # facts: expectation, measure=error rate
     await s.expect(planc.error_rate() == 0.0)
 
     # > expect p95 latency of price on shoppers < 500ms
+    # facts: expectation, measure=latency
     await s.expect(
         planc.latency("p95", of="price", on=shoppers) < planc.quantity("500ms"),
     )
 
     # > let last = call counter.price()
+    # facts: check
     last = await s.call(shop.counter, "price", may_fail=True)
 
     # > expect last.price == 3
+    # facts: check, expectation
     await s.expect(last["price"] == 3)

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     tags=["sqlite", "isolation"],
     severity="medium",
     about="SQLite needs no server, so the node is the directory that holds the database file.",
-    version=4,
+    version=5,
 )
 
 anomalies = planc.library("../anomalies/systems/anomalies.py")
@@ -91,22 +91,20 @@ transactions = planc.workload(
     "transactions are serializable",
     clusters=[disk],
     user_code=[lists],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["serializable"],
-        workloads=["transactions"],
-    ),
 )
 async def test_transactions_are_serializable(s: planc.Scenario) -> None:
 
     # > call lists.create()
+    # facts: check
     await s.call(lists, "create")
 
     # > run transactions
+    # facts: workload=transactions
     async with s.run(transactions):
         pass
 
     # > expect history is serializable
+    # facts: check, expectation, history, property=serializable
     await s.expect(planc.history().is_("serializable"))
 
 
@@ -116,9 +114,9 @@ async def test_transactions_are_serializable(s: planc.Scenario) -> None:
     "none of the known anomalies occurs",
     clusters=[disk],
     user_code=[lists],
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_none_of_the_known_anomalies_occurs(s: planc.Scenario) -> None:
 
     # > play anomalies over lists
+    # facts: check, expectation
     await s.play(anomalies.anomalies, lists)

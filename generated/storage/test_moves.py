@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["storage", "tiers"],
     severity="critical",
     about="Moves objects under load, crashes, power loss, index corruption and a tier outage.",
-    version=4,
+    version=5,
 )
 
 tiers = planc.library("systems/tiers.py")
@@ -84,27 +84,23 @@ moments = planc.let(
     covers=["st-move-load"],
     catches=["writes_during_move"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["availability"],
-        faults=["slow"],
-        workloads=["traffic"],
-    ),
 )
 async def test_objects_are_read_and_written_while_they_move(s: planc.Scenario) -> None:
 
     # > run traffic for 1s
+    # facts: workload=traffic
     async with s.run(traffic, seconds=1.0):
         pass
 
     # > run traffic until gate.status.moves > 25 within 30s {
+    # facts: workload=traffic
     async with s.run(
         traffic,
         until=planc.status_of(planc.node(store, "gate"))["moves"] > 25,
         seconds=30.0,
     ) as run:
         # > slow links of slow by 20ms
+        # facts: fault=slow
         run.do(
             planc.slow(
                 planc.links_of(planc.node(store, "slow")),
@@ -125,11 +121,13 @@ async def test_objects_are_read_and_written_while_they_move(s: planc.Scenario) -
                         planc.pick(
                             1,
                             # > weight 1 call objects.move(key, "fast")
+                            # facts: check
                             planc.weight(
                                 1,
                                 planc.do_call(tiers.objects, "move", key, "fast"),
                             ),
                             # > weight 1 call objects.move(key, "slow")
+                            # facts: check
                             planc.weight(
                                 1,
                                 planc.do_call(tiers.objects, "move", key, "slow"),
@@ -141,9 +139,11 @@ async def test_objects_are_read_and_written_while_they_move(s: planc.Scenario) -
         )
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect availability == 100%
+    # facts: expectation, measure=availability
     await s.expect(planc.availability() == planc.quantity("100%"))
 
 
@@ -161,10 +161,6 @@ async def test_objects_are_read_and_written_while_they_move(s: planc.Scenario) -
     covers=["st-move-crash"],
     catches=["deletes_before_copy", "no_crash_cleanup"],
     timeout=300.0,
-    facts=planc.facts(
-        features=["check", "expectation"],
-        faults=["crash", "lose_unsynced", "slow", "slow_disk"],
-    ),
 )
 # ^
 @planc.cases(
@@ -191,12 +187,15 @@ async def test_whenever_during_a_move_nothing_is_lost_or_orphaned(
         key = s.let("key", planc.text("moved-", moment))
 
         # > call objects.write(key, "precious")
+        # facts: check
         await s.call(tiers.objects, "write", key, "precious")
 
         # > slow_motion()
+        # facts: fault=slow, fault=slow_disk
         await s.do(slow_motion())
 
         # > call objects.move(key, "slow")
+        # facts: check
         await s.call(tiers.objects, "move", key, "slow")
 
         # > wait moment
@@ -205,15 +204,18 @@ async def test_whenever_during_a_move_nothing_is_lost_or_orphaned(
         # > when ends == "crashes" {
         if await s.when(ends == "crashes"):
             # > crash nodes(store)[place]
+            # facts: fault=crash
             await s.do(planc.crash(planc.nodes_of(store)[place]))
         else:
             # > lose unsynced writes of nodes(store)[place]
+            # facts: fault=lose_unsynced
             await s.do(planc.lose_unsynced(planc.nodes_of(store)[place]))
 
         # > heal
         await s.do(planc.heal())
 
         # > eventually within 10s call objects.read(key) has value == "precious"
+        # facts: check, expectation
         await s.eventually(
             planc.answers(
                 planc.do_call(tiers.objects, "read", key),
@@ -223,6 +225,7 @@ async def test_whenever_during_a_move_nothing_is_lost_or_orphaned(
         )
 
         # > eventually within 10s fast.status.blobs + slow.status.blobs + tape.st...
+        # facts: check, expectation
         await s.eventually(
             planc.status_of(planc.node(store, "fast"))["blobs"] + planc.status_of(planc.node(store, "slow"))["blobs"] + planc.status_of(planc.node(store, "tape"))["blobs"] == planc.status_of(planc.node(store, "gate"))["objects"],
             within=10.0,
@@ -237,54 +240,60 @@ async def test_whenever_during_a_move_nothing_is_lost_or_orphaned(
     covers=["st-metadata"],
     catches=["corrupt_index_as_empty"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["delete", "flip_bits", "restart", "truncate"],
-        workloads=["traffic"],
-    ),
 )
 async def test_a_corrupt_or_missing_index_is_rebuilt_from_the_tiers(
     s: planc.Scenario,
 ) -> None:
 
     # > run traffic for 2s
+    # facts: workload=traffic
     async with s.run(traffic, seconds=2.0):
         pass
 
     # > flip 3 bits in "index/*" of gate
+    # facts: fault=flip_bits
     await s.do(planc.flip_bits("index/*", planc.node(store, "gate"), count=3))
 
     # > restart gate
+    # facts: fault=restart
     await s.do(planc.restart(planc.node(store, "gate")))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
     # > run traffic for 1s
+    # facts: workload=traffic
     async with s.run(traffic, seconds=1.0):
         pass
 
     # > truncate "index/*" of gate
+    # facts: fault=truncate
     await s.do(planc.inject("truncate", "index/*", planc.node(store, "gate")))
 
     # > restart gate
+    # facts: fault=restart
     await s.do(planc.restart(planc.node(store, "gate")))
 
     # > run traffic for 1s
+    # facts: workload=traffic
     async with s.run(traffic, seconds=1.0):
         pass
 
     # > delete "index/*" of gate
+    # facts: fault=delete
     await s.do(planc.inject("delete", "index/*", planc.node(store, "gate")))
 
     # > restart gate
+    # facts: fault=restart
     await s.do(planc.restart(planc.node(store, "gate")))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
 
@@ -296,28 +305,26 @@ async def test_a_corrupt_or_missing_index_is_rebuilt_from_the_tiers(
     covers=["st-tier-lost"],
     catches=["timeout_as_empty"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["availability"],
-        faults=["crash"],
-        workloads=["traffic"],
-    ),
 )
 async def test_during_a_tier_outage_the_other_tiers_serve_and_its_objects(
     s: planc.Scenario,
 ) -> None:
 
     # > run traffic for 6s {
+    # facts: workload=traffic
     async with s.run(traffic, seconds=6.0) as run:
         # > at 2s crash fast for 2s
+        # facts: fault=crash
         run.at(2.0, planc.crash(planc.node(store, "fast"), seconds=2.0))
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
     # > expect availability of write > 95%
+    # facts: expectation, measure=availability
     await s.expect(planc.availability(of="write") > planc.quantity("95%"))

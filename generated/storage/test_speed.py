@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["storage", "speed", "exclusive"],
     severity="medium",
     about="Measures the throughput of the replicated store on real processes, with and without node failures.",
-    version=4,
+    version=5,
 )
 
 volumes = planc.library("systems/volumes.py")
@@ -60,35 +60,35 @@ large = planc.workload(
     catches=["reads_every_copy"],
     timeout=60.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "expectation"],
-        measures=["latency", "throughput in bytes"],
-        faults=["crash", "pause"],
-        workloads=["first_blocks", "large"],
-    ),
 )
 async def test_throughput_exceeds_50_mb_a_second_and_10_mb_a_second_while(
     s: planc.Scenario,
 ) -> None:
 
     # > run first_blocks
+    # facts: workload=first_blocks
     async with s.run(first_blocks):
         pass
 
     # > run large for 15s {
+    # facts: workload=large
     async with s.run(large, seconds=15.0) as run:
         # > at 6s crash any 1 of store for 2s
+        # facts: fault=crash
         run.at(6.0, planc.crash(planc.any_of(1, store), seconds=2.0))
 
         # > at 11s pause any 1 of store for 1s
+        # facts: fault=pause
         run.at(11.0, planc.pause(planc.any_of(1, store), seconds=1.0))
 
     # > expect throughput in bytes on large outside faults >= 50MB/s
+    # facts: expectation, measure=throughput in bytes
     await s.expect(
         planc.throughput_in_bytes(on=large, window=planc.outside_faults()) >= 50000000,
     )
 
     # > expect p95 latency on large outside faults < 100ms
+    # facts: expectation, measure=latency
     await s.expect(
         planc.latency(
             "p95",
@@ -99,11 +99,13 @@ async def test_throughput_exceeds_50_mb_a_second_and_10_mb_a_second_while(
     )
 
     # > expect throughput in bytes on large during faults >= 10MB/s
+    # facts: expectation, measure=throughput in bytes
     await s.expect(
         planc.throughput_in_bytes(on=large, window=planc.during_faults()) >= 10000000,
     )
 
     # > expect max(nodes(store).status.amplification) < 1.5
+    # facts: check, expectation
     await s.expect(
         planc.max_(planc.status_of(planc.nodes_of(store))["amplification"]) < 1.5,
     )

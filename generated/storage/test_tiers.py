@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["storage", "tiers"],
     severity="medium",
     about="A tiered object store keeps frequently read objects on a fast node and the rest on a cheap one.",
-    version=4,
+    version=5,
 )
 
 tiers = planc.library("systems/tiers.py")
@@ -66,7 +66,6 @@ sudden = planc.workload(
     covers=["st-config"],
     catches=["unvalidated_thresholds"],
     timeout=20.0,
-    facts=planc.facts(features=["check", "expectation"]),
 )
 # ^
 @planc.cases(
@@ -114,6 +113,7 @@ async def test_settings_that_have_are_refused(
 ) -> None:
 
     # > let reply = http PUT "{url(gate, http)}/settings" json { tiers: tiers...
+    # facts: check
     reply = await s.http(
         "PUT",
         planc.text(planc.url(planc.node(store, "gate"), "http"), "/settings"),
@@ -122,9 +122,11 @@ async def test_settings_that_have_are_refused(
     )
 
     # > expect reply.code == 400
+    # facts: check, expectation
     await s.expect(reply["code"] == 400)
 
     # > expect reply.json.error matches says
+    # facts: check, expectation
     await s.expect(planc.matches(reply["json"]["error"], says))
 
 
@@ -136,21 +138,24 @@ async def test_settings_that_have_are_refused(
     covers=["st-access"],
     catches=["racy_read_counter"],
     timeout=60.0,
-    facts=planc.facts(features=["check", "expectation"], workloads=["readers"]),
 )
 async def test_every_read_is_counted_under_concurrency(s: planc.Scenario) -> None:
 
     # > call objects.write("album-0", "popular")
+    # facts: check
     await s.call(tiers.objects, "write", "album-0", "popular")
 
     # > run readers
+    # facts: workload=readers
     async with s.run(readers):
         pass
 
     # > let use = call objects.use("album-0")
+    # facts: check
     use = await s.call(tiers.objects, "use", "album-0", may_fail=True)
 
     # > expect use.reads == 500
+    # facts: check, expectation
     await s.expect(use["reads"] == 500)
 
 
@@ -162,26 +167,26 @@ async def test_every_read_is_counted_under_concurrency(s: planc.Scenario) -> Non
     covers=["st-promote"],
     catches=["no_hysteresis"],
     timeout=120.0,
-    facts=planc.facts(
-        features=["check", "expectation"],
-        workloads=["steady", "sudden"],
-    ),
 )
 async def test_hot_objects_are_promoted_cold_objects_are_demoted_and_the(
     s: planc.Scenario,
 ) -> None:
 
     # > call objects.write("steady-0", "read now and then")
+    # facts: check
     await s.call(tiers.objects, "write", "steady-0", "read now and then")
 
     # > call objects.write("sudden-0", "read all of a sudden")
+    # facts: check
     await s.call(tiers.objects, "write", "sudden-0", "read all of a sudden")
 
     # > run steady for 30s
+    # facts: workload=steady
     async with s.run(steady, seconds=30.0):
         pass
 
     # > expect call objects.use("steady-0") has value.tier == "fast"
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_call(tiers.objects, "use", "steady-0"),
@@ -190,6 +195,7 @@ async def test_hot_objects_are_promoted_cold_objects_are_demoted_and_the(
     )
 
     # > expect call objects.use("sudden-0") has value.tier == "tape"
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_call(tiers.objects, "use", "sudden-0"),
@@ -198,10 +204,12 @@ async def test_hot_objects_are_promoted_cold_objects_are_demoted_and_the(
     )
 
     # > run steady, sudden for 10s
+    # facts: workload=steady, workload=sudden
     async with s.run(steady, sudden, seconds=10.0):
         pass
 
     # > expect call objects.use("steady-0") has value.tier == "fast"
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_call(tiers.objects, "use", "steady-0"),
@@ -210,6 +218,7 @@ async def test_hot_objects_are_promoted_cold_objects_are_demoted_and_the(
     )
 
     # > expect call objects.use("sudden-0") has value.tier == "fast"
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_call(tiers.objects, "use", "sudden-0"),
@@ -218,6 +227,7 @@ async def test_hot_objects_are_promoted_cold_objects_are_demoted_and_the(
     )
 
     # > expect gate.status.moves == 4
+    # facts: check, expectation
     await s.expect(planc.status_of(planc.node(store, "gate"))["moves"] == 4)
 
 
@@ -238,7 +248,6 @@ async def test_hot_objects_are_promoted_cold_objects_are_demoted_and_the(
     covers=["st-cost"],
     catches=["floating_point_costs"],
     timeout=20.0,
-    facts=planc.facts(features=["check", "expectation"]),
 )
 # ^
 @planc.cases(
@@ -258,6 +267,7 @@ async def test_10_bytes_at_for_a_gb_read_times_at_cost(
 ) -> None:
 
     # > http PUT "{url(gate, http)}/settings" json {
+    # facts: check
     await s.http(
         "PUT",
         planc.text(planc.url(planc.node(store, "gate"), "http"), "/settings"),
@@ -278,6 +288,7 @@ async def test_10_bytes_at_for_a_gb_read_times_at_cost(
     )
 
     # > call objects.write("a", "0123456789")
+    # facts: check
     await s.call(tiers.objects, "write", "a", "0123456789")
 
     # > when reads > 0 {
@@ -285,9 +296,11 @@ async def test_10_bytes_at_for_a_gb_read_times_at_cost(
         # > repeat reads times {
         for _ in s.times(reads):
             # > call objects.read("a")
+            # facts: check
             await s.call(tiers.objects, "read", "a")
 
     # > expect call objects.cost() has value.total == total
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_call(tiers.objects, "cost"),

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["storage", "replication"],
     severity="critical",
     about="A leaderless replicated block store on identical nodes.",
-    version=4,
+    version=5,
 )
 
 volumes = planc.library("systems/volumes.py")
@@ -56,25 +56,24 @@ archive = planc.workload(
     covers=["st-partition"],
     catches=["only_two_copies"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation", "own cluster"],
-        faults=["partition"],
-    ),
 )
 async def test_the_majority_side_of_a_partition_accepts_writes_and_in_an(
     s: planc.Scenario,
 ) -> None:
 
     # > cluster store {
+    # facts: own cluster
     store = await s.cluster(
         "store",
         planc.nodes(4, volumes.volume),
     )
 
     # > partition n1 | others
+    # facts: fault=partition
     await s.do(planc.partition(planc.node(store, "n1"), planc.others()))
 
     # > expect call blocks.write("a", "minority") on n1 fails
+    # facts: check, expectation
     await s.expect(
         planc.fails(
             planc.do_call(
@@ -88,12 +87,14 @@ async def test_the_majority_side_of_a_partition_accepts_writes_and_in_an(
     )
 
     # > call blocks.write("a", "majority") on n4
+    # facts: check
     await s.call(volumes.blocks, "write", "a", "majority", on=planc.node(store, "n4"))
 
     # > heal
     await s.do(planc.heal())
 
     # > eventually within 5s call blocks.read("a") on n1 has value == "majority"
+    # facts: check, expectation
     await s.eventually(
         planc.answers(
             planc.do_call(volumes.blocks, "read", "a", on=planc.node(store, "n1")),
@@ -103,6 +104,7 @@ async def test_the_majority_side_of_a_partition_accepts_writes_and_in_an(
     )
 
     # > partition n1, n2 | n3, n4
+    # facts: fault=partition
     await s.do(
         planc.partition(
             planc.group(planc.node(store, "n1"), planc.node(store, "n2")),
@@ -113,6 +115,7 @@ async def test_the_majority_side_of_a_partition_accepts_writes_and_in_an(
     # > for n in nodes(store) {
     for n in await s.each(planc.nodes_of(store)):
         # > expect call blocks.write("a", "half") on n fails
+        # facts: check, expectation
         await s.expect(
             planc.fails(planc.do_call(volumes.blocks, "write", "a", "half", on=n)),
         )
@@ -121,6 +124,7 @@ async def test_the_majority_side_of_a_partition_accepts_writes_and_in_an(
     await s.do(planc.heal())
 
     # > eventually within 5s call blocks.write("a", "whole") on n1
+    # facts: check, expectation
     await s.eventually(
         planc.succeeds(
             planc.do_call(
@@ -143,36 +147,36 @@ async def test_the_majority_side_of_a_partition_accepts_writes_and_in_an(
     covers=["st-partition"],
     catches=["trusts_first_version"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["isolate", "partition"],
-        workloads=["traffic"],
-    ),
 )
 async def test_nodes_are_partitioned_and_rejoin_under_load(s: planc.Scenario) -> None:
 
     # > run traffic for 12s {
+    # facts: workload=traffic
     async with s.run(traffic, seconds=12.0) as run:
         # > at 1s partition any 2 of store | others for 4s
+        # facts: fault=partition
         run.at(
             1.0,
             planc.partition(planc.any_of(2, store), planc.others(), seconds=4.0),
         )
 
         # > at 6s partition any 2 of store | others for 3s
+        # facts: fault=partition
         run.at(
             6.0,
             planc.partition(planc.any_of(2, store), planc.others(), seconds=3.0),
         )
 
         # > at 10s isolate any 1 of store for 1s
+        # facts: fault=isolate
         run.at(10.0, planc.isolate(planc.any_of(1, store), seconds=1.0))
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -184,36 +188,35 @@ async def test_nodes_are_partitioned_and_rejoin_under_load(s: planc.Scenario) ->
     covers=["st-node-loss"],
     catches=["only_two_copies"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["availability"],
-        faults=["crash"],
-        workloads=["archive", "traffic"],
-    ),
 )
 # ^
 @planc.for_values("lost", [1, 2])
 async def test_of_five_nodes_fail_at_once(s: planc.Scenario, lost: planc.Expr) -> None:
 
     # > run archive
+    # facts: workload=archive
     async with s.run(archive):
         pass
 
     # > crash any lost of store
+    # facts: fault=crash
     await s.do(planc.crash(planc.any_of(lost, store)))
 
     # > run traffic for 3s
+    # facts: workload=traffic
     async with s.run(traffic, seconds=3.0):
         pass
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
     # > expect availability >= 95%
+    # facts: expectation, measure=availability
     await s.expect(planc.availability() >= planc.quantity("95%"))
 
 
@@ -225,42 +228,44 @@ async def test_of_five_nodes_fail_at_once(s: planc.Scenario, lost: planc.Expr) -
     covers=["st-node-loss", "st-rereplicate"],
     catches=["never_repairs"],
     timeout=120.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation"],
-        faults=["crash", "start"],
-        workloads=["archive"],
-    ),
 )
 async def test_nodes_fail_one_after_the_other_until_too_few_are_left(
     s: planc.Scenario,
 ) -> None:
 
     # > run archive
+    # facts: workload=archive
     async with s.run(archive):
         pass
 
     # > crash n1
+    # facts: fault=crash
     await s.do(planc.crash(planc.node(store, "n1")))
 
     # > eventually within 10s sum(running(store).status.copies) == 120
+    # facts: check, expectation
     await s.eventually(
         planc.sum_(planc.status_of(planc.running(store))["copies"]) == 120,
         within=10.0,
     )
 
     # > crash n2
+    # facts: fault=crash
     await s.do(planc.crash(planc.node(store, "n2")))
 
     # > eventually within 10s sum(running(store).status.copies) == 120
+    # facts: check, expectation
     await s.eventually(
         planc.sum_(planc.status_of(planc.running(store))["copies"]) == 120,
         within=10.0,
     )
 
     # > crash n3
+    # facts: fault=crash
     await s.do(planc.crash(planc.node(store, "n3")))
 
     # > expect call blocks.write("shelf-0", "too few") on n4 fails
+    # facts: check, expectation
     await s.expect(
         planc.fails(
             planc.do_call(
@@ -274,9 +279,11 @@ async def test_nodes_fail_one_after_the_other_until_too_few_are_left(
     )
 
     # > start n1
+    # facts: fault=start
     await s.do(planc.start(planc.node(store, "n1")))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -287,15 +294,11 @@ async def test_nodes_fail_one_after_the_other_until_too_few_are_left(
     covers=["st-rereplicate"],
     catches=["keeps_moved_copies"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation", "own cluster"],
-        faults=["start"],
-        workloads=["archive"],
-    ),
 )
 async def test_a_node_that_joins_takes_its_share(s: planc.Scenario) -> None:
 
     # > cluster store {
+    # facts: own cluster
     store = await s.cluster(
         "store",
         planc.nodes(4, volumes.volume),
@@ -303,16 +306,20 @@ async def test_a_node_that_joins_takes_its_share(s: planc.Scenario) -> None:
     )
 
     # > run archive
+    # facts: workload=archive
     async with s.run(archive):
         pass
 
     # > expect sum(running(store).status.copies) == 120
+    # facts: check, expectation
     await s.expect(planc.sum_(planc.status_of(planc.running(store))["copies"]) == 120)
 
     # > start late
+    # facts: fault=start
     await s.do(planc.start(planc.node(store, "late")))
 
     # > eventually within 10s late.status.copies >= 12 and sum(running(store)...
+    # facts: check, expectation
     await s.eventually(
         planc.both(
             planc.status_of(planc.node(store, "late"))["copies"] >= 12,
@@ -330,30 +337,30 @@ async def test_a_node_that_joins_takes_its_share(s: planc.Scenario) -> None:
     covers=["st-integrity"],
     catches=["ignores_checksums"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation"],
-        faults=["corrupt", "flip_bits"],
-        workloads=["archive"],
-    ),
 )
 async def test_flipped_bits_are_detected_and_repaired_from_another_node(
     s: planc.Scenario,
 ) -> None:
 
     # > run archive
+    # facts: workload=archive
     async with s.run(archive):
         pass
 
     # > flip 40 bits in "blocks/*" of n1
+    # facts: fault=flip_bits
     await s.do(planc.flip_bits("blocks/*", planc.node(store, "n1"), count=40))
 
     # > corrupt 2% on links of store
+    # facts: fault=corrupt
     await s.do(planc.corrupt(planc.links_of(store), planc.quantity("2%")))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
     # > eventually within 10s sum(nodes(store).status.damaged) == 0
+    # facts: check, expectation
     await s.eventually(
         planc.sum_(planc.status_of(planc.nodes_of(store))["damaged"]) == 0,
         within=10.0,

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["local"],
     severity="low",
     about="Shows features that need real processes: commands, environment variables, files and memory use.",
-    version=4,
+    version=5,
 )
 
 greeter = planc.library("systems/greeter.py")
@@ -43,7 +43,6 @@ guests = planc.workload(
     catches=["omits_name", "wrong_greeting"],
     timeout=60.0,
     only_on=["local", "docker"],
-    facts=planc.facts(features=["check", "expectation", "host program"]),
 )
 async def test_it_greets_by_name(s: planc.Scenario) -> None:
 
@@ -51,6 +50,7 @@ async def test_it_greets_by_name(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.running(door)) == 2, within=5.0)
 
     # > let said = call hall.guest.greet() on n1
+    # facts: check
     said = await s.call(
         greeter.guest,
         "greet",
@@ -59,15 +59,19 @@ async def test_it_greets_by_name(s: planc.Scenario) -> None:
     )
 
     # > expect said == "good morning, n1 of door!"
+    # facts: check, expectation
     await s.expect(said == "good morning, n1 of door!")
 
     # > expect upper(said) contains "MORNING"
+    # facts: check, expectation
     await s.expect(planc.contains(planc.upper(said), "MORNING"))
 
     # > expect file(n1, "was-set-up") == "n1"
+    # facts: check, expectation
     await s.expect(planc.file(planc.node(door, "n1"), "was-set-up") == "n1")
 
     # > expect json(file(n2, "greeter.json")).name == "n2 of door"
+    # facts: check, expectation
     await s.expect(
         planc.json_(
             planc.file(planc.node(door, "n2"), "greeter.json"),
@@ -76,9 +80,11 @@ async def test_it_greets_by_name(s: planc.Scenario) -> None:
     )
 
     # > expect unbase64(base64("hello")) == "hello"
+    # facts: check, expectation
     await s.expect(planc.unbase64(planc.base64("hello")) == "hello")
 
     # > expect endpoint(n1, http) == "{n1.ip}:8080"
+    # facts: check, expectation
     await s.expect(
         planc.endpoint(
             planc.node(door, "n1"),
@@ -88,6 +94,7 @@ async def test_it_greets_by_name(s: planc.Scenario) -> None:
     )
 
     # > let listed = exec "ls {n1.data}" on n1
+    # facts: check
     listed = await s.exec(
         planc.text("ls ", planc.node(door, "n1")["data"]),
         on=planc.node(door, "n1"),
@@ -95,12 +102,15 @@ async def test_it_greets_by_name(s: planc.Scenario) -> None:
     )
 
     # > expect listed.exit == 0
+    # facts: check, expectation
     await s.expect(listed["exit"] == 0)
 
     # > expect listed.output contains "greeter.json"
+    # facts: check, expectation
     await s.expect(planc.contains(listed["output"], "greeter.json"))
 
     # > let echoed = call hall.shell.say("twice") on n1
+    # facts: check, host program
     echoed = await s.call(
         greeter.shell,
         "say",
@@ -110,6 +120,7 @@ async def test_it_greets_by_name(s: planc.Scenario) -> None:
     )
 
     # > expect text(echoed) contains "twice"
+    # facts: check, expectation
     await s.expect(planc.contains(planc.text_of(echoed), "twice"))
 
 
@@ -120,42 +131,46 @@ async def test_it_greets_by_name(s: planc.Scenario) -> None:
     clusters=[door],
     timeout=60.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "expectation"],
-        measures=["error rate", "memory growth", "open files", "throughput"],
-        faults=["restart"],
-        workloads=["guests"],
-    ),
 )
 async def test_greeting_leaks_neither_memory_nor_files(s: planc.Scenario) -> None:
 
     # > run guests for 6s {
+    # facts: workload=guests
     async with s.run(guests, seconds=6.0) as run:
         # > at 3s restart n2
+        # facts: fault=restart
         run.at(3.0, planc.restart(planc.node(door, "n2")))
 
     # > expect throughput >= 8/s
+    # facts: expectation, measure=throughput
     await s.expect(planc.throughput() >= 8.0)
 
     # > expect metric(n1, "greetings_total") > 0
+    # facts: check, expectation
     await s.expect(planc.metric(planc.node(door, "n1"), "greetings_total") > 0)
 
     # > expect memory(n1) < 200MB
+    # facts: check, expectation
     await s.expect(planc.memory(planc.node(door, "n1")) < planc.quantity("200MB"))
 
     # > expect open_files(n1) < 200
+    # facts: check, expectation
     await s.expect(planc.open_files(planc.node(door, "n1")) < 200)
 
     # > expect memory growth of n1 < 50MiB
+    # facts: expectation, measure=memory growth
     await s.expect(
         planc.memory_growth(planc.node(door, "n1")) < planc.quantity("50MiB"),
     )
 
     # > expect open files of n1 < 200
+    # facts: expectation, measure=open files
     await s.expect(planc.open_files_of(planc.node(door, "n1")) < 200)
 
     # > expect error rate after heal < 5%
+    # facts: expectation, measure=error rate
     await s.expect(planc.error_rate(window=planc.after_heal()) < planc.quantity("5%"))
 
     # > expect distinct(sorted([3, 1, 3])) == [1, 3]
+    # facts: check, expectation
     await s.expect(planc.distinct(planc.sorted_([3, 1, 3])) == [1, 3])

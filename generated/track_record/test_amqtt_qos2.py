@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "packages"],
     severity="high",
     about="The broker discards a message whose PUBREC takes more than 5 s.",
-    version=4,
+    version=5,
 )
 
 amqtt = planc.library("systems/packages/amqtt.py")
@@ -54,23 +54,20 @@ drain = planc.workload(
     "a partition of more than five seconds loses a message",
     clusters=[bus],
     only_on=["sim"],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["exactly-once"],
-        faults=["partition_one_way", "slow"],
-        workloads=["drain", "traffic"],
-    ),
 )
 async def test_a_partition_of_more_than_five_seconds_loses_a_message(
     s: planc.Scenario,
 ) -> None:
 
     # > run traffic for 12s {
+    # facts: workload=traffic
     async with s.run(traffic, seconds=12.0) as run:
         # > slow links of all of bus by 200ms
+        # facts: fault=slow
         run.do(planc.slow(planc.links_of(planc.all_of(bus)), planc.quantity("200ms")))
 
         # > at 2s partition n1 -> broker for 7s
+        # facts: fault=partition_one_way
         run.at(
             2.0,
             planc.partition_one_way(
@@ -84,10 +81,12 @@ async def test_a_partition_of_more_than_five_seconds_loses_a_message(
     await s.wait(10.0)
 
     # > run drain for 8s
+    # facts: workload=drain
     async with s.run(drain, seconds=8.0):
         pass
 
     # > expect history is not exactly-once
+    # facts: check, expectation, history, property=exactly-once
     await s.expect(planc.history().is_not("exactly-once"))
 
 
@@ -97,21 +96,18 @@ async def test_a_partition_of_more_than_five_seconds_loses_a_message(
     "control: a shorter partition loses nothing",
     clusters=[bus],
     only_on=["sim"],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["exactly-once"],
-        faults=["partition_one_way", "slow"],
-        workloads=["drain", "traffic"],
-    ),
 )
 async def test_control_a_shorter_partition_loses_nothing(s: planc.Scenario) -> None:
 
     # > run traffic for 12s {
+    # facts: workload=traffic
     async with s.run(traffic, seconds=12.0) as run:
         # > slow links of all of bus by 200ms
+        # facts: fault=slow
         run.do(planc.slow(planc.links_of(planc.all_of(bus)), planc.quantity("200ms")))
 
         # > at 2s partition n1 -> broker for 2s
+        # facts: fault=partition_one_way
         run.at(
             2.0,
             planc.partition_one_way(
@@ -125,8 +121,10 @@ async def test_control_a_shorter_partition_loses_nothing(s: planc.Scenario) -> N
     await s.wait(10.0)
 
     # > run drain for 8s
+    # facts: workload=drain
     async with s.run(drain, seconds=8.0):
         pass
 
     # > expect history is exactly-once
+    # facts: check, expectation, history, property=exactly-once
     await s.expect(planc.history().is_("exactly-once"))

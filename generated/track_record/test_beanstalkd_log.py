@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "queue", "disk"],
     severity="high",
     about="Two findings of `planc hunt --points`. A log record has no checksum, and a failed write disables the log.",
-    version=4,
+    version=5,
 )
 
 beanstalkd = planc.library("../beanstalkd/systems/beanstalkd.py")
@@ -50,24 +50,21 @@ one_job = planc.workload(
     clusters=[work],
     only_on=["local"],
     user_code=[beanstalkd.jobs],
-    facts=planc.facts(
-        features=["at step", "check", "expectation", "history"],
-        properties=["at-least-once", "queue-total"],
-        faults=["crash"],
-        workloads=["one_job", "three_jobs"],
-    ),
 )
 async def test_a_crash_before_the_body_is_written_leaves_a_job_of_zeros(
     s: planc.Scenario,
 ) -> None:
 
     # > run three_jobs
+    # facts: workload=three_jobs
     async with s.run(three_jobs):
         pass
 
     # > run one_job {
+    # facts: workload=one_job
     async with s.run(one_job) as run:
         # > crash n1 before it writes "binlog.*" occurrence 4 for 50ms
+        # facts: at step, fault=crash
         run.do(
             planc.at_step(
                 planc.crash(planc.node(work, "n1"), seconds=planc.quantity("50ms")),
@@ -79,16 +76,20 @@ async def test_a_crash_before_the_body_is_written_leaves_a_job_of_zeros(
         )
 
     # > eventually within 30s ready(n1)
+    # facts: check, expectation
     await s.eventually(planc.is_ready(planc.node(work, "n1")), within=30.0)
 
     # > run three_jobs
+    # facts: workload=three_jobs
     async with s.run(three_jobs):
         pass
 
     # > expect history is at-least-once
+    # facts: check, expectation, history, property=at-least-once
     await s.expect(planc.history().is_("at-least-once"))
 
     # > expect history is not queue-total
+    # facts: check, expectation, history, property=queue-total
     await s.expect(planc.history().is_not("queue-total"))
 
 
@@ -99,24 +100,21 @@ async def test_a_crash_before_the_body_is_written_leaves_a_job_of_zeros(
     clusters=[work],
     only_on=["local"],
     user_code=[beanstalkd.jobs],
-    facts=planc.facts(
-        features=["at step", "check", "expectation", "history"],
-        properties=["at-least-once"],
-        faults=["crash", "fill_disk"],
-        workloads=["one_job", "three_jobs"],
-    ),
 )
 async def test_jobs_that_are_accepted_after_a_write_error_are_lost_in_a(
     s: planc.Scenario,
 ) -> None:
 
     # > run three_jobs
+    # facts: workload=three_jobs
     async with s.run(three_jobs):
         pass
 
     # > run one_job {
+    # facts: workload=one_job
     async with s.run(one_job) as run:
         # > fill disk of n1 before it writes "binlog.*" for 50ms
+        # facts: at step, fault=fill_disk
         run.do(
             planc.at_step(
                 planc.fill_disk(planc.node(work, "n1"), seconds=planc.quantity("50ms")),
@@ -127,20 +125,25 @@ async def test_jobs_that_are_accepted_after_a_write_error_are_lost_in_a(
         )
 
     # > run three_jobs
+    # facts: workload=three_jobs
     async with s.run(three_jobs):
         pass
 
     # > crash n1 for 50ms
+    # facts: fault=crash
     await s.do(planc.crash(planc.node(work, "n1"), seconds=planc.quantity("50ms")))
 
     # > eventually within 30s ready(n1)
+    # facts: check, expectation
     await s.eventually(planc.is_ready(planc.node(work, "n1")), within=30.0)
 
     # > run three_jobs
+    # facts: workload=three_jobs
     async with s.run(three_jobs):
         pass
 
     # > expect history is not at-least-once
+    # facts: check, expectation, history, property=at-least-once
     await s.expect(planc.history().is_not("at-least-once"))
 
 
@@ -151,24 +154,21 @@ async def test_jobs_that_are_accepted_after_a_write_error_are_lost_in_a(
     clusters=[work],
     only_on=["local"],
     user_code=[beanstalkd.jobs],
-    facts=planc.facts(
-        features=["at step", "check", "expectation", "history"],
-        properties=["queue-total"],
-        faults=["crash"],
-        workloads=["one_job", "three_jobs"],
-    ),
 )
 async def test_control_a_crash_after_the_body_is_written_is_harmless(
     s: planc.Scenario,
 ) -> None:
 
     # > run three_jobs
+    # facts: workload=three_jobs
     async with s.run(three_jobs):
         pass
 
     # > run one_job {
+    # facts: workload=one_job
     async with s.run(one_job) as run:
         # > crash n1 before it syncs "binlog.*" for 50ms
+        # facts: at step, fault=crash
         run.do(
             planc.at_step(
                 planc.crash(planc.node(work, "n1"), seconds=planc.quantity("50ms")),
@@ -179,11 +179,14 @@ async def test_control_a_crash_after_the_body_is_written_is_harmless(
         )
 
     # > eventually within 30s ready(n1)
+    # facts: check, expectation
     await s.eventually(planc.is_ready(planc.node(work, "n1")), within=30.0)
 
     # > run three_jobs
+    # facts: workload=three_jobs
     async with s.run(three_jobs):
         pass
 
     # > expect history is queue-total
+    # facts: check, expectation, history, property=queue-total
     await s.expect(planc.history().is_("queue-total"))

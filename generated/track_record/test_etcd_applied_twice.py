@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "etcd", "replicas"],
     severity="high",
     about="https://github.com/etcd-io/etcd/pull/14685, 3.5.0 to 3.5.5: the commit before a defragmentation does not update the stored index.",
-    version=4,
+    version=5,
 )
 
 etcd_members = planc.library("systems/etcd_members.py")
@@ -103,11 +103,6 @@ upkeep_fixed = planc.workload(
     clusters=[wheel],
     timeout=90.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "expectation"],
-        faults=["crash", "slow_disk"],
-        workloads=["puts_wheel", "upkeep_wheel"],
-    ),
 )
 async def test_etcd_3_5_1_has_the_same_applied_index_as_the_others_but_a(
     s: planc.Scenario,
@@ -120,8 +115,10 @@ async def test_etcd_3_5_1_has_the_same_applied_index_as_the_others_but_a(
     victim = s.let("victim", planc.any_of(1, planc.followers(wheel)))
 
     # > run puts_wheel, upkeep_wheel for 25s {
+    # facts: workload=puts_wheel, workload=upkeep_wheel
     async with s.run(puts_wheel, upkeep_wheel, seconds=25.0) as run:
         # > at 500ms slow disk of victim by 100ms for 24s
+        # facts: fault=slow_disk
         run.at(
             planc.quantity("500ms"),
             planc.slow_disk(victim, planc.quantity("100ms"), seconds=24.0),
@@ -133,6 +130,7 @@ async def test_etcd_3_5_1_has_the_same_applied_index_as_the_others_but_a(
             planc.repeat_every(
                 planc.quantity("2500ms"),
                 # > crash victim for 300ms
+                # facts: fault=crash
                 planc.crash(victim, seconds=planc.quantity("300ms")),
             ),
         )
@@ -141,12 +139,14 @@ async def test_etcd_3_5_1_has_the_same_applied_index_as_the_others_but_a(
     await s.wait_until(planc.count(planc.leaders(wheel)) == 1, within=10.0)
 
     # > eventually within 20s same(nodes(wheel).status.applied)
+    # facts: check, expectation
     await s.eventually(
         planc.same(planc.status_of(planc.nodes_of(wheel))["applied"]),
         within=20.0,
     )
 
     # > expect victim.status.revision > leader(wheel).status.revision
+    # facts: check, expectation
     await s.expect(
         planc.status_of(
             victim,
@@ -162,11 +162,6 @@ async def test_etcd_3_5_1_has_the_same_applied_index_as_the_others_but_a(
     clusters=[debian],
     timeout=90.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "expectation"],
-        faults=["crash", "slow_disk"],
-        workloads=["puts_debian", "upkeep_debian"],
-    ),
 )
 async def test_control_etcd_3_4_23_has_the_same_revision(s: planc.Scenario) -> None:
 
@@ -177,8 +172,10 @@ async def test_control_etcd_3_4_23_has_the_same_revision(s: planc.Scenario) -> N
     victim = s.let("victim", planc.any_of(1, planc.followers(debian)))
 
     # > run puts_debian, upkeep_debian for 25s {
+    # facts: workload=puts_debian, workload=upkeep_debian
     async with s.run(puts_debian, upkeep_debian, seconds=25.0) as run:
         # > at 500ms slow disk of victim by 100ms for 24s
+        # facts: fault=slow_disk
         run.at(
             planc.quantity("500ms"),
             planc.slow_disk(victim, planc.quantity("100ms"), seconds=24.0),
@@ -190,6 +187,7 @@ async def test_control_etcd_3_4_23_has_the_same_revision(s: planc.Scenario) -> N
             planc.repeat_every(
                 planc.quantity("2500ms"),
                 # > crash victim for 300ms
+                # facts: fault=crash
                 planc.crash(victim, seconds=planc.quantity("300ms")),
             ),
         )
@@ -198,12 +196,14 @@ async def test_control_etcd_3_4_23_has_the_same_revision(s: planc.Scenario) -> N
     await s.wait_until(planc.count(planc.leaders(debian)) == 1, within=10.0)
 
     # > eventually within 20s same(nodes(debian).status.applied)
+    # facts: check, expectation
     await s.eventually(
         planc.same(planc.status_of(planc.nodes_of(debian))["applied"]),
         within=20.0,
     )
 
     # > expect same(nodes(debian).status.revision)
+    # facts: check, expectation
     await s.expect(planc.same(planc.status_of(planc.nodes_of(debian))["revision"]))
 
 
@@ -214,11 +214,6 @@ async def test_control_etcd_3_4_23_has_the_same_revision(s: planc.Scenario) -> N
     clusters=[fixed],
     timeout=90.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "expectation"],
-        faults=["crash", "slow_disk"],
-        workloads=["puts_fixed", "upkeep_fixed"],
-    ),
 )
 async def test_control_etcd_3_5_21_has_the_same_revision(s: planc.Scenario) -> None:
 
@@ -229,8 +224,10 @@ async def test_control_etcd_3_5_21_has_the_same_revision(s: planc.Scenario) -> N
     victim = s.let("victim", planc.any_of(1, planc.followers(fixed)))
 
     # > run puts_fixed, upkeep_fixed for 25s {
+    # facts: workload=puts_fixed, workload=upkeep_fixed
     async with s.run(puts_fixed, upkeep_fixed, seconds=25.0) as run:
         # > at 500ms slow disk of victim by 100ms for 24s
+        # facts: fault=slow_disk
         run.at(
             planc.quantity("500ms"),
             planc.slow_disk(victim, planc.quantity("100ms"), seconds=24.0),
@@ -242,6 +239,7 @@ async def test_control_etcd_3_5_21_has_the_same_revision(s: planc.Scenario) -> N
             planc.repeat_every(
                 planc.quantity("2500ms"),
                 # > crash victim for 300ms
+                # facts: fault=crash
                 planc.crash(victim, seconds=planc.quantity("300ms")),
             ),
         )
@@ -250,10 +248,12 @@ async def test_control_etcd_3_5_21_has_the_same_revision(s: planc.Scenario) -> N
     await s.wait_until(planc.count(planc.leaders(fixed)) == 1, within=10.0)
 
     # > eventually within 20s same(nodes(fixed).status.applied)
+    # facts: check, expectation
     await s.eventually(
         planc.same(planc.status_of(planc.nodes_of(fixed))["applied"]),
         within=20.0,
     )
 
     # > expect same(nodes(fixed).status.revision)
+    # facts: check, expectation
     await s.expect(planc.same(planc.status_of(planc.nodes_of(fixed))["revision"]))

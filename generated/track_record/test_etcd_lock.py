@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "etcd", "lock"],
     severity="critical",
     about="https://jepsen.io/analyses/etcd-3.4.3 and https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html",
-    version=4,
+    version=5,
 )
 
 etcd_versions = planc.library("systems/etcd_versions.py")
@@ -68,29 +68,28 @@ fenced_counting = planc.workload(
     covers=["con-pause"],
     timeout=55.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["counter-total"],
-        faults=["pause"],
-        workloads=["counting"],
-    ),
 )
 async def test_a_paused_lock_holder_overwrites_the_updates_of_others(
     s: planc.Scenario,
 ) -> None:
 
     # > run counting for 14s {
+    # facts: workload=counting
     async with s.run(counting, seconds=14.0) as run:
         # > at 1s pause leader(trusting) for 3s
+        # facts: fault=pause
         run.at(1.0, planc.pause(planc.leader(trusting), seconds=3.0))
 
         # > at 5s pause leader(trusting) for 3s
+        # facts: fault=pause
         run.at(5.0, planc.pause(planc.leader(trusting), seconds=3.0))
 
         # > at 9s pause leader(trusting) for 3s
+        # facts: fault=pause
         run.at(9.0, planc.pause(planc.leader(trusting), seconds=3.0))
 
     # > expect history is not counter-total
+    # facts: check, expectation, history, property=counter-total
     await s.expect(planc.history().is_not("counter-total"))
 
 
@@ -102,31 +101,30 @@ async def test_a_paused_lock_holder_overwrites_the_updates_of_others(
     covers=["con-pause"],
     timeout=55.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["counter-total"],
-        measures=["goodput"],
-        faults=["pause"],
-        workloads=["fenced_counting"],
-    ),
 )
 async def test_control_a_holder_whose_writes_are_guarded_by_the_lock(
     s: planc.Scenario,
 ) -> None:
 
     # > run fenced_counting for 14s {
+    # facts: workload=fenced_counting
     async with s.run(fenced_counting, seconds=14.0) as run:
         # > at 1s pause leader(fenced) for 3s
+        # facts: fault=pause
         run.at(1.0, planc.pause(planc.leader(fenced), seconds=3.0))
 
         # > at 5s pause leader(fenced) for 3s
+        # facts: fault=pause
         run.at(5.0, planc.pause(planc.leader(fenced), seconds=3.0))
 
         # > at 9s pause leader(fenced) for 3s
+        # facts: fault=pause
         run.at(9.0, planc.pause(planc.leader(fenced), seconds=3.0))
 
     # > expect history is counter-total
+    # facts: check, expectation, history, property=counter-total
     await s.expect(planc.history().is_("counter-total"))
 
     # > expect goodput of increment > 0/s
+    # facts: expectation, measure=goodput
     await s.expect(planc.goodput(of="increment") > 0.0)

@@ -12,10 +12,10 @@ PLAN = planc.plan(
     tags=["track-record", "etcd", "reads"],
     severity="high",
     about="https://etcd.io/docs/v3.5/learning/api_guarantees/: a member serves serializable reads from its local state, without a quorum.",
-    version=4,
+    version=5,
 )
 
-etcd = planc.library("../_planc/etcd.py")
+etcd = planc.library("@planc/etcd.plan")
 
 # > cluster store {
 store = planc.cluster(
@@ -64,12 +64,6 @@ linearizable = planc.workload(
     covers=["con-stale"],
     timeout=55.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["partition"],
-        workloads=["serializable"],
-    ),
 )
 async def test_an_isolated_member_serves_stale_reads(s: planc.Scenario) -> None:
 
@@ -77,8 +71,10 @@ async def test_an_isolated_member_serves_stale_reads(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
 
     # > run serializable for 8s {
+    # facts: workload=serializable
     async with s.run(serializable, seconds=8.0) as run:
         # > at 2s partition any 1 of followers(store) | others for 4s
+        # facts: fault=partition
         run.at(
             2.0,
             planc.partition(
@@ -89,12 +85,15 @@ async def test_an_isolated_member_serves_stale_reads(s: planc.Scenario) -> None:
         )
 
     # > eventually within 10s count(leaders(store)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)
 
     # > expect history is not linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_not("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -106,12 +105,6 @@ async def test_an_isolated_member_serves_stale_reads(s: planc.Scenario) -> None:
     covers=["con-stale"],
     timeout=55.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["partition"],
-        workloads=["linearizable"],
-    ),
 )
 async def test_control_linearizable_reads_of_the_same_schedule_are_up_to(
     s: planc.Scenario,
@@ -121,8 +114,10 @@ async def test_control_linearizable_reads_of_the_same_schedule_are_up_to(
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=10.0)
 
     # > run linearizable for 8s {
+    # facts: workload=linearizable
     async with s.run(linearizable, seconds=8.0) as run:
         # > at 2s partition any 1 of followers(store) | others for 4s
+        # facts: fault=partition
         run.at(
             2.0,
             planc.partition(
@@ -133,10 +128,13 @@ async def test_control_linearizable_reads_of_the_same_schedule_are_up_to(
         )
 
     # > eventually within 10s count(leaders(store)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=10.0)
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

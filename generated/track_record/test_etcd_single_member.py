@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "etcd", "disk"],
     severity="critical",
     about="https://github.com/etcd-io/etcd/issues/14370, fixed in 3.5.5 and 3.4.21. A slow disk widens the window to the duration of a sync.",
-    version=4,
+    version=5,
 )
 
 etcd_versions = planc.library("systems/etcd_versions.py")
@@ -76,17 +76,13 @@ on_fixed = planc.workload(
     clusters=[wheel],
     timeout=40.0,
     only_on=["local"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation"],
-        faults=["lose_unsynced", "slow_disk"],
-        workloads=["on_wheel"],
-    ),
 )
 async def test_etcd_3_5_1_loses_an_acknowledged_write_in_a_power_loss(
     s: planc.Scenario,
 ) -> None:
 
     # > run on_wheel for 1s
+    # facts: workload=on_wheel
     async with s.run(on_wheel, seconds=1.0):
         pass
 
@@ -94,20 +90,25 @@ async def test_etcd_3_5_1_loses_an_acknowledged_write_in_a_power_loss(
     await s.wait(1.0)
 
     # > slow disk of n1 by 10s
+    # facts: fault=slow_disk
     await s.do(planc.slow_disk(planc.node(wheel, "n1"), 10.0))
 
     # > run on_wheel for 2s {
+    # facts: workload=on_wheel
     async with s.run(on_wheel, seconds=2.0) as run:
         # > at 1s lose unsynced writes of n1
+        # facts: fault=lose_unsynced
         run.at(1.0, planc.lose_unsynced(planc.node(wheel, "n1")))
 
     # > heal
     await s.do(planc.heal())
 
     # > eventually within 15s n1.status.leads
+    # facts: check, expectation
     await s.eventually(planc.status_of(planc.node(wheel, "n1"))["leads"], within=15.0)
 
     # > expect some acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.some_acknowledged_write_is_lost())
 
 
@@ -118,17 +119,13 @@ async def test_etcd_3_5_1_loses_an_acknowledged_write_in_a_power_loss(
     clusters=[debian],
     timeout=40.0,
     only_on=["local"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation"],
-        faults=["lose_unsynced", "slow_disk"],
-        workloads=["on_debian"],
-    ),
 )
 async def test_control_etcd_3_4_23_acknowledges_only_synced_writes(
     s: planc.Scenario,
 ) -> None:
 
     # > run on_debian for 1s
+    # facts: workload=on_debian
     async with s.run(on_debian, seconds=1.0):
         pass
 
@@ -136,20 +133,25 @@ async def test_control_etcd_3_4_23_acknowledges_only_synced_writes(
     await s.wait(1.0)
 
     # > slow disk of n1 by 10s
+    # facts: fault=slow_disk
     await s.do(planc.slow_disk(planc.node(debian, "n1"), 10.0))
 
     # > run on_debian for 2s {
+    # facts: workload=on_debian
     async with s.run(on_debian, seconds=2.0) as run:
         # > at 1s lose unsynced writes of n1
+        # facts: fault=lose_unsynced
         run.at(1.0, planc.lose_unsynced(planc.node(debian, "n1")))
 
     # > heal
     await s.do(planc.heal())
 
     # > eventually within 15s n1.status.leads
+    # facts: check, expectation
     await s.eventually(planc.status_of(planc.node(debian, "n1"))["leads"], within=15.0)
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
 
@@ -160,17 +162,13 @@ async def test_control_etcd_3_4_23_acknowledges_only_synced_writes(
     clusters=[fixed],
     timeout=40.0,
     only_on=["local"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation"],
-        faults=["lose_unsynced", "slow_disk"],
-        workloads=["on_fixed"],
-    ),
 )
 async def test_control_etcd_3_5_21_acknowledges_only_synced_writes(
     s: planc.Scenario,
 ) -> None:
 
     # > run on_fixed for 1s
+    # facts: workload=on_fixed
     async with s.run(on_fixed, seconds=1.0):
         pass
 
@@ -178,18 +176,23 @@ async def test_control_etcd_3_5_21_acknowledges_only_synced_writes(
     await s.wait(1.0)
 
     # > slow disk of n1 by 10s
+    # facts: fault=slow_disk
     await s.do(planc.slow_disk(planc.node(fixed, "n1"), 10.0))
 
     # > run on_fixed for 2s {
+    # facts: workload=on_fixed
     async with s.run(on_fixed, seconds=2.0) as run:
         # > at 1s lose unsynced writes of n1
+        # facts: fault=lose_unsynced
         run.at(1.0, planc.lose_unsynced(planc.node(fixed, "n1")))
 
     # > heal
     await s.do(planc.heal())
 
     # > eventually within 15s n1.status.leads
+    # facts: check, expectation
     await s.eventually(planc.status_of(planc.node(fixed, "n1"))["leads"], within=15.0)
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

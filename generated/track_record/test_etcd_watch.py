@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "etcd", "watch"],
     severity="critical",
     about="https://github.com/etcd-io/etcd/issues/18089, found in June and fixed in August 2024. Caches keep deleted keys.",
-    version=4,
+    version=5,
 )
 
 etcd_versions = planc.library("systems/etcd_versions.py")
@@ -44,23 +44,27 @@ fixed = planc.cluster(
     timeout=40.0,
     only_on=["local", "docker"],
     user_code=[etcd_versions.watcher],
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_etcd_3_5_1_drops_the_delete(s: planc.Scenario) -> None:
 
     # > call keys.write("pod", "first") on wheel
+    # facts: check
     await s.call(etcd_versions.keys, "write", "pod", "first", on=wheel)
 
     # > let deleted = call keys.delete("pod") on wheel
+    # facts: check
     deleted = await s.call(etcd_versions.keys, "delete", "pod", on=wheel, may_fail=True)
 
     # > call keys.write("pod", "second") on wheel
+    # facts: check
     await s.call(etcd_versions.keys, "write", "pod", "second", on=wheel)
 
     # > call keys.compact(deleted) on wheel
+    # facts: check
     await s.call(etcd_versions.keys, "compact", deleted, on=wheel)
 
     # > let events = call watcher.watch("pod", deleted, "second") on wheel
+    # facts: check
     events = await s.call(
         etcd_versions.watcher,
         "watch",
@@ -72,9 +76,11 @@ async def test_etcd_3_5_1_drops_the_delete(s: planc.Scenario) -> None:
     )
 
     # > expect len(events) == 1
+    # facts: check, expectation
     await s.expect(planc.len_(events) == 1)
 
     # > expect events[0].value == "second"
+    # facts: check, expectation
     await s.expect(events[0]["value"] == "second")
 
 
@@ -86,14 +92,15 @@ async def test_etcd_3_5_1_drops_the_delete(s: planc.Scenario) -> None:
     timeout=40.0,
     only_on=["local", "docker"],
     user_code=[etcd_versions.watcher],
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_etcd_3_4_23_drops_the_delete(s: planc.Scenario) -> None:
 
     # > call keys.write("pod", "first") on debian
+    # facts: check
     await s.call(etcd_versions.keys, "write", "pod", "first", on=debian)
 
     # > let deleted = call keys.delete("pod") on debian
+    # facts: check
     deleted = await s.call(
         etcd_versions.keys,
         "delete",
@@ -103,12 +110,15 @@ async def test_etcd_3_4_23_drops_the_delete(s: planc.Scenario) -> None:
     )
 
     # > call keys.write("pod", "second") on debian
+    # facts: check
     await s.call(etcd_versions.keys, "write", "pod", "second", on=debian)
 
     # > call keys.compact(deleted) on debian
+    # facts: check
     await s.call(etcd_versions.keys, "compact", deleted, on=debian)
 
     # > let events = call watcher.watch("pod", deleted, "second") on debian
+    # facts: check
     events = await s.call(
         etcd_versions.watcher,
         "watch",
@@ -120,9 +130,11 @@ async def test_etcd_3_4_23_drops_the_delete(s: planc.Scenario) -> None:
     )
 
     # > expect len(events) == 1
+    # facts: check, expectation
     await s.expect(planc.len_(events) == 1)
 
     # > expect events[0].value == "second"
+    # facts: check, expectation
     await s.expect(events[0]["value"] == "second")
 
 
@@ -134,23 +146,27 @@ async def test_etcd_3_4_23_drops_the_delete(s: planc.Scenario) -> None:
     timeout=40.0,
     only_on=["local", "docker"],
     user_code=[etcd_versions.watcher],
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_control_etcd_3_5_21_delivers_the_delete(s: planc.Scenario) -> None:
 
     # > call keys.write("pod", "first") on fixed
+    # facts: check
     await s.call(etcd_versions.keys, "write", "pod", "first", on=fixed)
 
     # > let deleted = call keys.delete("pod") on fixed
+    # facts: check
     deleted = await s.call(etcd_versions.keys, "delete", "pod", on=fixed, may_fail=True)
 
     # > call keys.write("pod", "second") on fixed
+    # facts: check
     await s.call(etcd_versions.keys, "write", "pod", "second", on=fixed)
 
     # > call keys.compact(deleted) on fixed
+    # facts: check
     await s.call(etcd_versions.keys, "compact", deleted, on=fixed)
 
     # > let events = call watcher.watch("pod", deleted, "second") on fixed
+    # facts: check
     events = await s.call(
         etcd_versions.watcher,
         "watch",
@@ -162,12 +178,15 @@ async def test_control_etcd_3_5_21_delivers_the_delete(s: planc.Scenario) -> Non
     )
 
     # > expect len(events) == 2
+    # facts: check, expectation
     await s.expect(planc.len_(events) == 2)
 
     # > expect events[0].type == "DELETE"
+    # facts: check, expectation
     await s.expect(events[0]["type"] == "DELETE")
 
     # > expect events[0].revision == deleted
+    # facts: check, expectation
     await s.expect(events[0]["revision"] == deleted)
 
 
@@ -179,25 +198,29 @@ async def test_control_etcd_3_5_21_delivers_the_delete(s: planc.Scenario) -> Non
     timeout=40.0,
     only_on=["local", "docker"],
     user_code=[etcd_versions.watcher],
-    facts=planc.facts(features=["check", "expectation"]),
 )
 async def test_control_etcd_3_5_1_delivers_a_delete_that_is_newer_than_the(
     s: planc.Scenario,
 ) -> None:
 
     # > call keys.write("pod", "first") on wheel
+    # facts: check
     await s.call(etcd_versions.keys, "write", "pod", "first", on=wheel)
 
     # > let deleted = call keys.delete("pod") on wheel
+    # facts: check
     deleted = await s.call(etcd_versions.keys, "delete", "pod", on=wheel, may_fail=True)
 
     # > call keys.write("pod", "second") on wheel
+    # facts: check
     await s.call(etcd_versions.keys, "write", "pod", "second", on=wheel)
 
     # > call keys.compact(deleted - 1) on wheel
+    # facts: check
     await s.call(etcd_versions.keys, "compact", deleted - 1, on=wheel)
 
     # > let events = call watcher.watch("pod", deleted, "second") on wheel
+    # facts: check
     events = await s.call(
         etcd_versions.watcher,
         "watch",
@@ -209,10 +232,13 @@ async def test_control_etcd_3_5_1_delivers_a_delete_that_is_newer_than_the(
     )
 
     # > expect len(events) == 2
+    # facts: check, expectation
     await s.expect(planc.len_(events) == 2)
 
     # > expect events[0].type == "DELETE"
+    # facts: check, expectation
     await s.expect(events[0]["type"] == "DELETE")
 
     # > expect events[0].revision == deleted
+    # facts: check, expectation
     await s.expect(events[0]["revision"] == deleted)

@@ -12,10 +12,10 @@ PLAN = planc.plan(
     tags=["track-record", "kafka", "failover"],
     severity="high",
     about="https://github.com/apache/kafka/blob/trunk/clients/src/main/java/org/apache/kafka/clients/producer/ProducerConfig.java",
-    version=4,
+    version=5,
 )
 
-kafka = planc.library("../_planc/kafka.py")
+kafka = planc.library("@planc/kafka.plan")
 
 
 # > scenario "a partitioned leader loses the records that only it acknowl...
@@ -29,17 +29,13 @@ kafka = planc.library("../_planc/kafka.py")
         "planc_libraries.kafka_status:wait_for_replicas",
         kafka.topic,
     ],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "own cluster"],
-        faults=["partition"],
-        workloads=["kafka_load"],
-    ),
 )
 async def test_a_partitioned_leader_loses_the_records_that_only_it(
     s: planc.Scenario,
 ) -> None:
 
     # > cluster kafka_nodes {
+    # facts: own cluster
     kafka_nodes = await s.cluster(
         "kafka_nodes",
         planc.nodes(3, kafka.kafka),
@@ -47,20 +43,24 @@ async def test_a_partitioned_leader_loses_the_records_that_only_it(
     )
 
     # > run kafka_load for 25s {
+    # facts: workload=kafka_load
     async with s.run(kafka.kafka_load, seconds=25.0) as run:
         # > at 3s partition leader(kafka_nodes) | others for 15s
+        # facts: fault=partition
         run.at(
             3.0,
             planc.partition(planc.leader(kafka_nodes), planc.others(), seconds=15.0),
         )
 
     # > eventually within 1min count(leaders(kafka_nodes)) == 1
+    # facts: check, expectation
     await s.eventually(
         planc.count(planc.leaders(kafka_nodes)) == 1,
         within=planc.quantity("1min"),
     )
 
     # > expect some acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.some_acknowledged_write_is_lost())
 
 
@@ -76,17 +76,13 @@ async def test_a_partitioned_leader_loses_the_records_that_only_it(
         "planc_libraries.kafka_status:wait_for_replicas",
         kafka.topic,
     ],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "own cluster"],
-        faults=["partition"],
-        workloads=["kafka_load"],
-    ),
 )
 async def test_control_records_that_all_in_sync_replicas_acknowledged(
     s: planc.Scenario,
 ) -> None:
 
     # > cluster kafka_nodes {
+    # facts: own cluster
     kafka_nodes = await s.cluster(
         "kafka_nodes",
         planc.nodes(3, kafka.kafka),
@@ -94,18 +90,22 @@ async def test_control_records_that_all_in_sync_replicas_acknowledged(
     )
 
     # > run kafka_load for 25s {
+    # facts: workload=kafka_load
     async with s.run(kafka.kafka_load, seconds=25.0) as run:
         # > at 3s partition leader(kafka_nodes) | others for 15s
+        # facts: fault=partition
         run.at(
             3.0,
             planc.partition(planc.leader(kafka_nodes), planc.others(), seconds=15.0),
         )
 
     # > eventually within 1min count(leaders(kafka_nodes)) == 1
+    # facts: check, expectation
     await s.eventually(
         planc.count(planc.leaders(kafka_nodes)) == 1,
         within=planc.quantity("1min"),
     )
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

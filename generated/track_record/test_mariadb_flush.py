@@ -12,10 +12,10 @@ PLAN = planc.plan(
     tags=["track-record", "mariadb", "disk"],
     severity="high",
     about="https://mariadb.com/docs/reference/mdb/system-variables/innodb_flush_log_at_trx_commit/",
-    version=4,
+    version=5,
 )
 
-mariadb = planc.library("../_planc/mariadb.py")
+mariadb = planc.library("@planc/mariadb.plan")
 
 # > workload writes on mariadb_nodes {
 writes = planc.workload(
@@ -40,17 +40,13 @@ writes = planc.workload(
         "planc_libraries.mariadb_replication:form",
         mariadb.registers,
     ],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "own cluster"],
-        faults=["crash"],
-        workloads=["writes"],
-    ),
 )
 async def test_a_crash_loses_the_commits_since_the_last_flush(
     s: planc.Scenario,
 ) -> None:
 
     # > cluster mariadb_nodes {
+    # facts: own cluster
     mariadb_nodes = await s.cluster(
         "mariadb_nodes",
         planc.nodes(1, mariadb.mariadb),
@@ -58,11 +54,14 @@ async def test_a_crash_loses_the_commits_since_the_last_flush(
     )
 
     # > run writes for 6s {
+    # facts: workload=writes
     async with s.run(writes, seconds=6.0) as run:
         # > at 3s crash n1
+        # facts: fault=crash
         run.at(3.0, planc.crash(planc.node(mariadb_nodes, "n1")))
 
     # > expect some acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.some_acknowledged_write_is_lost())
 
 
@@ -77,17 +76,13 @@ async def test_a_crash_loses_the_commits_since_the_last_flush(
         "planc_libraries.mariadb_replication:form",
         mariadb.registers,
     ],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "own cluster"],
-        faults=["crash"],
-        workloads=["writes"],
-    ),
 )
 async def test_control_a_log_that_is_flushed_at_each_commit_loses_nothing(
     s: planc.Scenario,
 ) -> None:
 
     # > cluster mariadb_nodes {
+    # facts: own cluster
     mariadb_nodes = await s.cluster(
         "mariadb_nodes",
         planc.nodes(1, mariadb.mariadb),
@@ -95,9 +90,12 @@ async def test_control_a_log_that_is_flushed_at_each_commit_loses_nothing(
     )
 
     # > run writes for 6s {
+    # facts: workload=writes
     async with s.run(writes, seconds=6.0) as run:
         # > at 3s crash n1
+        # facts: fault=crash
         run.at(3.0, planc.crash(planc.node(mariadb_nodes, "n1")))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

@@ -12,10 +12,10 @@ PLAN = planc.plan(
     tags=["track-record", "mongodb", "failover"],
     severity="high",
     about="https://www.mongodb.com/docs/v7.3/core/replica-set-rollbacks/",
-    version=4,
+    version=5,
 )
 
-mongodb = planc.library("../_planc/mongodb.py")
+mongodb = planc.library("@planc/mongodb.plan")
 
 # > workload inserts on mongodb_nodes {
 inserts = planc.workload(
@@ -36,17 +36,13 @@ inserts = planc.workload(
     timeout=300.0,
     only_on=["local"],
     user_code=["planc_libraries.mongodb_replica_set:form", mongodb.sets],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "own cluster"],
-        faults=["partition"],
-        workloads=["inserts"],
-    ),
 )
 async def test_a_partitioned_primary_loses_the_writes_that_only_it(
     s: planc.Scenario,
 ) -> None:
 
     # > cluster mongodb_nodes {
+    # facts: own cluster
     mongodb_nodes = await s.cluster(
         "mongodb_nodes",
         planc.nodes(3, mongodb.mongodb),
@@ -54,14 +50,17 @@ async def test_a_partitioned_primary_loses_the_writes_that_only_it(
     )
 
     # > run inserts for 16s {
+    # facts: workload=inserts
     async with s.run(inserts, seconds=16.0) as run:
         # > at 2s partition leader(mongodb_nodes) | others for 12s
+        # facts: fault=partition
         run.at(
             2.0,
             planc.partition(planc.leader(mongodb_nodes), planc.others(), seconds=12.0),
         )
 
     # > expect some acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.some_acknowledged_write_is_lost())
 
 
@@ -73,17 +72,13 @@ async def test_a_partitioned_primary_loses_the_writes_that_only_it(
     timeout=300.0,
     only_on=["local"],
     user_code=["planc_libraries.mongodb_replica_set:form", mongodb.sets],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "own cluster"],
-        faults=["partition"],
-        workloads=["inserts"],
-    ),
 )
 async def test_control_writes_that_a_majority_acknowledged_survive(
     s: planc.Scenario,
 ) -> None:
 
     # > cluster mongodb_nodes {
+    # facts: own cluster
     mongodb_nodes = await s.cluster(
         "mongodb_nodes",
         planc.nodes(3, mongodb.mongodb),
@@ -91,12 +86,15 @@ async def test_control_writes_that_a_majority_acknowledged_survive(
     )
 
     # > run inserts for 16s {
+    # facts: workload=inserts
     async with s.run(inserts, seconds=16.0) as run:
         # > at 2s partition leader(mongodb_nodes) | others for 12s
+        # facts: fault=partition
         run.at(
             2.0,
             planc.partition(planc.leader(mongodb_nodes), planc.others(), seconds=12.0),
         )
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

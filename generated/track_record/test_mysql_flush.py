@@ -12,10 +12,10 @@ PLAN = planc.plan(
     tags=["track-record", "mysql", "disk"],
     severity="high",
     about="The variable innodb_flush_log_at_trx_commit in the reference manual",
-    version=4,
+    version=5,
 )
 
-mariadb = planc.library("../_planc/mariadb.py")
+mariadb = planc.library("@planc/mariadb.plan")
 
 # > workload writes on mysql_nodes {
 writes = planc.workload(
@@ -40,17 +40,13 @@ writes = planc.workload(
         "planc_libraries.mariadb_replication:form",
         mariadb.registers,
     ],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "own cluster"],
-        faults=["crash"],
-        workloads=["writes"],
-    ),
 )
 async def test_a_crash_loses_the_commits_since_the_last_flush(
     s: planc.Scenario,
 ) -> None:
 
     # > cluster mysql_nodes {
+    # facts: own cluster
     mysql_nodes = await s.cluster(
         "mysql_nodes",
         planc.nodes(1, mariadb.mysql),
@@ -58,8 +54,10 @@ async def test_a_crash_loses_the_commits_since_the_last_flush(
     )
 
     # > run writes for 6s {
+    # facts: workload=writes
     async with s.run(writes, seconds=6.0) as run:
         # > at 3s crash n1
+        # facts: fault=crash
         run.at(3.0, planc.crash(planc.node(mysql_nodes, "n1")))
 
     # > wait until ready(n1) within 2min
@@ -69,6 +67,7 @@ async def test_a_crash_loses_the_commits_since_the_last_flush(
     )
 
     # > expect some acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.some_acknowledged_write_is_lost())
 
 
@@ -83,17 +82,13 @@ async def test_a_crash_loses_the_commits_since_the_last_flush(
         "planc_libraries.mariadb_replication:form",
         mariadb.registers,
     ],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "own cluster"],
-        faults=["crash"],
-        workloads=["writes"],
-    ),
 )
 async def test_control_a_log_that_is_flushed_at_each_commit_loses_nothing(
     s: planc.Scenario,
 ) -> None:
 
     # > cluster mysql_nodes {
+    # facts: own cluster
     mysql_nodes = await s.cluster(
         "mysql_nodes",
         planc.nodes(1, mariadb.mysql),
@@ -101,8 +96,10 @@ async def test_control_a_log_that_is_flushed_at_each_commit_loses_nothing(
     )
 
     # > run writes for 6s {
+    # facts: workload=writes
     async with s.run(writes, seconds=6.0) as run:
         # > at 3s crash n1
+        # facts: fault=crash
         run.at(3.0, planc.crash(planc.node(mysql_nodes, "n1")))
 
     # > wait until ready(n1) within 2min
@@ -112,4 +109,5 @@ async def test_control_a_log_that_is_flushed_at_each_commit_loses_nothing(
     )
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

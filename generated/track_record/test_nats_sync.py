@@ -12,10 +12,10 @@ PLAN = planc.plan(
     tags=["track-record", "nats", "disk"],
     severity="critical",
     about="https://jepsen.io/analyses/nats-2.12.1 and https://github.com/nats-io/nats-server/issues/7564; two minutes is the default.",
-    version=4,
+    version=5,
 )
 
-nats = planc.library("../_planc/nats.py")
+nats = planc.library("@planc/nats.plan")
 
 # > cluster by_default {
 by_default = planc.cluster(
@@ -60,11 +60,6 @@ synced_shop = planc.workload(
     timeout=60.0,
     only_on=["local"],
     user_code=[nats.stream],
-    facts=planc.facts(
-        features=["check", "durability", "expectation"],
-        faults=["lose_unsynced"],
-        workloads=["shop"],
-    ),
 )
 async def test_all_servers_lose_power_and_acknowledged_messages_are_lost(
     s: planc.Scenario,
@@ -74,20 +69,26 @@ async def test_all_servers_lose_power_and_acknowledged_messages_are_lost(
     await s.wait_until(planc.count(planc.leaders(by_default)) == 1, within=10.0)
 
     # > call stream.create() on by_default
+    # facts: check
     await s.call(nats.stream, "create", on=by_default)
 
     # > run shop for 6s {
+    # facts: workload=shop
     async with s.run(shop, seconds=6.0) as run:
         # > at 3s lose unsynced writes of by_default for 1s
+        # facts: fault=lose_unsynced
         run.at(3.0, planc.lose_unsynced(by_default, seconds=1.0))
 
     # > eventually within 15s count(leaders(by_default)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(by_default)) == 1, within=15.0)
 
     # > expect some acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.some_acknowledged_write_is_lost())
 
     # > eventually within 15s call stream.create() on by_default
+    # facts: check, expectation
     await s.eventually(
         planc.succeeds(planc.do_call(nats.stream, "create", on=by_default)),
         within=15.0,
@@ -103,11 +104,6 @@ async def test_all_servers_lose_power_and_acknowledged_messages_are_lost(
     timeout=60.0,
     only_on=["local"],
     user_code=[nats.stream],
-    facts=planc.facts(
-        features=["check", "durability", "expectation"],
-        faults=["lose_unsynced"],
-        workloads=["synced_shop"],
-    ),
 )
 async def test_control_servers_that_sync_before_they_acknowledge_keep_them(
     s: planc.Scenario,
@@ -117,15 +113,20 @@ async def test_control_servers_that_sync_before_they_acknowledge_keep_them(
     await s.wait_until(planc.count(planc.leaders(synced)) == 1, within=10.0)
 
     # > call stream.create() on synced
+    # facts: check
     await s.call(nats.stream, "create", on=synced)
 
     # > run synced_shop for 6s {
+    # facts: workload=synced_shop
     async with s.run(synced_shop, seconds=6.0) as run:
         # > at 3s lose unsynced writes of synced for 1s
+        # facts: fault=lose_unsynced
         run.at(3.0, planc.lose_unsynced(synced, seconds=1.0))
 
     # > eventually within 15s count(leaders(synced)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(synced)) == 1, within=15.0)
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

@@ -12,10 +12,10 @@ PLAN = planc.plan(
     tags=["track-record", "postgres", "disk"],
     severity="high",
     about="https://postgresql.org/docs/9.5/wal-async-commit.html",
-    version=4,
+    version=5,
 )
 
-postgres = planc.library("../_planc/postgres.py")
+postgres = planc.library("@planc/postgres.plan")
 
 # > workload writes on postgres_nodes {
 writes = planc.workload(
@@ -36,15 +36,11 @@ writes = planc.workload(
     timeout=120.0,
     only_on=["local"],
     user_code=[postgres.counters, postgres.lists, postgres.registers],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "own cluster"],
-        faults=["crash"],
-        workloads=["writes"],
-    ),
 )
 async def test_a_crash_loses_the_last_asynchronous_commits(s: planc.Scenario) -> None:
 
     # > cluster postgres_nodes {
+    # facts: own cluster
     postgres_nodes = await s.cluster(
         "postgres_nodes",
         planc.nodes(1, postgres.postgres),
@@ -52,11 +48,14 @@ async def test_a_crash_loses_the_last_asynchronous_commits(s: planc.Scenario) ->
     )
 
     # > run writes for 6s {
+    # facts: workload=writes
     async with s.run(writes, seconds=6.0) as run:
         # > at 3s crash n1
+        # facts: fault=crash
         run.at(3.0, planc.crash(planc.node(postgres_nodes, "n1")))
 
     # > expect some acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.some_acknowledged_write_is_lost())
 
 
@@ -67,15 +66,11 @@ async def test_a_crash_loses_the_last_asynchronous_commits(s: planc.Scenario) ->
     timeout=120.0,
     only_on=["local"],
     user_code=[postgres.counters, postgres.lists, postgres.registers],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "own cluster"],
-        faults=["crash"],
-        workloads=["writes"],
-    ),
 )
 async def test_control_synchronous_commits_survive_a_crash(s: planc.Scenario) -> None:
 
     # > cluster postgres_nodes {
+    # facts: own cluster
     postgres_nodes = await s.cluster(
         "postgres_nodes",
         planc.nodes(1, postgres.postgres),
@@ -83,9 +78,12 @@ async def test_control_synchronous_commits_survive_a_crash(s: planc.Scenario) ->
     )
 
     # > run writes for 6s {
+    # facts: workload=writes
     async with s.run(writes, seconds=6.0) as run:
         # > at 3s crash n1
+        # facts: fault=crash
         run.at(3.0, planc.crash(planc.node(postgres_nodes, "n1")))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "packages"],
     severity="high",
     about="The failed send ends the task group of the room, and with it the server.",
-    version=4,
+    version=5,
 )
 
 pycrdt = planc.library("systems/packages/pycrdt.py")
@@ -58,17 +58,14 @@ guarded_typing = planc.workload(
     clusters=[room],
     only_on=["sim"],
     mortal=True,
-    facts=planc.facts(
-        features=["check", "expectation"],
-        faults=["crash", "isolate", "slow"],
-        workloads=["typing"],
-    ),
 )
 async def test_the_crash_of_an_editor_ends_the_server(s: planc.Scenario) -> None:
 
     # > run typing for 8s {
+    # facts: workload=typing
     async with s.run(typing, seconds=8.0) as run:
         # > slow links of all of room by 300ms +/- 150ms
+        # facts: fault=slow
         run.do(
             planc.slow(
                 planc.links_of(planc.all_of(room)),
@@ -78,15 +75,18 @@ async def test_the_crash_of_an_editor_ends_the_server(s: planc.Scenario) -> None
         )
 
         # > at 1s isolate server for 2s
+        # facts: fault=isolate
         run.at(1.0, planc.isolate(planc.node(room, "server"), seconds=2.0))
 
         # > at 3300ms crash n1 for 500ms
+        # facts: fault=crash
         run.at(
             planc.quantity("3300ms"),
             planc.crash(planc.node(room, "n1"), seconds=planc.quantity("500ms")),
         )
 
     # > eventually within 5s not server.running
+    # facts: check, expectation
     await s.eventually(planc.negate(planc.node(room, "server")["running"]), within=5.0)
 
 
@@ -96,19 +96,16 @@ async def test_the_crash_of_an_editor_ends_the_server(s: planc.Scenario) -> None
     "control: a server with an exception handler keeps running",
     clusters=[guarded],
     only_on=["sim"],
-    facts=planc.facts(
-        features=["check", "expectation"],
-        faults=["crash", "isolate", "slow"],
-        workloads=["guarded_typing"],
-    ),
 )
 async def test_control_a_server_with_an_exception_handler_keeps_running(
     s: planc.Scenario,
 ) -> None:
 
     # > run guarded_typing for 8s {
+    # facts: workload=guarded_typing
     async with s.run(guarded_typing, seconds=8.0) as run:
         # > slow links of all of guarded by 300ms +/- 150ms
+        # facts: fault=slow
         run.do(
             planc.slow(
                 planc.links_of(planc.all_of(guarded)),
@@ -118,15 +115,18 @@ async def test_control_a_server_with_an_exception_handler_keeps_running(
         )
 
         # > at 1s isolate server for 2s
+        # facts: fault=isolate
         run.at(1.0, planc.isolate(planc.node(guarded, "server"), seconds=2.0))
 
         # > at 3300ms crash n1 for 500ms
+        # facts: fault=crash
         run.at(
             planc.quantity("3300ms"),
             planc.crash(planc.node(guarded, "n1"), seconds=planc.quantity("500ms")),
         )
 
     # > eventually within 30s n1.status.elements == n2.status.elements
+    # facts: check, expectation
     await s.eventually(
         planc.status_of(
             planc.node(guarded, "n1"),
@@ -136,4 +136,5 @@ async def test_control_a_server_with_an_exception_handler_keeps_running(
     )
 
     # > expect server.running
+    # facts: check, expectation
     await s.expect(planc.node(guarded, "server")["running"])

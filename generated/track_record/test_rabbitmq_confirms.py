@@ -12,10 +12,10 @@ PLAN = planc.plan(
     tags=["track-record", "rabbitmq", "disk"],
     severity="high",
     about="https://www.rabbitmq.com/confirms.html and https://rabbitmq.com/docs/3.13/classic-queues",
-    version=4,
+    version=5,
 )
 
-rabbitmq = planc.library("../_planc/rabbitmq.py")
+rabbitmq = planc.library("@planc/rabbitmq.plan")
 
 # > workload orders on rabbitmq_nodes {
 orders = planc.workload(
@@ -38,18 +38,13 @@ orders = planc.workload(
     timeout=600.0,
     only_on=["local"],
     user_code=["planc_libraries.rabbitmq_status:wait_for_cluster", rabbitmq.queue],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "own cluster"],
-        properties=["at-least-once"],
-        faults=["lose_unsynced", "slow_disk"],
-        workloads=["orders"],
-    ),
 )
 async def test_a_power_cut_loses_messages_that_were_published_without(
     s: planc.Scenario,
 ) -> None:
 
     # > cluster rabbitmq_nodes {
+    # facts: own cluster
     rabbitmq_nodes = await s.cluster(
         "rabbitmq_nodes",
         planc.nodes(1, rabbitmq.rabbitmq),
@@ -60,14 +55,17 @@ async def test_a_power_cut_loses_messages_that_were_published_without(
     )
 
     # > run orders for 5s {
+    # facts: workload=orders
     async with s.run(orders, seconds=5.0) as run:
         # > at 2s slow disk of n1 by 500ms
+        # facts: fault=slow_disk
         run.at(
             2.0,
             planc.slow_disk(planc.node(rabbitmq_nodes, "n1"), planc.quantity("500ms")),
         )
 
         # > at 4s lose unsynced writes of n1
+        # facts: fault=lose_unsynced
         run.at(4.0, planc.lose_unsynced(planc.node(rabbitmq_nodes, "n1")))
 
     # > wait until ready(n1) within 3min
@@ -77,6 +75,7 @@ async def test_a_power_cut_loses_messages_that_were_published_without(
     )
 
     # > expect history is not at-least-once
+    # facts: check, expectation, history, property=at-least-once
     await s.expect(planc.history().is_not("at-least-once"))
 
 
@@ -87,18 +86,13 @@ async def test_a_power_cut_loses_messages_that_were_published_without(
     timeout=600.0,
     only_on=["local"],
     user_code=["planc_libraries.rabbitmq_status:wait_for_cluster", rabbitmq.queue],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "own cluster"],
-        properties=["at-least-once"],
-        faults=["lose_unsynced"],
-        workloads=["orders"],
-    ),
 )
 async def test_a_power_cut_loses_confirmed_messages_of_a_classic_queue(
     s: planc.Scenario,
 ) -> None:
 
     # > cluster rabbitmq_nodes {
+    # facts: own cluster
     rabbitmq_nodes = await s.cluster(
         "rabbitmq_nodes",
         planc.nodes(1, rabbitmq.rabbitmq),
@@ -109,8 +103,10 @@ async def test_a_power_cut_loses_confirmed_messages_of_a_classic_queue(
     )
 
     # > run orders for 5s {
+    # facts: workload=orders
     async with s.run(orders, seconds=5.0) as run:
         # > at 4s lose unsynced writes of n1
+        # facts: fault=lose_unsynced
         run.at(4.0, planc.lose_unsynced(planc.node(rabbitmq_nodes, "n1")))
 
     # > wait until ready(n1) within 3min
@@ -120,6 +116,7 @@ async def test_a_power_cut_loses_confirmed_messages_of_a_classic_queue(
     )
 
     # > expect history is not at-least-once
+    # facts: check, expectation, history, property=at-least-once
     await s.expect(planc.history().is_not("at-least-once"))
 
 
@@ -131,18 +128,13 @@ async def test_a_power_cut_loses_confirmed_messages_of_a_classic_queue(
     timeout=600.0,
     only_on=["local"],
     user_code=["planc_libraries.rabbitmq_status:wait_for_cluster", rabbitmq.queue],
-    facts=planc.facts(
-        features=["check", "expectation", "history", "own cluster"],
-        properties=["at-least-once"],
-        faults=["lose_unsynced", "slow_disk"],
-        workloads=["orders"],
-    ),
 )
 async def test_control_a_quorum_queue_keeps_confirmed_messages(
     s: planc.Scenario,
 ) -> None:
 
     # > cluster rabbitmq_nodes {
+    # facts: own cluster
     rabbitmq_nodes = await s.cluster(
         "rabbitmq_nodes",
         planc.nodes(1, rabbitmq.rabbitmq),
@@ -153,14 +145,17 @@ async def test_control_a_quorum_queue_keeps_confirmed_messages(
     )
 
     # > run orders for 5s {
+    # facts: workload=orders
     async with s.run(orders, seconds=5.0) as run:
         # > at 2s slow disk of n1 by 500ms
+        # facts: fault=slow_disk
         run.at(
             2.0,
             planc.slow_disk(planc.node(rabbitmq_nodes, "n1"), planc.quantity("500ms")),
         )
 
         # > at 4s lose unsynced writes of n1
+        # facts: fault=lose_unsynced
         run.at(4.0, planc.lose_unsynced(planc.node(rabbitmq_nodes, "n1")))
 
     # > wait until ready(n1) within 3min
@@ -170,4 +165,5 @@ async def test_control_a_quorum_queue_keeps_confirmed_messages(
     )
 
     # > expect history is at-least-once
+    # facts: check, expectation, history, property=at-least-once
     await s.expect(planc.history().is_("at-least-once"))

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "packages"],
     severity="high",
     about="A new leader reads from a state machine that is behind, and cannot commit past an entry of an older term.",
-    version=4,
+    version=5,
 )
 
 raftos = planc.library("systems/packages/raftos.py")
@@ -42,13 +42,6 @@ traffic = planc.workload(
     seed=5,
     simulator=5,
     only_on=["sim"],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["availability"],
-        faults=["crash"],
-        workloads=["traffic"],
-    ),
 )
 async def test_a_new_leader_serves_a_stale_value(s: planc.Scenario) -> None:
 
@@ -56,14 +49,18 @@ async def test_a_new_leader_serves_a_stale_value(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=20.0)
 
     # > run traffic for 8s {
+    # facts: workload=traffic
     async with s.run(traffic, seconds=8.0) as run:
         # > at 1s crash leader(store)
+        # facts: fault=crash
         run.at(1.0, planc.crash(planc.leader(store)))
 
     # > expect history is not linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_not("linearizable"))
 
     # > expect availability of write during faults < 10%
+    # facts: expectation, measure=availability
     await s.expect(
         planc.availability(
             of="write",
@@ -79,11 +76,6 @@ async def test_a_new_leader_serves_a_stale_value(s: planc.Scenario) -> None:
     "control: reads are linearizable without a failover",
     clusters=[store],
     only_on=["sim"],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["linearizable"],
-        workloads=["traffic"],
-    ),
 )
 async def test_control_reads_are_linearizable_without_a_failover(
     s: planc.Scenario,
@@ -93,8 +85,10 @@ async def test_control_reads_are_linearizable_without_a_failover(
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=20.0)
 
     # > run traffic for 8s
+    # facts: workload=traffic
     async with s.run(traffic, seconds=8.0):
         pass
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))

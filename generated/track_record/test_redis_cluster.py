@@ -12,10 +12,10 @@ PLAN = planc.plan(
     tags=["track-record", "redis", "failover"],
     severity="high",
     about="https://redis.io/topics/cluster-spec/",
-    version=4,
+    version=5,
 )
 
-redis = planc.library("../_planc/redis.py")
+redis = planc.library("@planc/redis.plan")
 
 # > workload visits on shard_nodes {
 visits = planc.workload(
@@ -37,19 +37,16 @@ visits = planc.workload(
     timeout=120.0,
     only_on=["local"],
     user_code=["planc_libraries.redis_cluster:form"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation"],
-        faults=["partition"],
-        workloads=["visits"],
-    ),
 )
 async def test_a_partition_that_outlasts_the_node_timeout_loses(
     s: planc.Scenario,
 ) -> None:
 
     # > run visits for 10s {
+    # facts: workload=visits
     async with s.run(visits, seconds=10.0) as run:
         # > at 1s partition n1 | others for 8s
+        # facts: fault=partition
         run.at(
             1.0,
             planc.partition(
@@ -60,6 +57,7 @@ async def test_a_partition_that_outlasts_the_node_timeout_loses(
         )
 
     # > eventually within 20s n1.status.role == "replica" and n1.status.linked
+    # facts: check, expectation
     await s.eventually(
         planc.both(
             planc.status_of(planc.node(redis.shard_nodes, "n1"))["role"] == "replica",
@@ -69,6 +67,7 @@ async def test_a_partition_that_outlasts_the_node_timeout_loses(
     )
 
     # > expect some acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.some_acknowledged_write_is_lost())
 
 
@@ -79,17 +78,13 @@ async def test_a_partition_that_outlasts_the_node_timeout_loses(
     timeout=120.0,
     only_on=["local"],
     user_code=["planc_libraries.redis_cluster:form"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "own cluster"],
-        faults=["partition"],
-        workloads=["visits"],
-    ),
 )
 async def test_control_a_partition_that_ends_before_the_node_timeout_loses(
     s: planc.Scenario,
 ) -> None:
 
     # > cluster shard_nodes {
+    # facts: own cluster
     shard_nodes = await s.cluster(
         "shard_nodes",
         planc.nodes(6, redis.shard),
@@ -97,15 +92,19 @@ async def test_control_a_partition_that_ends_before_the_node_timeout_loses(
     )
 
     # > run visits for 10s {
+    # facts: workload=visits
     async with s.run(visits, seconds=10.0) as run:
         # > at 1s partition n1 | others for 8s
+        # facts: fault=partition
         run.at(
             1.0,
             planc.partition(planc.node(shard_nodes, "n1"), planc.others(), seconds=8.0),
         )
 
     # > expect n1.status.role == "primary"
+    # facts: check, expectation
     await s.expect(planc.status_of(planc.node(shard_nodes, "n1"))["role"] == "primary")
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

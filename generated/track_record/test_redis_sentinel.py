@@ -12,10 +12,10 @@ PLAN = planc.plan(
     tags=["track-record", "redis", "failover"],
     severity="critical",
     about="https://aphyr.com/posts/283-call-me-maybe-redis and https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/",
-    version=4,
+    version=5,
 )
 
-redis = planc.library("../_planc/redis.py")
+redis = planc.library("@planc/redis.plan")
 
 # > cluster store {
 store = planc.cluster(
@@ -56,11 +56,6 @@ counted = planc.workload(
     covers=["ft-split-brain"],
     timeout=55.0,
     only_on=["local", "docker"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation"],
-        faults=["pause"],
-        workloads=["visits"],
-    ),
 )
 async def test_a_primary_that_was_paused_past_down_after_milliseconds(
     s: planc.Scenario,
@@ -76,11 +71,14 @@ async def test_a_primary_that_was_paused_past_down_after_milliseconds(
     )
 
     # > run visits for 8s {
+    # facts: workload=visits
     async with s.run(visits, seconds=8.0) as run:
         # > at 1s pause n1 for 4s
+        # facts: fault=pause
         run.at(1.0, planc.pause(planc.node(store, "n1"), seconds=4.0))
 
     # > eventually within 20s n1.status.role == "replica" and all(followers(s...
+    # facts: check, expectation
     await s.eventually(
         planc.both(
             planc.status_of(planc.node(store, "n1"))["role"] == "replica",
@@ -90,6 +88,7 @@ async def test_a_primary_that_was_paused_past_down_after_milliseconds(
     )
 
     # > expect some acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.some_acknowledged_write_is_lost())
 
 
@@ -102,11 +101,6 @@ async def test_a_primary_that_was_paused_past_down_after_milliseconds(
     timeout=55.0,
     only_on=["local", "docker"],
     user_code=[redis.replicated_sets],
-    facts=planc.facts(
-        features=["check", "durability", "expectation"],
-        faults=["pause"],
-        workloads=["counted"],
-    ),
 )
 async def test_control_no_write_that_wait_confirmed_on_a_replica_is_lost(
     s: planc.Scenario,
@@ -122,11 +116,14 @@ async def test_control_no_write_that_wait_confirmed_on_a_replica_is_lost(
     )
 
     # > run counted for 8s {
+    # facts: workload=counted
     async with s.run(counted, seconds=8.0) as run:
         # > at 1s pause n1 for 4s
+        # facts: fault=pause
         run.at(1.0, planc.pause(planc.node(store, "n1"), seconds=4.0))
 
     # > eventually within 20s n1.status.role == "replica" and all(followers(s...
+    # facts: check, expectation
     await s.eventually(
         planc.both(
             planc.status_of(planc.node(store, "n1"))["role"] == "replica",
@@ -136,4 +133,5 @@ async def test_control_no_write_that_wait_confirmed_on_a_replica_is_lost(
     )
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "packages", "disk"],
     severity="high",
     about="A finding of `planc hunt --points`. The end of the old JSON stays behind the new JSON until the file is truncated.",
-    version=4,
+    version=5,
 )
 
 tinydb = planc.library("systems/packages/tinydb.py")
@@ -31,19 +31,20 @@ store = planc.cluster(
     clusters=[store],
     only_on=["local"],
     mortal=True,
-    facts=planc.facts(features=["at step", "check", "expectation"], faults=["crash"]),
 )
 async def test_a_crash_before_the_truncation_leaves_the_database_unreadable(
     s: planc.Scenario,
 ) -> None:
 
     # > call kv.write("k", "a longer value")
+    # facts: check
     await s.call(tinydb.kv, "write", "k", "a longer value")
 
     # > together {
     await s.do(
         planc.together(
             # > crash n1 before it syncs "db.json" for 50ms
+            # facts: at step, fault=crash
             planc.at_step(
                 planc.crash(planc.node(store, "n1"), seconds=planc.quantity("50ms")),
                 "before",
@@ -51,6 +52,7 @@ async def test_a_crash_before_the_truncation_leaves_the_database_unreadable(
                 "db.json",
             ),
             # > expect call kv.write("k", "short") has outcome == "unknown"
+            # facts: check, expectation
             planc.do_expect(
                 planc.answers(
                     planc.do_call(tinydb.kv, "write", "k", "short"),
@@ -61,6 +63,7 @@ async def test_a_crash_before_the_truncation_leaves_the_database_unreadable(
     )
 
     # > eventually within 30s log(n1) contains "JSONDecodeError: Extra data"
+    # facts: check, expectation
     await s.eventually(
         planc.contains(
             planc.log_of(planc.node(store, "n1")),
@@ -76,19 +79,20 @@ async def test_a_crash_before_the_truncation_leaves_the_database_unreadable(
     "control: the same crash is harmless if the file grows",
     clusters=[store],
     only_on=["local"],
-    facts=planc.facts(features=["at step", "check", "expectation"], faults=["crash"]),
 )
 async def test_control_the_same_crash_is_harmless_if_the_file_grows(
     s: planc.Scenario,
 ) -> None:
 
     # > call kv.write("k", "short")
+    # facts: check
     await s.call(tinydb.kv, "write", "k", "short")
 
     # > together {
     await s.do(
         planc.together(
             # > crash n1 before it syncs "db.json" for 50ms
+            # facts: at step, fault=crash
             planc.at_step(
                 planc.crash(planc.node(store, "n1"), seconds=planc.quantity("50ms")),
                 "before",
@@ -96,6 +100,7 @@ async def test_control_the_same_crash_is_harmless_if_the_file_grows(
                 "db.json",
             ),
             # > expect call kv.write("k", "a longer value") has outcome == "unknown"
+            # facts: check, expectation
             planc.do_expect(
                 planc.answers(
                     planc.do_call(tinydb.kv, "write", "k", "a longer value"),
@@ -106,6 +111,7 @@ async def test_control_the_same_crash_is_harmless_if_the_file_grows(
     )
 
     # > eventually within 30s call kv.read("k") has value == "a longer value"
+    # facts: check, expectation
     await s.eventually(
         planc.answers(
             planc.do_call(tinydb.kv, "read", "k"),

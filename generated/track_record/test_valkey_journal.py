@@ -12,10 +12,10 @@ PLAN = planc.plan(
     tags=["track-record", "valkey", "disk"],
     severity="high",
     about="https://github.com/valkey-io/valkey-doc/blob/main/topics/persistence.md",
-    version=4,
+    version=5,
 )
 
-valkey = planc.library("../_planc/valkey.py")
+valkey = planc.library("@planc/valkey.plan")
 
 # > cluster relaxed {
 relaxed = planc.cluster(
@@ -60,25 +60,24 @@ strict_visits = planc.workload(
     clusters=[relaxed],
     timeout=40.0,
     only_on=["local"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation"],
-        faults=["lose_unsynced", "start"],
-        workloads=["relaxed_visits"],
-    ),
 )
 async def test_writes_since_the_last_sync_are_lost_in_a_power_loss(
     s: planc.Scenario,
 ) -> None:
 
     # > run relaxed_visits for 4s {
+    # facts: workload=relaxed_visits
     async with s.run(relaxed_visits, seconds=4.0) as run:
         # > at 2500ms lose unsynced writes of n1
+        # facts: fault=lose_unsynced
         run.at(planc.quantity("2500ms"), planc.lose_unsynced(planc.node(relaxed, "n1")))
 
         # > at 3s start n1
+        # facts: fault=start
         run.at(3.0, planc.start(planc.node(relaxed, "n1")))
 
     # > expect some acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.some_acknowledged_write_is_lost())
 
 
@@ -89,23 +88,22 @@ async def test_writes_since_the_last_sync_are_lost_in_a_power_loss(
     clusters=[strict],
     timeout=40.0,
     only_on=["local"],
-    facts=planc.facts(
-        features=["check", "durability", "expectation"],
-        faults=["lose_unsynced", "start"],
-        workloads=["strict_visits"],
-    ),
 )
 async def test_control_appendfsync_always_keeps_acknowledged_writes(
     s: planc.Scenario,
 ) -> None:
 
     # > run strict_visits for 4s {
+    # facts: workload=strict_visits
     async with s.run(strict_visits, seconds=4.0) as run:
         # > at 2500ms lose unsynced writes of n1
+        # facts: fault=lose_unsynced
         run.at(planc.quantity("2500ms"), planc.lose_unsynced(planc.node(strict, "n1")))
 
         # > at 3s start n1
+        # facts: fault=start
         run.at(3.0, planc.start(planc.node(strict, "n1")))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())

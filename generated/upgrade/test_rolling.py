@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="profiles team",
     tags=["upgrade"],
     severity="medium",
-    version=4,
+    version=5,
 )
 
 profiles = planc.library("systems/profiles.py")
@@ -51,28 +51,26 @@ visitors = planc.workload(
     clusters=[records, api],
     covers=["api-compat"],
     catches=["drops_old_field", "ignores_old_records"],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["availability"],
-        faults=["upgrade"],
-        workloads=["visitors"],
-    ),
 )
 async def test_a_rolling_upgrade_loses_nothing(s: planc.Scenario) -> None:
 
     # > run visitors for 10s {
+    # facts: workload=visitors
     async with s.run(visitors, seconds=10.0) as run:
         # > at 2s upgrade api to api_v2 every 2s
+        # facts: fault=upgrade
         run.at(2.0, planc.upgrade(api, planc.version(profiles.api_v2), every=2.0))
 
     # > expect distinct(api.version) == ["api_v2"]
+    # facts: check, expectation
     await s.expect(planc.distinct(api["version"]) == ["api_v2"])
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect availability >= 90%
+    # facts: expectation, measure=availability
     await s.expect(planc.availability() >= planc.quantity("90%"))
 
 
@@ -83,30 +81,29 @@ async def test_a_rolling_upgrade_loses_nothing(s: planc.Scenario) -> None:
     clusters=[records, api],
     covers=["api-compat"],
     catches=["drops_old_field", "ignores_old_records"],
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["roll_back", "upgrade"],
-        workloads=["visitors"],
-    ),
 )
 async def test_a_canary_can_be_rolled_back(s: planc.Scenario) -> None:
 
     # > run visitors for 8s {
+    # facts: workload=visitors
     async with s.run(visitors, seconds=8.0) as run:
         # > at 2s {
         run.at(
             2.0,
             # > upgrade api1 to api_v2
+            # facts: fault=upgrade
             planc.upgrade(planc.node(api, "api1"), planc.version(profiles.api_v2)),
             # > wait 2s
             planc.do_wait(2.0),
             # > roll back api1
+            # facts: fault=roll_back
             planc.roll_back(planc.node(api, "api1")),
         )
 
     # > expect api1.version == "api_v1"
+    # facts: check, expectation
     await s.expect(planc.node(api, "api1")["version"] == "api_v1")
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))

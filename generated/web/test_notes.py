@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["web", "quickstart"],
     severity="high",
     about="Runs an unmodified Starlette application behind uvicorn on the simulator.",
-    version=4,
+    version=5,
 )
 
 notes = planc.library("systems/notes.py")
@@ -46,24 +46,20 @@ readers_and_writers = planc.workload(
     clusters=[replicas],
     catches=["quorum_of_one"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["availability"],
-        faults=["isolate", "slow"],
-        workloads=["readers_and_writers"],
-    ),
 )
 async def test_with_one_replica_cut_off_notes_are_read_and_written(
     s: planc.Scenario,
 ) -> None:
 
     # > run readers_and_writers for 8s {
+    # facts: workload=readers_and_writers
     async with s.run(readers_and_writers, seconds=8.0) as run:
         # > at 1s isolate any 1 of replicas for 3s
+        # facts: fault=isolate
         run.at(1.0, planc.isolate(planc.any_of(1, replicas), seconds=3.0))
 
         # > at 5s slow links of any 1 of replicas by 60ms +/- 40ms for 2s
+        # facts: fault=slow
         run.at(
             5.0,
             planc.slow(
@@ -75,15 +71,19 @@ async def test_with_one_replica_cut_off_notes_are_read_and_written(
         )
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
     # > expect availability >= 60%
+    # facts: expectation, measure=availability
     await s.expect(planc.availability() >= planc.quantity("60%"))
 
     # > expect availability after heal >= 90%
+    # facts: expectation, measure=availability
     await s.expect(
         planc.availability(window=planc.after_heal()) >= planc.quantity("90%"),
     )
@@ -96,18 +96,14 @@ async def test_with_one_replica_cut_off_notes_are_read_and_written(
     clusters=[replicas],
     catches=["no_write_back"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["linearizable"],
-        faults=["slow"],
-        workloads=["readers_and_writers"],
-    ),
 )
 async def test_two_readers_never_see_a_note_go_back_in_time(s: planc.Scenario) -> None:
 
     # > run readers_and_writers for 8s {
+    # facts: workload=readers_and_writers
     async with s.run(readers_and_writers, seconds=8.0) as run:
         # > slow links n1 -> n2, n3 by 200ms +/- 20ms
+        # facts: fault=slow
         run.do(
             planc.slow(
                 planc.links_to(
@@ -120,6 +116,7 @@ async def test_two_readers_never_see_a_note_go_back_in_time(s: planc.Scenario) -
         )
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
 
@@ -135,7 +132,6 @@ async def test_two_readers_never_see_a_note_go_back_in_time(s: planc.Scenario) -
     ),
     clusters=[replicas],
     timeout=20.0,
-    facts=planc.facts(features=["check", "expectation"]),
 )
 # ^
 @planc.cases(
@@ -155,6 +151,7 @@ async def test_gets(
 ) -> None:
 
     # > let reply = http method "{url(any 1 of replicas, http)}{path}"
+    # facts: check
     reply = await s.http(
         method,
         planc.text(planc.url(planc.any_of(1, replicas), "http"), path),
@@ -162,4 +159,5 @@ async def test_gets(
     )
 
     # > expect reply.code == status
+    # facts: check, expectation
     await s.expect(reply["code"] == status)

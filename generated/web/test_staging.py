@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["web"],
     severity="medium",
     about="Runs on the simulator, or with `--on external` against the servers in `addresses`.",
-    version=4,
+    version=5,
 )
 
 notes = planc.library("systems/notes.py")
@@ -49,26 +49,24 @@ visitors = planc.workload(
     "notes are served, and the load stops if the service suffers",
     clusters=[staging],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["availability", "error rate"],
-        workloads=["visitors"],
-    ),
 )
 async def test_notes_are_served_and_the_load_stops_if_the_service_suffers(
     s: planc.Scenario,
 ) -> None:
 
     # > abort when error rate > 20%
+    # facts: measure=error rate
     await s.abort_when(planc.error_rate() > planc.quantity("20%"))
 
     # > run visitors for 6s
+    # facts: workload=visitors
     async with s.run(visitors, seconds=6.0):
         pass
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect availability >= 99%
+    # facts: expectation, measure=availability
     await s.expect(planc.availability() >= planc.quantity("99%"))

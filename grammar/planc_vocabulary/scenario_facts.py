@@ -1,10 +1,16 @@
-"""Facts about a scenario that the compiler knows, and that the runtime needs before it starts."""
+"""Facts about a scenario that the compiler knows, and that the runtime needs before it starts.
+
+A module states them in a comment at each statement, as in `# facts: check, fault=crash`. One list
+for the whole scenario would conflict whenever two branches each add a statement.
+"""
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import dataclass
 from enum import StrEnum
 
+FACTS_COMMENT = "# facts: "
 DELIVERY_LATENCY = "delivery latency"
 LATENCY_FIELD = "latency"
 COMPUTED_LIMIT = 60.0
@@ -58,3 +64,38 @@ class Facts:
     """The names of the workloads that it runs."""
     delivery_limit: float = 0.0
     """Its greatest limit on `delivery latency` in seconds, which subscribers must wait for."""
+
+
+_SETS = {
+    "property": "properties",
+    "measure": "measures",
+    "fault": "faults",
+    "workload": "workloads",
+}
+"""The field of `Facts` for each key of a comment. A feature has no key."""
+_LIMIT = "delivery limit"
+
+
+def comment_of(facts: Facts) -> str:
+    """Return the comment that states some facts, or "" if there are none."""
+    entries = sorted(feature.value for feature in facts.features)
+    for key, field in _SETS.items():
+        entries += [f"{key}={name}" for name in sorted(getattr(facts, field))]
+    if facts.delivery_limit:
+        entries.append(f"{_LIMIT}={facts.delivery_limit!r}")
+    return FACTS_COMMENT + ", ".join(entries) if entries else ""
+
+
+def facts_in(lines: Iterable[str]) -> Facts:
+    """Return the facts that the comments among some lines of a module state together."""
+    values: dict[str, set[str]] = {key: set() for key in ("", _LIMIT, *_SETS)}
+    for line in map(str.strip, lines):
+        if line.startswith(FACTS_COMMENT):
+            for entry in line.removeprefix(FACTS_COMMENT).split(", "):
+                key, _, value = entry.rpartition("=")
+                values[key].add(value)
+    return Facts(
+        frozenset(map(Feature, values[""])),
+        **{field: frozenset(values[key]) for key, field in _SETS.items()},
+        delivery_limit=max(map(float, values[_LIMIT]), default=0.0),
+    )

@@ -67,3 +67,9 @@ def locate(root: str | os.PathLike[str], path: str) -> str:
     if is_bundled(path):
         return os.path.join(directory(), path.removeprefix(FOLDER))
     return os.path.join(root, path)
+
+
+def module_of(path: str) -> str:
+    """Return the installed module of a library. A project's copy would change with each release."""
+    name = path.removeprefix(FOLDER).removesuffix(_SUFFIX)
+    return os.path.join(directory(), "generated", f"{name}.py")

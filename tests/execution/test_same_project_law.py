@@ -1,14 +1,17 @@
-"""The law that a scenario sees the same project under `run`, `hunt` and `mutate`.
+"""The law that a scenario sees the same project under `run`, `hunt`, `mutate` and pytest.
 
 Each project configures its service through pytest in another way. The service works without that,
 so only its own record shows which configuration it has got.
 """
 
+import json
 import os
 from pathlib import Path
 
 import pytest
 from tests.commands.cli.conftest import planc
+
+from support import launch
 
 __all__ = ["planc"]
 pytestmark = pytest.mark.process
@@ -123,3 +126,74 @@ def test_a_hunt_finds_each_file_of_settings_above_the_modules(seen_by, name, sec
         f"tests/{name}": f"[{section}]\npythonpath = team_path",
     }
     assert set(seen_by(files, *HUNT)) == {(True, True)}
+
+
+REAL_PLAN = """plan "Real"
+service app {
+  command "python3 -c 'import signal; print(1); signal.pause()'"
+  ready log "1" within 20s
+}
+cluster one { nodes 1 of app }
+scenario "it is down" { expect not n1.running }
+"""
+BUSY_SERVICE = SERVICE.replace(
+    "async def main(node):",
+    "async def main(node):\n    for _ in range(200_000):\n        await asyncio.sleep(0)",
+)
+
+
+def project_with(root, settings, plan, service=SERVICE):
+    (root / "plans").mkdir(parents=True)
+    (root / "planc.yaml").write_text(settings)
+    for name, text in {"a.plan": plan, "service.py": service, "witness.py": WITNESS}.items():
+        (root / "plans" / name).write_text(text)
+    return root
+
+
+def result_in(project):
+    [file] = project.glob("reports/*/scenarios/*/summary.json")
+    summary = json.loads(file.read_text())
+    file.unlink()
+    return summary["backend"], summary["verdict"]
+
+
+@pytest.mark.only_on("Linux")
+@pytest.mark.parametrize("options", [[], ["-n", "2"]])
+def test_pytest_gives_each_project_the_backend_settings_and_verdict_of_a_run(
+    tmp_path, monkeypatch, options
+):
+    monkeypatch.delenv("PYTHONUNBUFFERED", raising=False)
+    projects = [
+        project_with(tmp_path / "real", "backend: local", REAL_PLAN),
+        project_with(
+            tmp_path / "tight", "budget: {events: 10, cpu-seconds: off}", PLAN, BUSY_SERVICE
+        ),
+        project_with(tmp_path / "plain", "", PLAN, BUSY_SERVICE),
+    ]
+    for project in projects:
+        launch.planc("run", cwd=project)
+    of_run = list(map(result_in, projects))
+
+    done = launch.pytest(*options, cwd=tmp_path)
+
+    assert of_run == [("local", "failed"), ("sim", "failed"), ("sim", "passed")]
+    assert (done.returncode, list(map(result_in, projects))) == (1, of_run), done.stdout
+
+
+@pytest.mark.parametrize(
+    ("backend", "reason"),
+    [
+        ("external", "--planc-backend external"),
+        ("kubernetes", "--planc-backend kubernetes"),
+        ("sim", "backend 'sim' cannot"),
+    ],
+)
+def test_pytest_names_what_its_backend_skips_and_fails_if_that_is_all(tmp_path, backend, reason):
+    project_with(tmp_path, f"backend: {backend}", REAL_PLAN)
+    alone = launch.pytest("-q", cwd=tmp_path)
+    (tmp_path / "test_own.py").write_text("def test_own(): pass")
+    among_others = launch.pytest("-q", cwd=tmp_path)
+
+    assert (alone.returncode, among_others.returncode) == (1, 0)
+    assert reason in among_others.stdout
+    assert result_in(tmp_path) == (backend, "skipped")

@@ -37,11 +37,11 @@ from planc.emit.python_tree import (
     strings,
 )
 from planc.emit.scenario_body import ScenarioBodyWriter
-from planc.emit.source_line_comments import SourceMarks
+from planc.emit.source_line_comments import SourceMarks, with_facts
 from planc.emit.unit_literals import UNITS, units_of
-from planc.model.scenario_facts import facts_of, marked_reasons
+from planc.model.scenario_facts import marked_reasons
+from planc_host.bundled_libraries import is_bundled
 from planc_vocabulary.format_versions import MODULE
-from planc_vocabulary.scenario_facts import Facts
 
 LibraryPathOf = Callable[[str], str]
 """Maps a library's path to the path of its module, relative to the module that loads it.
@@ -130,9 +130,10 @@ class ModuleBuilder:
 
     def build_view(self, *scenarios: Block) -> ModuleView:
         blocks = [*map(self.declaration, self.declarations), *scenarios]
+        command = f"planc compile {shlex.quote(self.path)}"
         return ModuleView(
             source=literals.comment(self.path),
-            command=literals.comment(f"planc compile {shlex.quote(self.path)}"),
+            command="make renew" if is_bundled(self.path) else literals.comment(command),
             docstring=literals.docstring(self.title),
             start=self.start,
             blocks=tuple(add_blank_lines(blocks)),
@@ -200,7 +201,8 @@ class _PlanModule(ModuleBuilder):
         comment = self.marks.comment(node)
         typed = ["s: planc.Scenario", *(f"{each}: planc.Expr" for each in parameters.values())]
         function = signature(f"async def {test}", typed, "None")
-        function += ScenarioBodyWriter(self.names, local, self.marks).body(node)
+        body = ScenarioBodyWriter(self.names, local, self.marks).body(node)
+        function += with_facts(body, self.plan, node) if self.states_facts else body
         decorator = self.decorator(node, parameters)
         lines: list[str] = []
         for each in (decorator, *self.tables(node, parameters)):
@@ -243,8 +245,6 @@ class _PlanModule(ModuleBuilder):
             arguments.append(keyword("builds", List(positional(*map(self.run, built)))))
         if needed := needed_variables(self.plan, node):
             arguments.append(keyword("variables", strings(needed)))
-        if self.states_facts:
-            arguments.append(keyword("facts", lower_facts(facts_of(self.plan, node))))
         return spread(planc("scenario", *arguments))
 
     def run(self, function: str | m.Client | m.Service) -> Code:
@@ -281,18 +281,6 @@ class _TitleExpressions(Expressions):
             unit = UNITS.get(reference.type)
             return planc("amount", column, Constant(unit)) if unit else column
         return super().reference(reference)
-
-
-def lower_facts(facts: Facts) -> Code:
-    sets = {
-        "features": frozenset(each.value for each in facts.features),
-        "properties": facts.properties,
-        "measures": facts.measures,
-        "faults": facts.faults,
-        "workloads": facts.workloads,
-    }
-    given = [keyword(name, strings(tuple(sorted(each)))) for name, each in sets.items() if each]
-    return planc("facts", *given, *constants({"delivery_limit": facts.delivery_limit or None}))
 
 
 def row_of(cells: tuple[Argument, ...]) -> Code:

@@ -10,9 +10,12 @@ import re
 
 from planc import model as m
 from planc.emit.literals import comment
+from planc.model.scenario_facts import facts_by_line
+from planc_vocabulary.scenario_facts import Facts, comment_of
 from planc_vocabulary.source_marks import PlanCursor
 
 _NUMBERED = re.compile(r"^( *)# :(\d+)$", re.MULTILINE)
+_MARK = re.compile(r"( *)# .*:(\d+)")
 
 
 class SourceMarks:
@@ -29,6 +32,19 @@ class SourceMarks:
         if path == self.path:
             return f":{line}"
         return f"{comment(posixpath.relpath(path, self.folder or '.'))}:{line}"
+
+
+def with_facts(body: list[str], plan: m.Plan, scenario: m.Scenario) -> list[str]:
+    """Add the facts of each statement of a scenario's body below its first mark."""
+    marks = [_MARK.fullmatch(line) for line in body]
+    numbers = {int(mark[2]) for mark in marks if mark}
+    facts = facts_by_line(plan, scenario, numbers) if numbers else {}
+    lines = []
+    for line, mark in zip(body, marks, strict=True):
+        lines.append(line)
+        if mark and (stated := comment_of(facts.pop(int(mark[2]), Facts()))):
+            lines.append(mark[1] + stated)
+    return lines
 
 
 def quote_lines(module: str, plan: str) -> str:

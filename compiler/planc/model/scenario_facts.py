@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from bisect import bisect_right
+from collections import defaultdict
+from collections.abc import Collection, Iterator
 
 from planc import model as m
 from planc.vocabulary.functions import AIMING
@@ -18,12 +20,27 @@ _DURABILITY = "no-lost-writes"
 
 
 def facts_of(plan: m.Plan, scenario: m.Scenario) -> Facts:
-    parts = list(m.walk_scenario(plan, scenario))
+    return _facts_in(plan, list(m.walk_scenario(plan, scenario)))
+
+
+def facts_by_line(plan: m.Plan, scenario: m.Scenario, lines: Collection[int]) -> dict[int, Facts]:
+    """Divide the facts of a scenario among the `lines` on which its statements begin."""
+    starts, line = sorted(lines), scenario.span.line
+    parts: dict[int, list[m.Part]] = defaultdict(list)
+    for part in m.walk(scenario):
+        if isinstance(part, m.Item) and part.span.path == scenario.span.path:
+            line = part.span.line
+        own = parts[starts[max(bisect_right(starts, line) - 1, 0)]]
+        own += m.walk_scenario(plan, part) if isinstance(part, m.FaultUse) else [part]
+    return {start: _facts_in(plan, own) for start, own in parts.items()}
+
+
+def _facts_in(plan: m.Plan, parts: list[m.Part]) -> Facts:
     workloads = [load for e in parts if isinstance(e, m.Run) for load in workloads_of(plan, e)]
     features = {feature for part in parts for feature in _features(part)}
     if any(_has_flow_check(plan, each) for each in workloads):
         features.add(Feature.CHECK)
-    if suites_of(plan, scenario):
+    if any(suites_of(plan, part) for part in parts if isinstance(part, m.Run)):
         features |= {Feature.EXPECTATION, Feature.HOST_PROGRAM}
     if any(_runs_on_host(plan, each) for each in (*parts, *workloads)):
         features.add(Feature.HOST_PROGRAM)

@@ -24,7 +24,7 @@ def walk(part: Any) -> Iterator[Part]:
             pending.extend(reversed(current))
 
 
-def walk_scenario(plan: Plan, scenario: Scenario) -> Iterator[Part]:
+def walk_scenario(plan: Plan, scenario: Scenario | FaultUse) -> Iterator[Part]:
     """Yield every node of a scenario and of the declared faults that it invokes."""
     seen: set[str] = set()
     pending: list[Part] = [scenario]

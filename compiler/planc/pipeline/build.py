@@ -18,6 +18,7 @@ from planc.source import MAX_BYTES, SourceFile, load
 from planc.source.load import decode
 from planc.syntax import parse
 from planc.syntax.nodes import File
+from planc_host.bundled_libraries import is_bundled
 
 
 class Build:
@@ -121,6 +122,8 @@ class Build:
 
     def place(self, module: str, library: str) -> str:
         """Return the path of a library's module relative to another module, or "" for a plan."""
+        if is_bundled(library):
+            return library
         header = self.project.load(library).tree.header
         if header is not None and header.kind == "plan":
             return ""

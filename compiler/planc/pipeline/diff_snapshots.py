@@ -63,7 +63,11 @@ def snapshots(
     first, second = _with_code(first, second, sides)
     if files:
         return first, second
-    return _with_settings(first, old_root), _with_settings(second, new_root)
+    first, second = _with_settings(first, old_root), _with_settings(second, new_root)
+    if not (first.settings.values or first.plans or _plans(old_root)):
+        # The settings with which a project adopts planc replace none.
+        first = replace(first, settings=second.settings)
+    return first, second
 
 
 def _with_code(old: Snapshot, new: Snapshot, sides: Sequence[Inputs]) -> tuple[Snapshot, Snapshot]:

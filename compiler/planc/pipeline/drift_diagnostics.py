@@ -12,6 +12,7 @@ from planc.diagnostics import Diagnostic
 from planc.pipeline.generated_module_writer import Drift, generated_from
 from planc.pipeline.project_diagnostics import code_of, not_generated, whole_file
 from planc.pipeline.result import Result
+from planc_host.bundled_libraries import is_bundled
 from planc_host.system_calls.paths import relative_path
 
 
@@ -32,6 +33,8 @@ def _diagnostic(result: Result, drift: Drift) -> Diagnostic:
     if drift.kind == "orphaned":
         plan = os.path.join(result.root, drift.plan)
         why = "no longer compiles to it" if os.path.exists(plan) else "no longer exists"
+        if is_bundled(drift.plan):
+            why = "now has its module in planc"
         return Diagnostic(
             code_of("orphaned-module"),
             f"`{drift.path}` is orphaned: `{drift.plan}` {why}",

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import os
 
-from planc_host import bundled_libraries
 from planc_host.system_calls.paths import relative_path
 from planc_vocabulary.module_header import generated_from as generated_from
 from planc_vocabulary.module_header import read_module, without_skip
@@ -23,7 +22,6 @@ if TYPE_CHECKING:
 
 _RESERVED_MODULES = frozenset({"__init__", "__main__", "conftest"})
 """Module names that are special to Python or pytest."""
-_BUNDLED_MODULES = "_planc"
 
 
 class OutputError(Exception):
@@ -54,8 +52,6 @@ def output_path(config: Config, plan: str, *, library: bool = False) -> str:
     """
     inner = plan.removeprefix(config.plans + "/")
     folder, _, name = inner.rpartition("/")
-    if bundled_libraries.is_bundled(plan):
-        folder = _BUNDLED_MODULES
     # pytest would read brackets and `::` in a path as a test selector.
     folder = folder.translate({ord(each): "_" for each in "[]:"})
     base_name = name.removesuffix(".plan")
@@ -124,7 +120,7 @@ def _orphans(result: Result) -> Iterator[Drift]:
 def _is_module_of(root: str, config: Config, plan: str, path: str) -> bool:
     """Return whether an uncompiled file exists and maps to `path` as a plan or as a library."""
     module_paths = (output_path(config, plan, library=kind) for kind in (False, True))
-    return path in module_paths and os.path.exists(bundled_libraries.locate(root, plan))
+    return path in module_paths and os.path.exists(os.path.join(root, plan))
 
 
 def diff(drifts: list[Drift]) -> str:

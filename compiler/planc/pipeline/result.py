@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from planc.pipeline.generated_module_writer import output_path
+from planc_host.bundled_libraries import is_bundled
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -82,10 +83,11 @@ class Result:
 
     @property
     def modules(self) -> list[PlanResult]:
-        """The requested files, followed by the other libraries that they use."""
+        """The requested files, followed by the other libraries of the project that they use."""
         if self._used is None:
             requested = {plan.path for plan in self.plans}
             used = {path for plan in self.plans for path in plan.uses} - requested
+            used = {path for path in used if not is_bundled(path)}
             self._used = [self._build(path) for path in sorted(used)] if self._build else []
         return [*self.plans, *self._used]
 

@@ -10,7 +10,7 @@ import time
 import traceback
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.controls.controller import Controller
@@ -22,7 +22,6 @@ from planc_runtime.engine.overload.detector import OverloadMonitor
 from planc_runtime.engine.recovery.check import Recovery
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import writing
-from planc_runtime.engine.startup.mock_server import MockServers
 from planc_runtime.engine.startup.planted_bug_selection import check_plant
 from planc_runtime.engine.state.client_sessions import session_links
 from planc_runtime.engine.state.eval_context import EvalContext
@@ -60,6 +59,9 @@ from planc_runtime.results.progress_messages import Phase
 from planc_runtime.results.summary import ScenarioVerdict
 from planc_runtime.results.verdict_rule import AS_EXPECTED, Ending
 
+if TYPE_CHECKING:
+    from planc_runtime.engine.startup.mock_server import MockServers
+
 
 @dataclass(frozen=True, slots=True)
 class Lifecycle:
@@ -77,7 +79,7 @@ class Lifecycle:
     monitors: Monitors
     controls: Controller
     outcome: ScenarioOutcome
-    mocks: MockServers
+    mocks: MockServers | None
     interpreter: Interpreter
     supervisor: RestartSupervisor
     crash_loops: CrashLoops
@@ -147,7 +149,8 @@ class Lifecycle:
         limit = self.config.declaration.timeout
         seconds = TIMEOUT if limit is None else number(limit, self.context.scope())
         self.time_limit.seconds = seconds * self.config.options.stretch
-        await self.mocks.open()
+        if self.mocks is not None:
+            await self.mocks.open()
         self.monitors.watch_host()
         await self.interpreter.launch(parameters)
         self.monitors.start(self.topology.nodes())
@@ -283,7 +286,8 @@ class Lifecycle:
             # Nothing watches for exits any more, and a node that waits for a mock still does.
             await self._take_stacks()
         finally:
-            await self.mocks.close()
+            if self.mocks is not None:
+                await self.mocks.close()
             await self.user_code.close()
 
     async def _take_stacks(self) -> None:

@@ -20,7 +20,6 @@ from planc_runtime.engine.state.run_notes import IS_REFUSAL
 from planc_runtime.engine.verdicts.finished_run import FinishedRun
 from planc_runtime.history.verdict import Result
 from planc_runtime.results.progress_messages import Phase
-from planc_runtime.results.repetition_rule import Doubt, Finished, next_run
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.additions import Added
 from planc_vocabulary.result_kinds import Routine
@@ -104,8 +103,7 @@ class RepeatedRuns:
         failures = [each for each in summary.expectations if each.result is Result.FAILED]
         loads = [each for run in runs for each in run.notes.refused]
         loads = [each for each in loads if each.refusal not in self.config.usual_refusals]
-        are_refusals = loads and failures and all(IS_REFUSAL in each.data for each in failures)
-        if not (are_refusals and next_run(Finished(summary.verdict, {Doubt.ONLY_REFUSALS}))):
+        if not (loads and failures and all(IS_REFUSAL in each.data for each in failures)):
             return set()
         folder, options = self.config.folder, self.config.options
         # A mutation or a held cluster needs this very run, and a running system keeps its damage.

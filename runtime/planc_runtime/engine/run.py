@@ -11,7 +11,6 @@ from typing import TYPE_CHECKING, Any
 
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.options import Options, Test
-from planc_runtime.engine.repeated_runs import RepeatedRuns
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import (
     alias_of,
@@ -41,6 +40,7 @@ from planc_vocabulary.scenario_runs import Run, runs_for
 from planc_vocabulary.simulator_versions import STRESS_RUNS
 
 if TYPE_CHECKING:
+    from planc_runtime.engine.repeated_runs import RepeatedRuns
     from planc_runtime.faults.trigger_fallback import TriggerFallback
 
 
@@ -72,11 +72,13 @@ def _run_and_join(
     summary, folder = new_summary(), scenario_folder(declaration.plan.key, test, options)
     config = ScenarioConfig(declaration, options, summary.seed, folder, fallback=fallback)
     summary, runs = _joined(config, parameters, new_summary)
-    while found := RepeatedRuns(config, parameters, new_summary).usual_refusals(summary, runs):
+    while _is_unsettled(summary, Doubt.ONLY_REFUSALS):
+        if not (found := _repeats(config, parameters, new_summary).usual_refusals(summary, runs)):
+            break
         # The refusals have cut the later checks short, so their result cannot simply be dropped.
         config = replace(config, usual_refusals=config.usual_refusals | found)
         failed, (summary, runs) = summary, _joined(config, parameters, new_summary)
-        RepeatedRuns(config, parameters, new_summary).replace_refused(failed, summary)
+        _repeats(config, parameters, new_summary).replace_refused(failed, summary)
     return summary, folder
 
 
@@ -101,9 +103,9 @@ def _joined(
     is_same = first.notes.ended_before_load and not first.notes.is_partial
     if is_same and not traits_of(options.backend).simulated:
         return first.summary, [first]
-    repeats = RepeatedRuns(config, parameters, new_summary)
+    repeats = partial(_repeats, config, parameters, new_summary)
     if _may_be_overloaded(first) and _is_unsettled(first.summary, Doubt.TURNED_AWAY):
-        first = repeats.with_pairs(first)
+        first = repeats().with_pairs(first)
     if not (
         _leaves_checks_open(first, runs, config) and _is_unsettled(first.summary, Doubt.LEFT_OPEN)
     ):
@@ -113,16 +115,27 @@ def _joined(
     second = run_once(config, parameters, new_summary())
     has_leftovers = second.notes.began_with_data and not first.notes.began_with_data
     if has_leftovers and _is_unsettled(second.summary, Doubt.LEFTOVERS):
-        second = repeats.with_fresh_keys(second, config)
+        second = repeats().with_fresh_keys(second, config)
     summary = join(first, second)
     if first.notes.deferred and _is_unsettled(summary, Doubt.DEFERRED_OUTAGE):
-        first = repeats.with_patience(first, fresh_keys=has_leftovers)
+        first = repeats().with_patience(first, fresh_keys=has_leftovers)
         summary = join(first, second)
     if summary.run is Run.STRESS:
         bring_forward(folder, Run.STRESS, Run.DECLARED)
     with writing(folder):
         summary.write(folder)
     return summary, [first, second]
+
+
+def _repeats(
+    config: ScenarioConfig,
+    parameters: Mapping[str, Any],
+    new_summary: Callable[[], ScenarioSummary],
+) -> RepeatedRuns:
+    # Imported late, because most results stand.
+    from planc_runtime.engine.repeated_runs import RepeatedRuns
+
+    return RepeatedRuns(config, parameters, new_summary)
 
 
 def _is_unsettled(summary: ScenarioSummary, doubt: Doubt) -> bool:

@@ -206,11 +206,10 @@ def _coverage_of(
 
 
 def _without_opt_in(backend: str) -> NotSupported:
-    hosts = " --planc-allow-host HOST" if backend == "external" else ""
     return NotSupported(
         backend,
         "run under a bare `pytest`, because its faults reach real servers",
-        help=f"allow that with `--planc-backend {backend}{hosts}`, or use `planc run`",
+        help=f"allow that with `--planc-backend {backend}`, or use `planc run`",
     )
 
 

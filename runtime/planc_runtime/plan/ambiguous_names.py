@@ -7,6 +7,8 @@ from contextvars import ContextVar
 
 AMBIGUOUS_NAMES: ContextVar[Set[str]] = ContextVar("planc_ambiguous_names", default=frozenset())
 """Those of the running scenario."""
+IS_KEY = ContextVar("planc_is_key", default=False)
+"""True inside `stable_text`, whose descriptions have no parentheses around operands either."""
 
 
 def stable_text(describe: Callable[[], str]) -> str:
@@ -14,8 +16,9 @@ def stable_text(describe: Callable[[], str]) -> str:
 
     Pinned seeds and stored baselines depend on it.
     """
-    token = AMBIGUOUS_NAMES.set(frozenset())
+    token, key_token = AMBIGUOUS_NAMES.set(frozenset()), IS_KEY.set(True)
     try:
         return describe()
     finally:
         AMBIGUOUS_NAMES.reset(token)
+        IS_KEY.reset(key_token)

@@ -7,7 +7,15 @@ from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.errors import CannotRun
-from planc_runtime.plan.expr import Binary, Expr, describe, only_expressions, value_of
+from planc_runtime.plan.expr import (
+    Binary,
+    Binding,
+    Expr,
+    describe,
+    only_expressions,
+    operand,
+    value_of,
+)
 from planc_runtime.plan.scope import BodyUndecodable, Disagreement, Missing, NoColumn, Scope
 from planc_runtime.plan.value_formatting import as_text, show
 
@@ -39,8 +47,11 @@ class Both(Expr):
     def value(self, scope: Scope) -> bool:
         return bool(value_of(self.left, scope)) and bool(value_of(self.right, scope))
 
+    def binding(self) -> Binding:
+        return Binding.AND
+
     def describe(self) -> str:
-        return f"{describe(self.left)} and {describe(self.right)}"
+        return f"{operand(self.left, Binding.AND)} and {operand(self.right, Binding.AND)}"
 
     def parts(self) -> Iterable[Expr]:
         return only_expressions(self.left, self.right)
@@ -57,8 +68,11 @@ class Either(Both):
     def value(self, scope: Scope) -> bool:
         return bool(value_of(self.left, scope)) or bool(value_of(self.right, scope))
 
+    def binding(self) -> Binding:
+        return Binding.OR
+
     def describe(self) -> str:
-        return f"{describe(self.left)} or {describe(self.right)}"
+        return f"{operand(self.left, Binding.OR)} or {operand(self.right, Binding.OR)}"
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -70,8 +84,11 @@ class Negate(Expr):
     def value(self, scope: Scope) -> bool:
         return not value_of(self.inner, scope)
 
+    def binding(self) -> Binding:
+        return Binding.NOT
+
     def describe(self) -> str:
-        return f"not {describe(self.inner)}"
+        return f"not {operand(self.inner, Binding.NOT)}"
 
     def parts(self) -> Iterable[Expr]:
         return only_expressions(self.inner)
@@ -96,6 +113,9 @@ class OrNone(Expr):
             scope.replaced.append(missing)
             return None
 
+    def binding(self) -> Binding:
+        return Binding.OR
+
     def describe(self) -> str:
         return f"{describe(self.inner)} or none"
 
@@ -112,6 +132,9 @@ class OrElse(OrNone):
     def value(self, scope: Scope) -> Any:
         found = OrNone.value(self, scope)
         return value_of(self.default, scope) if found is None else found
+
+    def binding(self) -> Binding:
+        return Binding.ATOM
 
     def describe(self) -> str:
         return f"({describe(self.inner)} or {describe(self.default)})"
@@ -131,6 +154,9 @@ class IfElse(Expr):
     def value(self, scope: Scope) -> Any:
         holds = value_of(self.condition, scope)
         return value_of(self.then if holds else self.otherwise, scope)
+
+    def binding(self) -> Binding:
+        return Binding.CONDITIONAL
 
     def describe(self) -> str:
         chosen = f"then {describe(self.then)} else {describe(self.otherwise)}"

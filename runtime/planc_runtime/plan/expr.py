@@ -14,11 +14,13 @@ import operator
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
+from enum import IntEnum, auto
 from typing import Any, NoReturn
 
 from planc_runtime.errors import PlancError
 from planc_runtime.interfaces.exchange import Quote
 from planc_runtime.interfaces.http_headers import Headers
+from planc_runtime.plan.ambiguous_names import IS_KEY
 from planc_runtime.plan.comparison_type_check import type_mismatch
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.nodeset import NodeSet, field_of
@@ -27,11 +29,28 @@ from planc_runtime.plan.sourcemap import assigned_name
 from planc_runtime.plan.value_formatting import as_text, show
 
 
+class Binding(IntEnum):
+    """How tightly an operator of the plan's language binds its operands."""
+
+    CONDITIONAL = auto()
+    OR = auto()
+    AND = auto()
+    NOT = auto()
+    COMPARISON = auto()
+    SUM = auto()
+    PRODUCT = auto()
+    SIGN = auto()
+    ATOM = auto()
+
+
 class Expr:
     """Base class of everything in a plan that has a value while a scenario runs."""
 
     __slots__ = ()
     __hash__ = object.__hash__
+
+    def binding(self) -> Binding:
+        return Binding.ATOM
 
     def value(self, scope: Scope) -> Any:
         """Return the value. Raises Missing if an operand has no value."""
@@ -114,6 +133,12 @@ def value_of(thing: Any, scope: Scope) -> Any:
 
 def describe(thing: Any) -> str:
     return thing.describe() if isinstance(thing, Expr) else show(thing)
+
+
+def operand(thing: Any, least: Binding) -> str:
+    """Describe an operand, in parentheses if it binds less tightly than its place requires."""
+    is_loose = isinstance(thing, Expr) and thing.binding() < least and not IS_KEY.get()
+    return f"({describe(thing)})" if is_loose else describe(thing)
 
 
 async def evaluate(thing: Any, scope: Scope) -> Any:
@@ -273,8 +298,8 @@ class Field(Expr):
 
     def describe(self) -> str:
         if isinstance(self.key, str) and self.key.isidentifier():
-            return f"{self.owner.describe()}.{self.key}"
-        return f"{self.owner.describe()}[{describe(self.key)}]"
+            return f"{operand(self.owner, Binding.ATOM)}.{self.key}"
+        return f"{operand(self.owner, Binding.ATOM)}[{describe(self.key)}]"
 
     def parts(self) -> Iterable[Expr]:
         return only_expressions(self.owner, self.key)
@@ -353,10 +378,20 @@ class Binary(Expr):
             shown = f"{show(left)} {self.symbol} {show(right)}"
             raise Missing(f"{shown} has no value: {error}") from None
 
-    def describe(self) -> str:
+    def binding(self) -> Binding:
         if self.symbol == "-" and isinstance(self.left, int) and self.left == 0:
-            return f"-{describe(self.right)}"
-        return f"{describe(self.left)} {self.symbol} {describe(self.right)}"
+            return Binding.SIGN
+        if self.symbol in ("+", "-"):
+            return Binding.SUM
+        return Binding.PRODUCT if self.symbol in ("*", "/") else Binding.COMPARISON
+
+    def describe(self) -> str:
+        own = self.binding()
+        right = operand(self.right, Binding(own + 1))
+        if own is Binding.SIGN:
+            return f"-{right}"
+        # Arithmetic groups from the left, and comparisons do not group.
+        return f"{operand(self.left, max(own, Binding.SUM))} {self.symbol} {right}"
 
     def parts(self) -> Iterable[Expr]:
         return only_expressions(self.left, self.right)

@@ -9,6 +9,7 @@ from importlib.util import module_from_spec, spec_from_file_location
 from types import ModuleType
 from typing import Any
 
+from planc_host import bundled_libraries
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.entities import Client, Service
 from planc_runtime.plan.location import caller_location
@@ -17,11 +18,13 @@ _NAME = "planc_generated.library_"
 
 
 def library(path: str) -> Any:
-    """Load a library module. `path` is relative to the calling module.
+    """Load a library module. `path` is relative to the calling module, or names a bundled plan.
 
     Each library is loaded once. It is located without `sys.path`, so loading does not depend on
     pytest's import mode or on the location of the generated directory.
     """
+    if bundled_libraries.is_bundled(path):
+        path = bundled_libraries.module_of(path)
     place = os.path.realpath(os.path.join(os.path.dirname(caller_location().file), path))
     try:
         state = os.stat(place)

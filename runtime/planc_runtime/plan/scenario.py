@@ -8,10 +8,12 @@ without the engine that implements them.
 from __future__ import annotations
 
 import inspect
+import linecache
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
 from dataclasses import dataclass, field, replace
 from functools import cached_property
+from itertools import islice, takewhile
 from typing import Any, Protocol
 
 from planc_runtime.history.windows import Window
@@ -37,7 +39,7 @@ from planc_runtime.plan.location import SourceLocation, caller_location
 from planc_runtime.plan.overlaps import ExploredStep, KnownHarm
 from planc_runtime.plan.scenario_requirements import declare_requirements, needs_of
 from planc_vocabulary.module_header import generated_from
-from planc_vocabulary.scenario_facts import Facts, Feature
+from planc_vocabulary.scenario_facts import Facts, Feature, facts_in
 
 
 @dataclass(frozen=True, eq=False)
@@ -361,8 +363,9 @@ def scenario(
 ) -> Callable[[Body], Callable[..., None]]:
     """Turn a body into a test. `timeout` is in seconds of the controller's clock.
 
-    `facts` count only in a module with the header of generated code, since any other may have been
-    edited. `needs` lists the faults and sampled measures in earlier modules.
+    `facts` are the form of version 4 for the comments of `planc_vocabulary.scenario_facts`. Both
+    count only in a module with the header of generated code, since any other may have been edited.
+    `needs` lists the faults and sampled measures in earlier modules.
     `user_code` lists the Python functions and clients that it may run. `python` is the name of
     `user_code` in earlier modules. `fault_targets` has the clusters and nodes (`CLUSTER.NODE`) to
     which a kind of fault is confined, so that other pods get no agent for it. `builds` lists the
@@ -400,7 +403,7 @@ def scenario(
             fault_targets=fault_targets or {},
             builds=tuple(builds),
             variables=tuple(variables),
-            stated_facts=facts if facts and generated_from(location.file) else None,
+            stated_facts=_stated_facts(facts, plan, location),
         )
         if needs is not None or plan.version > 1:
             is_derived = needs is None and plan.version > 3
@@ -412,6 +415,16 @@ def scenario(
         return _as_test(declaration)
 
     return decorate
+
+
+def _stated_facts(listed: Facts | None, plan: Plan, location: SourceLocation) -> Facts | None:
+    if not generated_from(location.file):
+        return None
+    if listed is not None or plan.version < 5:
+        return listed
+    linecache.checkcache(location.file)
+    below = islice(linecache.getlines(location.file), location.line, None)
+    return facts_in(takewhile(lambda line: not line.startswith("@planc.scenario("), below))
 
 
 class Runner:

@@ -29,6 +29,7 @@ from planc_host.python_syntax import syntax_tree
 from planc_runtime.plan.location import SourceLocation
 from planc_vocabulary import source_marks
 from planc_vocabulary.module_header import source_in
+from planc_vocabulary.scenario_facts import FACTS_COMMENT
 
 _COMMENT = re.compile(r"#\s*(?P<file>\S.*\.plan)?:(?P<line>\d+)\s*(# fmt: skip\s*)?$")
 _OPENING = (tokenize.LPAR, tokenize.LSQB, tokenize.LBRACE)
@@ -223,6 +224,8 @@ def _marks_above(
             marks[below] = previous
         elif match := _COMMENT.match(comment):
             marks[below] = match["file"] or "", int(match["line"])
+        elif comment.startswith(FACTS_COMMENT) and below - 1 in marks:
+            marks[below] = marks.pop(below - 1)
     return marks, unresolved
 
 

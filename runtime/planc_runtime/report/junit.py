@@ -79,6 +79,7 @@ def _case(plan: PlanReport, scenario: ScenarioReport, name: str) -> TestCase:
         name,
         classname=_class_name(plan),
         file=plan.source,
+        line=_line_number(summary.line, plan),
         elapsed_sec=summary.wall,
         stdout=_system_out(summary),
     )
@@ -103,9 +104,17 @@ def _not_reached(plan: PlanReport, taken: set[str]) -> Iterator[TestCase]:
         others = (f"{row.title} ({DID_NOT_RUN}, {number})" for number in count(1))
         name = next(name for name in chain([row.title], others) if name not in taken)
         taken.add(name)
-        case = TestCase(name, classname=_class_name(plan), file=plan.source)
+        case = TestCase(
+            name, classname=_class_name(plan), file=plan.source, line=_line_number(row.line, plan)
+        )
         case.add_skipped_info(f"{DID_NOT_RUN}: {row.because}")
         yield case
+
+
+def _line_number(place: str, plan: PlanReport) -> str | None:
+    """Return the number in `first.plan:12`. Without its plan, a place is in the module instead."""
+    file, _, number = place.rpartition(":")
+    return number if file and plan.source.endswith(file) else None
 
 
 def _class_name(plan: PlanReport) -> str:

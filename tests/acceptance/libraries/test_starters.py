@@ -40,7 +40,7 @@ def run_starter(project: Path, system: str, *, unsafe: bool) -> subprocess.Compl
         pytest.skip(hints)
     if unsafe:
         plan, (name, value) = project / "plans" / f"{system}.plan", UNSAFE[system]
-        plan.write_text(re.sub(rf"(param {name} = ).*", rf"\g<1>{value}", plan.read_text()))
+        plan.write_text(re.sub(rf"(param +{name} = ).*", rf"\g<1>{value}", plan.read_text()))
     done = launch.planc("run", cwd=project, timeout=1500)
     if "mysqld is MariaDB" in done.stdout:
         pytest.skip("MySQL is not first on the PATH")
@@ -50,7 +50,7 @@ def run_starter(project: Path, system: str, *, unsafe: bool) -> subprocess.Compl
 @pytest.mark.parametrize("system", starters())
 def test_the_setting_of_a_starter_has_an_unsafe_value_that_its_comment_names(system: str) -> None:
     text = starters()[system].read_text()
-    settings = re.findall(r"^ +param (\w+) =", text, re.MULTILINE)
+    settings = re.findall(r"^ +param +(\w+) =", text, re.MULTILINE)
 
     assert settings == list(UNSAFE.get(system, ())[:1])
     assert not settings or re.search(rf"^# With .*{re.escape(UNSAFE[system][1])}", text, re.M)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import subprocess
 from itertools import combinations
 from pathlib import Path
@@ -87,6 +86,8 @@ EDITS = [
     ("n1 for 1s", "n1 for 3s"),
     ("at 1s crash", "at 1s restart"),
     ("at 5s crash", "at 5s pause"),
+    ("for 2s\n  }\n", "for 2s\n  }\n  expect availability >= 50%\n"),
+    ("expect n1.running", "expect n1.running\n  expect p99 latency < 1s"),
     ("| 1 |", "| 0 |"),
     ("| 3 |", "| 3 |\n    | 4 |"),
     ("n < 10\n}\n", 'n < 10\n}\n\nscenario "last" {\n  wait 1s\n}\n'),
@@ -100,10 +101,6 @@ def module_of(root: Path, plan: str) -> str:
     result = pipeline.compile([root / "a.plan"], root=root, cache=False)
     assert result.plans[0].text, list(result.diagnostics)
     return result.plans[0].text
-
-
-def facts_in(module: str) -> list[str]:
-    return re.findall(r"faults=\[.*?\]", module)
 
 
 def merged(root: Path, ours: str, base: str, theirs: str) -> str | None:
@@ -131,8 +128,6 @@ def test_every_pair_of_edits_that_merges_in_the_plan_merges_in_the_module(tmp_pa
     base, clean, wrong = module_of(tmp_path, PLAN), 0, []
     for ours, theirs in combinations(EDITS, 2):
         if plan := merged(tmp_path, plans[ours], PLAN, plans[theirs]):
-            if facts_in(base) not in (facts_in(modules[ours]), facts_in(modules[theirs])):
-                continue  # One list sums up a scenario, so `planc compile` must resolve this.
             clean += 1
             if merged(tmp_path, modules[ours], base, modules[theirs]) != module_of(tmp_path, plan):
                 wrong.append((ours, theirs))

@@ -85,6 +85,7 @@ def test_a_file_of_the_run_names_line_seed_backend_owner_severity_covers(
     root = parse((reports / "consensus/first/junit.xml").read_text())
     properties = {each.get("name"): each.get("value") for each in root.iter("property")}
     assert properties["test_kept.line"] == "first.plan:22"
+    assert root.find(".//testcase").get("line") == "22"
     assert properties["seed"] == "7"
     assert properties["backend"] == "sim"
     assert properties["owner"] == "storage team"

@@ -7,7 +7,7 @@ import posixpath
 from pathlib import Path
 
 from planc.atomic_write import write_atomically
-from planc.cli.init.new_files import advise_on_gitignore, next_steps, write_all
+from planc.cli.init.new_files import advise_on_gitignore, compile_new_plan, next_steps, write_all
 from planc.cli.init.secret_notices import keep_secrets
 from planc.commands.init.printable_text import printable
 from planc.commands.init.printing.plan_files import PlanFiles
@@ -33,6 +33,7 @@ def save(folder: Path, project: StackProject) -> None:
     write_all(folder, {name: each.encode() for name, each in project.files.items()}, IF_EXISTS)
     for name, text in project.replaced.items():
         _rewrite(folder / name, text)
+    compile_new_plan(folder / path)
 
 
 def _rewrite(path: Path, text: str) -> None:
@@ -82,4 +83,4 @@ def describe(folder: Path, project: StackProject) -> None:
     names = [str(folder / each) for each in (*project.files, *project.replaced)]
     if names and not _checks_nothing(project):
         generated = folder / project.config.generated
-        print(f"commit {', '.join(names)}, and after the first run {generated}/")
+        print(f"commit {', '.join(names)} and {generated}/")

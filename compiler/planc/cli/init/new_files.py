@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 import shlex
 from collections.abc import Mapping, Sequence
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from pathlib import Path
 
 from planc.errors import UsageError
@@ -32,6 +32,16 @@ def write_all(folder: Path, files: Mapping[str, bytes], help: str) -> None:
         undo.pop_all()
     for name in files:
         print(f"wrote {folder / name}")
+
+
+def compile_new_plan(plan: Path) -> None:
+    """Write the plan's modules, without which CI rejects the project. `planc run` shows errors."""
+    from planc.project.project import Project, write_modules
+
+    with suppress(UsageError):
+        result = Project.of([str(plan)]).generate([str(plan)])
+        if not result.has_errors:
+            write_modules(result)
 
 
 def refuse_to_overwrite(folder: Path, names: Sequence[str], help: str) -> None:

@@ -18,7 +18,7 @@ from planc.errors import UsageError, suggestion
 from planc.exit_status import CLEAN, FINDINGS
 from planc.project.plan_paths import SUFFIX
 from planc.project.project import Project
-from planc.tools.diff.change import Verdict
+from planc.tools.diff.change import LABELS, UNPROVEN
 from planc.tools.diff.render import FORMATS, RenderContext, render
 
 if TYPE_CHECKING:
@@ -32,7 +32,7 @@ def main(arguments: Sequence[str]) -> int:
     parser = Parser(
         "diff",
         "Classify the changes to plans as weaker, stronger, different or neutral. Nothing is run.",
-        examples=["planc diff --against main --fail-on weaker", "planc diff old.plan new.plan"],
+        examples=["planc diff --against main --fail-on unproven", "planc diff old.plan new.plan"],
         statuses={FINDINGS: "a change matches --fail-on, or a current plan has errors"},
     )
     parser.paths("with --against, the plans or folders to compare; without it, OLD and NEW")
@@ -41,7 +41,8 @@ def main(arguments: Sequence[str]) -> int:
     )
     parser.add_argument("--fail-on", type=_verdicts, default=frozenset(), metavar="VERDICT,...",
                         help="exit with 1 for changes of these kinds: weaker, different, "
-                        "stronger, neutral (default: none)")  # fmt: skip
+                        "code, stronger, neutral, or unproven for all that may weaken the tests "
+                        "(default: none)")  # fmt: skip
     parser.add_argument("--output-format", "--format", type=one_of("output format", FORMATS),
                         default="text", metavar="|".join(FORMATS),
                         help="the output format (default: text)")  # fmt: skip
@@ -52,7 +53,7 @@ def main(arguments: Sequence[str]) -> int:
 
 
 def _verdicts(text: str) -> frozenset[str]:
-    known = one_of("verdict", [str(each) for each in Verdict])
+    known = one_of("verdict", [str(each) for each in (*LABELS, UNPROVEN)])
     return frozenset(known(word.strip()) for word in text.split(","))
 
 
@@ -60,7 +61,7 @@ def _failed(comparison: Comparison, failing: frozenset[str]) -> bool:
     """Return whether a change matches `--fail-on`, or a current plan has errors."""
     if any(each.side == "current" for each in comparison.broken):
         return True
-    return any(each.allowed is None and each.verdict in failing for each in comparison.changes)
+    return any(each.fails(failing) for each in comparison.changes)
 
 
 def _compare(options: argparse.Namespace) -> tuple[Comparison, RenderContext]:

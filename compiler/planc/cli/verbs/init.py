@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 from planc.cli import engine_options
 from planc.cli.arguments import Parser
-from planc.cli.init.new_files import advise_on_gitignore, next_steps, write_all
+from planc.cli.init.new_files import advise_on_gitignore, compile_new_plan, next_steps, write_all
 from planc.config import CONFIG
 from planc.errors import UsageError
 from planc.exit_status import CLEAN
@@ -121,6 +121,7 @@ def main(arguments: Sequence[str]) -> int:
             return status
     reports, files = _example_files(folder)
     write_all(folder, files, "name another folder: planc init DIR")
+    compile_new_plan(folder / "plans/first.plan")
     advise_on_gitignore(folder, reports)
     if has_files:
         _advise_on_own_system(folder)
@@ -156,6 +157,7 @@ def _init_system(folder: Path, system: str) -> int:
     config, path, texts = system_project(root, system)
     files = {name: text.encode() for name, text in texts.items()}
     write_all(folder, files, "run it with `planc run`, or rename it to get a new one")
+    compile_new_plan(folder / path)
     advise_on_gitignore(folder, config.reports)
     for remedy in missing_prerequisites(root, config, path):
         print(f"before the first run: {remedy}")

@@ -6,7 +6,7 @@ mutate` cannot show that it is able to fail.
 
 List the rows that it `covers` or, better, the planted bugs that it `catches`. For a table of calls
 or a demonstration, write `allow covers-nothing "..."`. The rule reports nothing if the project has
-no catalogue and the plan's services have no planted bugs.
+no catalogue and the plan's services have no planted bugs besides those of bundled libraries.
 """
 
 from __future__ import annotations
@@ -17,6 +17,7 @@ from planc import model as m
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import Subject
 from planc.syntax.printer import requirement_id
+from planc_host.bundled_libraries import is_bundled
 
 
 @rule(
@@ -38,8 +39,9 @@ from planc.syntax.printer import requirement_id
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
-    bugs = [plant.name for each in plan.plan.declarations if isinstance(each, m.Service)
-            for plant in each.plants]  # fmt: skip
+    services = (each for each in plan.plan.declarations if isinstance(each, m.Service))
+    plants = (plant for service in services for plant in service.plants)
+    bugs = [plant.name for plant in plants if not is_bundled(plant.span.path)]
     hints = [
         f"rows of the catalogue (`covers {requirement_id(row)}`)"
         for row in sorted(plan.catalogue or ())[:1]

@@ -79,7 +79,7 @@ class Allows:
 
     def accept(self, change: Change) -> Change:
         """Attach the accepting annotation to a change, if the change needs one and one exists."""
-        if not change.is_unaccepted:
+        if not change.is_unproven:
             return change
         found = self._find_annotation(change)
         if found is None:
@@ -103,7 +103,7 @@ class Allows:
         Also return the old annotations that would accept one of `changes` if they were new.
         """
         found = []
-        unaccepted = {(each.plan, each.scenario) for each in changes if each.is_unaccepted}
+        unaccepted = {(each.plan, each.scenario) for each in changes if each.is_unproven}
         for former, allow, plan, scenario in self.stale:
             if any(
                 plan_path == plan and scenario in (None, scenario_ref)

@@ -4,7 +4,10 @@ reordered statements.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from bisect import bisect
+from collections import defaultdict
+from collections.abc import Iterable, Sequence
+from functools import partial
 from itertools import islice
 from typing import Any
 
@@ -15,7 +18,7 @@ from planc.tools.diff import (
     stricter_edit_caveats,
     strictness,
 )
-from planc.tools.diff.canonical_form import FLOATING, Canonicalizer, Form
+from planc.tools.diff.canonical_form import FLOATING, Form
 from planc.tools.diff.change import (
     DIFFERENT,
     NEUTRAL,
@@ -24,6 +27,7 @@ from planc.tools.diff.change import (
     Verdict,
 )
 from planc.tools.diff.change_collector import Differ, Scope
+from planc.tools.diff.expanded_form import expand_alike
 from planc.tools.diff.moved_checks import Swap, report_moved_checks, swaps_in_time
 from planc.tools.diff.statement_pairing import find_inversions, pair
 from planc_vocabulary.faults import HEALING_FAULTS
@@ -36,7 +40,9 @@ _CHECKS = (
 )
 
 
-def compare_blocks(differ: Differ, old: Body, new: Body, scope: Scope) -> None:
+def compare_blocks(
+    differ: Differ, old: Body, new: Body, scope: Scope, *, is_concurrent: bool = False
+) -> None:
     """Compare two blocks."""
     from planc.tools.diff.statement_comparison import (
         compare_statements,  # Statements contain blocks.
@@ -49,7 +55,8 @@ def compare_blocks(differ: Differ, old: Body, new: Body, scope: Scope) -> None:
     )
     forms = ([differ.old_canon.of(each, scope.old) for each in before],
              [differ.new_canon.of(each, scope.new) for each in after])  # fmt: skip
-    if forms[0] == forms[1]:
+    are_alike = partial(expand_alike, differ, scope=scope, is_concurrent=is_concurrent)
+    if forms[0] == forms[1] or are_alike(old, new):
         return
     kinds = ([kind_of(each) for each in before], [kind_of(each) for each in after])
     pairs = pair(
@@ -61,13 +68,17 @@ def compare_blocks(differ: Differ, old: Body, new: Body, scope: Scope) -> None:
     for i, j in pairs.changed:
         if _is_grace_period(before, i) and _is_grace_period(after, j):
             _compare_grace_periods(differ, before[i], after[j], scope)
-        elif not is_inlined_fault(differ, [before[i]], [after[j]], scope):
+        elif not are_alike([before[i]], [after[j]]):
             compare_statements(differ, before[i], after[j], scope)
-    unpaired = ([before[i] for i in pairs.removed], [after[j] for j in pairs.added])
-    if not is_inlined_fault(differ, *unpaired, scope):
-        for i in pairs.removed:
+    removed = _by_gap(pairs.removed, (i for i, _ in (*pairs.same, *pairs.changed)))
+    added = _by_gap(pairs.added, (j for _, j in (*pairs.same, *pairs.changed)))
+    for gap in sorted({*removed, *added}):
+        # Statements that are written out in another place have moved.
+        if are_alike([before[i] for i in removed[gap]], [after[j] for j in added[gap]]):
+            continue
+        for i in removed[gap]:
             report_removed(differ, before[i], grace=_is_grace_period(before, i))
-        for j in pairs.added:
+        for j in added[gap]:
             report_added(differ, after[j], grace=_is_grace_period(after, j))
     moved = find_inversions(
         [*pairs.same, *pairs.changed], lambda i: isinstance(before[i], FLOATING)
@@ -155,15 +166,12 @@ def _has_load_or_fault(statement: m.Statement) -> bool:
     )
 
 
-def is_inlined_fault(
-    differ: Differ, old: Sequence[m.Statement], new: Sequence[m.Statement], scope: Scope
-) -> bool:
-    """Return whether the only difference is that one revision inlines a declared fault."""
-    if not old or not new or not any(isinstance(each, m.FaultUse) for each in (*old, *new)):
-        return False
-    before = Canonicalizer(differ.old, expanded=True).block(tuple(old), scope.old)
-    after = Canonicalizer(differ.new, expanded=True).block(tuple(new), scope.new)
-    return bool(before == after)
+def _by_gap(unpaired: Sequence[int], paired: Iterable[int]) -> dict[int, list[int]]:
+    """Group positions by the number of paired statements before them."""
+    anchors, groups = sorted(paired), defaultdict(list)
+    for position in unpaired:
+        groups[bisect(anchors, position)].append(position)
+    return groups
 
 
 def without_constants(canon: Any, body: Body) -> list[m.Statement]:

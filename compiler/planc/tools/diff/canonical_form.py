@@ -65,14 +65,12 @@ FLOATING = (m.At, m.Always, m.Never, m.Expect, m.Mark)
 class Canonicalizer:
     """Converts the parts of one revision to canonical forms.
 
-    With `opaque`, the names of `let` declarations are not inlined. With `expanded`, each use of a
-    declared fault is replaced by its statements.
+    With `opaque`, the names of `let` declarations are not inlined.
     """
 
-    def __init__(self, side: Revision, *, opaque: bool = False, expanded: bool = False) -> None:
+    def __init__(self, side: Revision, *, opaque: bool = False) -> None:
         self.side = side
         self.opaque = opaque
-        self.expanded = expanded
         self._lets: dict[str, Form] = {}
 
     def of(self, part: Any, env: Env) -> Form:
@@ -164,9 +162,7 @@ class Canonicalizer:
         inner = dict(env)
         forms: list[tuple[bool, Form]] = []
         for each in body:
-            if self.expanded and isinstance(each, m.FaultUse):
-                forms += [(False, form) for form in self.inside(each, inner)]
-            elif isinstance(each, m.Bind):
+            if isinstance(each, m.Bind):
                 form = self.of(each, inner)
                 constant = self.inlined(each)
                 inner[each.name] = constant or ("local", depth(inner))
@@ -192,15 +188,6 @@ class Canonicalizer:
             case m.Constant() | m.Reference(known=True):
                 return self.of(bind.value, {})
         return None
-
-    def inside(self, use: m.FaultUse, env: Env) -> tuple[Form, ...]:
-        """Return the statements that a use of a declared fault expands to."""
-        fault = self.side.declarations.get(use.key)
-        if not isinstance(fault, m.FaultDeclaration):
-            return (self.of(use, env),)
-        given = zip(fault.parameters, self.of(use.arguments, env), strict=False)
-        block: tuple[Form, ...] = self.block(fault.body, dict(given))
-        return block
 
     def always(self, part: m.Always, env: Env) -> Form:
         """Convert `always not X` to `never X`."""

@@ -8,7 +8,7 @@ verdict is *neutral*.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from dataclasses import dataclass, replace
 from enum import StrEnum
 
@@ -33,6 +33,11 @@ class Verdict(StrEnum):
 _MIRROR = {Verdict.WEAKER: Verdict.STRONGER, Verdict.STRONGER: Verdict.WEAKER}
 
 WEAKER, DIFFERENT, STRONGER, NEUTRAL = Verdict
+CODE = "code"
+"""The label of a *different* change that is in the tested system, and not in its tests."""
+LABELS = (WEAKER, DIFFERENT, CODE, STRONGER, NEUTRAL)
+UNPROVEN = "unproven"
+"""The value of `--fail-on` for every change of the tests that is not proven equal or stronger."""
 
 
 def combine_verdicts(verdicts: Iterable[Verdict]) -> Verdict:
@@ -94,6 +99,23 @@ class Change:
     """The `allow weaker` that accepts it."""
     caveat: str = ""
     """For a stricter edit that is nevertheless *different*, how it can hide a defect."""
+    is_tested_code: bool = False
+
+    @property
+    def label(self) -> str:
+        return CODE if self.is_tested_code and self.verdict is DIFFERENT else self.verdict
+
+    @property
+    def is_unproven(self) -> bool:
+        """Whether the change may weaken the tests, and no annotation accepts it."""
+        return self.label in (WEAKER, DIFFERENT) and self.allowed is None
+
+    def fails(self, gate: Collection[str]) -> bool:
+        """Return whether `--fail-on` stops it. An annotation has no effect on `different`."""
+        if UNPROVEN in gate and self.is_unproven:
+            return True
+        is_accepted = self.verdict is WEAKER and self.allowed is not None
+        return not is_accepted and (self.verdict in gate or self.label in gate)
 
     @property
     def span(self) -> Span:

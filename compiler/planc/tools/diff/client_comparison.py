@@ -5,6 +5,7 @@ count as failures.
 from __future__ import annotations
 
 from planc import model as m
+from planc.analysis.preflight.checker_needs import meaning_of
 from planc.tools.diff import condition_comparison, stricter_edit_caveats
 from planc.tools.diff.canonical_form import Form
 from planc.tools.diff.change import (
@@ -19,6 +20,7 @@ from planc.tools.diff.change import (
 from planc.tools.diff.change_collector import Differ, Scope
 from planc.tools.diff.flow_comparison import compare_flows
 from planc.tools.diff.strictness import field
+from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.protocols import get_protocol
 
 NOT_CHECKED = stricter_edit_caveats.always(
@@ -57,11 +59,24 @@ def compare_operations(differ: Differ, old: m.Client, new: m.Client) -> None:
             b = b.changed(action=None)
         if not differ.same(a, b, Scope()):
             verdict = _compare_operation(differ, a, b, new) if a and b else DIFFERENT
+            if not (a and b) and _needs_mention(differ, old, new, (before | after)[name]):
+                verdict = NEUTRAL
             failure_condition_changed = (
                 a and b and not differ.same(a.fails_when, b.fails_when, Scope())
             )
             differ.add(verdict, "client", f"an operation of `{new.name}` ({name})", a, b,
                        caveat=NOT_CHECKED if failure_condition_changed else None)  # fmt: skip
+
+
+def _needs_mention(differ: Differ, old: m.Client, new: m.Client, operation: m.Operation) -> bool:
+    """Return whether an operation is sent only where a statement or a `mix` names it."""
+    if meaning_of(operation).verb in VERBS:
+        return False  # planc's own probes and final reads may use it.
+    return not any(
+        isinstance(load, m.Workload) and load.client.key == client.key and not load.mix
+        for side, client in ((differ.old, old), (differ.new, new))
+        for load in side.declarations.values()
+    )
 
 
 def _compare_operation(

@@ -30,9 +30,10 @@ from planc.tools.diff.change_collector import Differ, PendingChange
 from planc.tools.diff.config_comparison import compare as compare_settings
 from planc.tools.diff.declaration_comparison import compare as compare_declarations
 from planc.tools.diff.declaration_usage import DeclarationUsage
-from planc.tools.diff.entity_matching import LocatedScenario, identify
+from planc.tools.diff.entity_matching import LocatedScenario, Matches, identify
 from planc.tools.diff.recovery.comparison import with_new_exemptions
 from planc.tools.diff.removal_allowlist import Removals
+from planc.tools.diff.renamed_operations import with_current_names
 from planc.tools.diff.revision_snapshot import Revision, Snapshot
 from planc.tools.diff.scenario_comparison import compare_scenario as compare_scenarios
 from planc.tools.diff.scenario_comparison import (
@@ -90,7 +91,11 @@ def compare(old: Snapshot, new: Snapshot) -> Comparison:
               for path, found in sorted(snapshot.broken.items())]  # fmt: skip
     excluded = {each.path for each in broken}
     sides = Revision(_without(old, excluded)), Revision(_without(new, excluded))
-    changes = _Comparator(*sides).changes()
+    matches = identify(*sides)
+    if renamed := with_current_names(*sides, matches):
+        sides = Revision(renamed), Revision(sides[1].snapshot)
+        matches = identify(*sides)
+    changes = _Comparator(*sides, matches).changes()
     titles = {plan.path: plan.title for side in sides for plan in side.snapshot.plans.values()}
     return Comparison(tuple(changes), tuple(broken), tuple(sorted(titles.items())))
 
@@ -101,10 +106,10 @@ def _without(snapshot: Snapshot, paths: set[str]) -> Snapshot:
 
 
 class _Comparator:
-    def __init__(self, old: Revision, new: Revision) -> None:
+    def __init__(self, old: Revision, new: Revision, matches: Matches) -> None:
         self.old = old
         self.new = new
-        self.matches = identify(old, new)
+        self.matches = matches
         old.settled = new.settled = True
         self.reaches = (DeclarationUsage(old), DeclarationUsage(new))
         self.now = {
@@ -141,10 +146,10 @@ class _Comparator:
         )
         allows = Allows.between(self.old, self.new, self.matches)
         removals = Removals.between(self.old, self.new)
-        found = [self.allowed(each, allows, removals) for each in self.found]
+        found = [self.allowed(_with_caveat(each), allows, removals) for each in self.found]
         settings = compare_settings(self.old.snapshot.settings, self.new.snapshot.settings)
         listed = (*allows.listed(found), *removals.listed(found), *settings)
-        return sorted([*map(_with_caveat, found), *listed], key=_sort_key)
+        return sorted([*found, *listed], key=_sort_key)
 
     @staticmethod
     def allowed(change: Change, allows: Allows, removals: Removals) -> Change:

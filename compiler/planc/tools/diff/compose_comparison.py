@@ -29,7 +29,12 @@ def compare_compose_services(differ: Differ, old: m.Service, new: m.Service) -> 
         texts = (_text(values[0], values[1]), _text(values[1], values[0]))
         subject = f"`{key}` of the Compose service `{new.compose.service}`"
         differ.add(
-            DIFFERENT, "service", subject, texts=texts, lines=((a or old).span, (b or new).span)
+            DIFFERENT,
+            "service",
+            subject,
+            texts=texts,
+            lines=((a or old).span, (b or new).span),
+            is_tested_code=True,
         )
 
 

@@ -90,7 +90,7 @@ def compare(old: Settings, new: Settings) -> Iterator[Change]:
                 old.span(name) if a is not None else None,
                 new.span(name) if b is not None else None,
                 CONFIG,
-                allowed=allowed if is_new and verdict is WEAKER else None,
+                allowed=allowed if is_new and verdict in (WEAKER, DIFFERENT) else None,
             )
 
     yield from _compare_catalogue_rows(old, new)
@@ -137,7 +137,7 @@ def _is_weakened(name: str, old: Settings, new: Settings) -> bool:
         row = name.removeprefix(f"{ROW}.")
         existing = [row in side.catalogue.lines if side.catalogue else False for side in (old, new)]
         return existing == [True, False]
-    return _compare_setting(name, old, new) is WEAKER
+    return _compare_setting(name, old, new) in (WEAKER, DIFFERENT)
 
 
 def _compare_setting(name: str, old: Settings, new: Settings) -> Verdict:

@@ -189,7 +189,7 @@ def _compare_timelines(
     differ: Differ, old: m.Run | m.Over, new: m.Run | m.Over, scope: Scope
 ) -> None:
     differ.lengths = differ.forms(old.duration, new.duration, scope)
-    compare_blocks(differ, old.body, new.body, scope)
+    compare_blocks(differ, old.body, new.body, scope, is_concurrent=True)
 
 
 def compare_at(differ: Differ, old: m.At, new: m.At, scope: Scope) -> None:
@@ -307,7 +307,7 @@ def _report_choice(
 
 def compare_together(differ: Differ, old: m.Together, new: m.Together, scope: Scope) -> None:
     nested_diff = differ.part()
-    compare_blocks(nested_diff, old.body, new.body, scope)
+    compare_blocks(nested_diff, old.body, new.body, scope, is_concurrent=True)
     differ.found += [each for each in nested_diff.found if each.change.kind != "order"]
 
 

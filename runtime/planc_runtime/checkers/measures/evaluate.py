@@ -68,7 +68,7 @@ def measure(
     is_plain_run = window.kind is WindowKind.ALL and not timeline.faults
     is_zero_rate = implementation.by_completion and found.value == 0
     if is_plain_run and is_zero_rate and any(o.succeeded for o in operations):
-        return no_measurement(row.unit, "every operation outlasted the load; lengthen the `run`")
+        return no_measurement(row.unit, "every operation outlasted the load; lengthen the run")
     if implementation.counts_refusals:
         found = _with_doubtful_refusals(name, inputs, found)
     if implementation.worst is not None and timeline.lacks_responses(operations, window):

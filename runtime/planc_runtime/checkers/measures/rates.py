@@ -132,9 +132,8 @@ def _answered_in(intervals: Intervals, successful: Sequence[Operation]) -> list[
     shifted = [(done, o) for done, o in answered if intervals.contains(round(done - typical, 6))]
     later = [o for done, o in shifted if not intervals.contains(done)]
     # A few slow responses must not draw in the backlog that was served when an outage ended.
-    most = len(seen) * (
-        _SLOW_WINDOW if intervals.duration / 2 < typical < intervals.duration else 1
-    )
+    length = max(end - start for start, end in intervals.spans)
+    most = len(seen) * (_SLOW_WINDOW if length / 2 < typical < length else 1)
     return [o for done, o in shifted if intervals.contains(done)] + later[:most]
 
 

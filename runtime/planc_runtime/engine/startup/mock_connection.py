@@ -62,7 +62,8 @@ class MockConnection:
         headers.setdefault("connection", "keep-alive")
         try:
             encoded = [
-                (name, text.strip().encode("latin-1", "replace")) for name, text in headers.items()
+                (name.encode(), text.strip().encode("latin-1", "replace"))
+                for name, text in headers.items()
             ]
             reason = "OK" if status < 400 else "Error"
             head = h11.Response(status_code=status, headers=encoded, reason=reason)

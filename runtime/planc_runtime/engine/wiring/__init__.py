@@ -10,7 +10,6 @@ from dataclasses import replace
 
 from planc_runtime.engine.lifecycle import Lifecycle
 from planc_runtime.engine.scenario_config import ScenarioConfig
-from planc_runtime.engine.startup.mock_server import MockServers
 from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.engine.summary.outcome import ScenarioOutcome
 from planc_runtime.engine.verdicts.crash_loops import CrashLoops
@@ -42,6 +41,11 @@ def assemble(
     statements = build_statements(run, monitoring, requests, evidence, checks)
     recovery = build_recovery(run, requests, evidence, statements)
     interpreter = build_interpreter(run, monitoring, requests, checks, statements, recovery)
+    mocks = None
+    if config.declaration.mocks:
+        from planc_runtime.engine.startup.mock_server import MockServers
+
+        mocks = MockServers(config, run.topology, run.context, run.recorder, run.faults)
     return Lifecycle(
         config,
         run.topology,
@@ -55,7 +59,7 @@ def assemble(
         monitoring.monitors,
         requests.controls,
         _outcome(run, monitoring, requests, checks),
-        MockServers(config, run.topology, run.context, run.recorder, run.faults),
+        mocks,
         interpreter,
         monitoring.supervisor,
         _crash_loops(run, monitoring),

@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-import asyncio
 from typing import Any
 
 import pytest
 
 from planc_runtime.backends.sim.cluster_environment import SimWorld
-from planc_runtime.engine.startup.mock_server import read_request
 
 MOCK = """
 shop = planc.mock(
@@ -89,13 +87,3 @@ def test_responses_can_use_the_request(project: Any, path: str, message: str) ->
     has = f'planc.matches(planc.var("text"), {message!r})'
     summary = run(project, f"await s.expect(planc.answers({asked(path)}, {has}))")
     assert summary.verdict.value == "passed", summary.expectations
-
-
-def test_a_body_may_come_in_chunks() -> None:
-    async def two() -> list[Any]:
-        reader = asyncio.StreamReader()
-        head = b"POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n"
-        reader.feed_data(2 * (head + b"3;x=y\r\n[1,\r\n2\r\n2]\r\n0\r\nsum: 3\r\n\r\n"))
-        return [(await read_request(reader))[0]["json"] for _ in range(2)]
-
-    assert asyncio.run(two()) == [[1, 2], [1, 2]]

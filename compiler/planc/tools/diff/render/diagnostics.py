@@ -14,7 +14,7 @@ from planc.source import Span
 from planc.tools.diff.change import KINDS, Change, Verdict
 from planc.tools.diff.compare import Comparison
 from planc.tools.diff.render import RenderContext
-from planc.tools.diff.render.shared_text import format_affected
+from planc.tools.diff.render.shared_text import format_affected, how_to_accept, needs_reason
 
 CODES = {
     Verdict.WEAKER: "PLC0801",
@@ -51,23 +51,16 @@ def to_diagnostic(change: Change, context: RenderContext) -> Diagnostic:
         notes.insert(0, f'allowed: "{change.allowed.reason}"')
     return Diagnostic(
         CODES[change.verdict],
-        f"{change.verdict}: {scenario_prefix}{change.text}",
+        f"{change.label}: {scenario_prefix}{change.text}",
         span,
         notes=tuple(each for each in notes if each),
-        help=_fix(change, context) if change.is_unaccepted else "",
+        help=how_to_accept(change, context) if needs_reason(change, context) else "",
         related=related,
         severity=_severity(change, context),
     )
 
 
-def _fix(change: Change, context: RenderContext) -> str:
-    old = change.old_span
-    if change.kind == "scenario" and old is not None and old.path not in context.sources:
-        return "if this is intended, give the reason in planc.yaml: `removed: {{old.path}: REASON}`"
-    return 'if this is intended, give the reason next to the change: `allow weaker "REASON"`'
-
-
 def _severity(change: Change, context: RenderContext) -> Severity:
-    if change.allowed is None and change.verdict in context.failing:
+    if change.fails(context.failing):
         return Severity.ERROR
     return Severity.WARNING if change.is_unaccepted else Severity.NOTE

@@ -42,6 +42,7 @@ def _change(change: Change) -> dict[str, Any]:
     allowed = change.allowed
     return {
         "verdict": str(change.verdict),
+        "label": str(change.label),
         "kind": change.kind,
         "plan": change.plan,
         "scenario": change.scenario,

@@ -10,10 +10,16 @@ from __future__ import annotations
 
 import re
 
-from planc.tools.diff.change import Change, Verdict
+from planc.tools.diff.change import CODE, Change, Verdict
 from planc.tools.diff.compare import Comparison
 from planc.tools.diff.render import RenderContext
-from planc.tools.diff.render.shared_text import by_plan, format_affected, format_lines, summary
+from planc.tools.diff.render.shared_text import (
+    by_plan,
+    format_affected,
+    format_lines,
+    needs_reason,
+    summary,
+)
 
 _MAX_LENGTH = 60_000
 _MAX_EXPANDED = 5
@@ -21,6 +27,7 @@ _MAX_EXPANDED = 5
 _SIGNS = {
     Verdict.WEAKER: "🔴 weaker",
     Verdict.DIFFERENT: "🟡 different",
+    CODE: "🔵 code",
     Verdict.STRONGER: "🟢 stronger",
     Verdict.NEUTRAL: "⚪ neutral",
 }
@@ -46,7 +53,9 @@ def render(comparison: Comparison, context: RenderContext) -> str:
     head += [f"{sentence}.", "", *(f"> {escape(note)}\n" for note in context.notes)]
     blocks = _broken(comparison)
     weaker = [
-        plan for plan, changes in plans.items() if any(each.is_unaccepted for each in changes)
+        plan
+        for plan, changes in plans.items()
+        if any(needs_reason(each, context) for each in changes)
     ]
     for plan in dict.fromkeys([*weaker, *plans]):
         shown = plan in weaker and len(weaker) <= _MAX_EXPANDED
@@ -88,7 +97,7 @@ def _row(change: Change) -> str:
         cell_lines.append(escape(reached))
     if change.allowed is not None:
         cell_lines.append(f"allowed: “{escape(change.allowed.reason)}”")
-    return f"| {_SIGNS[change.verdict]} | {_lines(change)} | {'<br>'.join(cell_lines)} |"
+    return f"| {_SIGNS[change.label]} | {_lines(change)} | {'<br>'.join(cell_lines)} |"
 
 
 def _lines(change: Change) -> str:

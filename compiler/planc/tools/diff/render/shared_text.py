@@ -4,8 +4,11 @@ renderers of `planc diff`.
 
 from __future__ import annotations
 
-from planc.tools.diff.change import Change, Verdict
+from collections import Counter
+
+from planc.tools.diff.change import LABELS, UNPROVEN, Change
 from planc.tools.diff.compare import Comparison
+from planc.tools.diff.render import RenderContext
 
 _MAX_NAMED_SCENARIOS = 6
 """The maximum number of scenarios that a line lists by name."""
@@ -36,8 +39,9 @@ def format_affected(change: Change, *, all: bool = False) -> str:
 
 
 def summary(comparison: Comparison) -> str:
-    """Count the changes by verdict."""
-    parts = [f"{number} {verdict}" for verdict in Verdict if (number := comparison.count(verdict))]
+    """Count the changes by label."""
+    counts = Counter(change.label for change in comparison.changes)
+    parts = [f"{counts[label]} {label}" for label in LABELS if counts[label]]
     return ", ".join(parts) or "no semantic changes"
 
 
@@ -46,3 +50,18 @@ def by_plan(comparison: Comparison) -> dict[str, list[Change]]:
     for each in comparison.changes:
         found.setdefault(each.plan, []).append(each)
     return found
+
+
+def needs_reason(change: Change, context: RenderContext) -> bool:
+    return change.is_unproven if UNPROVEN in context.failing else change.is_unaccepted
+
+
+def how_to_accept(change: Change, context: RenderContext) -> str:
+    old, where = change.old_span, 'next to the change: `allow weaker "REASON"`'
+    if change.kind == "scenario" and old is not None and old.path not in context.sources:
+        where = f"in planc.yaml: `removed: {{{old.path}: REASON}}`"
+    elif change.kind == "settings":
+        where = "in planc.yaml: `weaker: {SETTING: REASON}`"
+    elif change.scenario is None:
+        where = f'at the top of {change.plan}: `allow weaker "REASON"`'
+    return f"if this is intended, give the reason {where}"

@@ -10,7 +10,14 @@ from __future__ import annotations
 from planc.tools.diff.change import Change, Verdict
 from planc.tools.diff.compare import Comparison
 from planc.tools.diff.render import RenderContext
-from planc.tools.diff.render.shared_text import by_plan, format_affected, format_lines, summary
+from planc.tools.diff.render.shared_text import (
+    by_plan,
+    format_affected,
+    format_lines,
+    how_to_accept,
+    needs_reason,
+    summary,
+)
 
 _COLORS = {
     Verdict.WEAKER: "\x1b[1;31m",
@@ -31,6 +38,10 @@ def render(comparison: Comparison, context: RenderContext) -> str:
         lines += [broken]
     lines.append(f"{summary(comparison)} against {context.against}")
     lines += [f"note: {note}" for note in context.notes]
+    stopped = (
+        e for e in comparison.changes if e.fails(context.failing) and needs_reason(e, context)
+    )
+    lines += dict.fromkeys(f"help: {how_to_accept(change, context)}" for change in stopped)
     return "\n".join(lines) + "\n"
 
 
@@ -50,7 +61,7 @@ def _plan(changes: list[Change], context: RenderContext) -> list[str]:
 
 
 def _change(change: Change, indent: str, width: int, context: RenderContext) -> list[str]:
-    verdict = _paint(f"{change.verdict:<9}", _COLORS[change.verdict], context)
+    verdict = _paint(f"{change.label:<9}", _COLORS[change.verdict], context)
     lines = [f"{indent}{verdict}  {format_lines(change):<{width}}  {change.text}"]
     continuation_indent = " " * (len(indent) + 9 + 2 + width + 2)
     if affected := format_affected(change):

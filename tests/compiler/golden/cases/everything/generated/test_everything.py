@@ -13,7 +13,7 @@ PLAN = planc.plan(
     severity="critical",
     about="Each construct of the language once.",
     seed=7,
-    version=4,
+    version=5,
 )
 
 everything = planc.library("systems/everything.py")
@@ -201,7 +201,6 @@ outside = planc.mock(
     skip_on={"docker": "not yet"},
     mortal=True,
     user_code=["steps:do"],
-    facts=planc.facts(features=["check", "expectation", "own cluster", "python"]),
 )
 # ^
 @planc.for_values("size", sizes)
@@ -226,12 +225,14 @@ async def test_role_on_gets_with(
 ) -> None:
 
     # > cluster inner {
+    # facts: own cluster
     inner = await s.cluster(
         "inner",
         planc.nodes(size, everything.etcd),
     )
 
     # > let token = call kv.read(role) on leader(inner)
+    # facts: check
     token = await s.call(
         everything.kv,
         "read",
@@ -241,9 +242,11 @@ async def test_role_on_gets_with(
     )
 
     # > call kv.write("a", 1) on inner.n1
+    # facts: check
     await s.call(everything.kv, "write", "a", 1, on=planc.node(inner, "n1"))
 
     # > let reply = http method "{url(inner.n1, client)}{path}" header author...
+    # facts: check
     reply = await s.http(
         method,
         planc.text(planc.url(planc.node(inner, "n1"), "client"), path),
@@ -253,6 +256,7 @@ async def test_role_on_gets_with(
     )
 
     # > http POST "http://{inner.n1.ip}/" json { a: 1, b: token }
+    # facts: check
     await s.http(
         "POST",
         planc.text("http://", planc.node(inner, "n1")["ip"], "/"),
@@ -260,12 +264,14 @@ async def test_role_on_gets_with(
     )
 
     # > exec "ls {inner.n1.name}" on inner.n1, inner.n2
+    # facts: check
     await s.exec(
         planc.text("ls ", planc.node(inner, "n1")["name"]),
         on=planc.group(planc.node(inner, "n1"), planc.node(inner, "n2")),
     )
 
     # > let x = exec "ls {zone_name}" on any 2 of inner
+    # facts: check
     x = await s.exec(
         planc.text("ls ", zone_name),
         on=planc.any_of(2, inner),
@@ -273,6 +279,7 @@ async def test_role_on_gets_with(
     )
 
     # > python "steps:do"(1, token, [role, "x"], { a: role })
+    # facts: check, python
     await s.python(
         "steps:do",
         1,
@@ -282,15 +289,19 @@ async def test_role_on_gets_with(
     )
 
     # > let y = python "steps:do"()
+    # facts: check, python
     y = await s.python("steps:do")
 
     # > expect reply.status == status
+    # facts: check, expectation
     await s.expect(reply["status"] == status)
 
     # > expect x.exit == 0 and y.ok
+    # facts: check, expectation
     await s.expect(planc.both(x["exit"] == 0, y["ok"]))
 
     # > expect reply.json.stock == billing.requests
+    # facts: check, expectation
     await s.expect(reply["json"]["stock"] == billing["requests"])
 
 
@@ -300,32 +311,21 @@ async def test_role_on_gets_with(
     "statements",
     clusters=[store],
     user_code=[everything.bank, everything.custom],
-    facts=planc.facts(
-        features=["check", "expectation"],
-        faults=[
-            "crash",
-            "partition",
-            "partition_one_way",
-            "pause",
-            "restart",
-            "resume",
-            "skew",
-            "start",
-        ],
-        workloads=["closed", "registers"],
-    ),
 )
 async def test_statements(s: planc.Scenario) -> None:
 
     # > run registers, closed for 30s at 50/s {
+    # facts: workload=closed, workload=registers
     async with s.run(registers, closed, seconds=30.0, rate=50.0) as run:
         # > at 5s crash leader(store) for 5s
+        # facts: fault=crash
         run.at(5.0, planc.crash(planc.leader(store), seconds=5.0))
 
         # > at 6s {
         run.at(
             6.0,
             # > partition n1, n2 | n3 | others for 2s
+            # facts: fault=partition
             planc.partition(
                 planc.group(planc.node(store, "n1"), planc.node(store, "n2")),
                 planc.node(store, "n3"),
@@ -333,16 +333,20 @@ async def test_statements(s: planc.Scenario) -> None:
                 seconds=2.0,
             ),
             # > partition leader(store) -> others
+            # facts: fault=partition_one_way
             planc.partition_one_way(planc.leader(store), planc.others()),
             # > call kv.write("a", "b")
+            # facts: check
             planc.do_call(everything.kv, "write", "a", "b"),
             # > mark "in the middle"
             planc.do_mark("in the middle"),
             # > expect count(leaders(store)) <= 1
+            # facts: check, expectation
             planc.do_expect(planc.count(planc.leaders(store)) <= 1),
             # > wait 1s
             planc.do_wait(1.0),
             # > eventually within 2s n1.running
+            # facts: check, expectation
             planc.do_eventually(planc.node(store, "n1")["running"], within=2.0),
             # > for target in [n1, n2] {
             planc.for_each(
@@ -350,8 +354,10 @@ async def test_statements(s: planc.Scenario) -> None:
                 planc.items([planc.node(store, "n1"), planc.node(store, "n2")]),
                 lambda target: planc.sequence(
                     # > pause target for 1s
+                    # facts: fault=pause
                     planc.pause(target, seconds=1.0),
                     # > resume target
+                    # facts: fault=resume
                     planc.resume(target),
                 ),
             ),
@@ -360,6 +366,7 @@ async def test_statements(s: planc.Scenario) -> None:
                 planc.count(planc.leaders(store)) > 1,
                 [
                     # > crash n1
+                    # facts: fault=crash
                     planc.crash(planc.node(store, "n1")),
                 ],
                 [
@@ -370,32 +377,40 @@ async def test_statements(s: planc.Scenario) -> None:
         )
 
         # > at 7s rolling_chaos(store, 1s)
+        # facts: fault=crash, fault=partition
         run.at(7.0, rolling_chaos(store, planc.let("pause", 1.0)))
 
         # > always count(leaders(store) by term) <= 1
+        # facts: check, expectation
         run.always(planc.count(planc.leaders(store), by="term") <= 1)
 
         # > never n1.status.term < 0
+        # facts: check, expectation
         run.never(planc.status_of(planc.node(store, "n1"))["term"] < 0)
 
         # > repeat every 5s { restart each of store every 2s }
+        # facts: fault=restart
         run.do(planc.repeat_every(5.0, planc.restart(planc.each(store), every=2.0)))
 
         # > together {
         run.do(
             planc.together(
                 # > crash n1 for 1s
+                # facts: fault=crash
                 planc.crash(planc.node(store, "n1"), seconds=1.0),
                 # > repeat 2 times { skew n2 by -5s for 1s }
+                # facts: fault=skew
                 planc.repeat(2, planc.skew(planc.node(store, "n2"), -5.0, seconds=1.0)),
             ),
         )
 
     # > run registers
+    # facts: workload=registers
     async with s.run(registers):
         pass
 
     # > run registers until leader(store).status.term > 1 within 30s at 50/s {
+    # facts: workload=registers
     async with s.run(
         registers,
         until=planc.status_of(planc.leader(store))["term"] > 1,
@@ -403,11 +418,13 @@ async def test_statements(s: planc.Scenario) -> None:
         rate=50.0,
     ) as run:
         # > at 1s crash n1
+        # facts: fault=crash
         run.at(1.0, planc.crash(planc.node(store, "n1")))
 
     # > over 10s {
     async with s.over(10.0) as run:
         # > at 1s rolling_chaos(store, 2s)
+        # facts: fault=crash, fault=partition
         run.at(1.0, rolling_chaos(store, planc.let("pause", 2.0)))
 
     # > repeat size times {
@@ -420,8 +437,10 @@ async def test_statements(s: planc.Scenario) -> None:
         planc.pick(
             2,
             # > weight 1 crash n1
+            # facts: fault=crash
             planc.weight(1, planc.crash(planc.node(store, "n1"))),
             # > weight size crash n2
+            # facts: fault=crash
             planc.weight(3, planc.crash(planc.node(store, "n2"))),
         ),
     )
@@ -436,32 +455,38 @@ async def test_statements(s: planc.Scenario) -> None:
             ),
         ):
             # > pause n for 1s
+            # facts: fault=pause
             await s.do(planc.pause(n, seconds=1.0))
         else:
             # > resume n
+            # facts: fault=resume
             await s.do(planc.resume(n))
 
     # > for value in [1, size, 1 + 2] {
     for value in await s.each(planc.items([1, size, 3])):
         # > expect value in [1, half, "x"]
+        # facts: check, expectation
         await s.expect(planc.is_in(value, planc.items([1, half, "x"])))
 
     # > for value in 20 values like { name: "string" } {
     async for trial in s.generated("value", 20, like={"name": "string"}):
         async with trial as value:
             # > expect value.name != half
+            # facts: check, expectation
             await s.expect(value["name"] != half)
 
     # > for value in size values unlike "integer" {
     async for trial in s.generated("value", 3, unlike="integer"):
         async with trial as value:
             # > expect value != size
+            # facts: check, expectation
             await s.expect(value != size)
 
     # > for value in 20 values from python "steps:names" {
     async for trial in s.generated("value", 20, python="steps:names"):
         async with trial as value:
             # > expect value != size
+            # facts: check, expectation
             await s.expect(value != size)
 
     # > wait until leader(store).running within 10s
@@ -477,37 +502,47 @@ async def test_statements(s: planc.Scenario) -> None:
     await s.do(
         planc.together(
             # > crash n1
+            # facts: fault=crash
             planc.crash(planc.node(store, "n1")),
             # > skew n2 by -5s
+            # facts: fault=skew
             planc.skew(planc.node(store, "n2"), -5.0),
         ),
     )
 
     # > eventually within 5s count(leaders(store)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > eventually within defaults.patience (store.gateway.running)
+    # facts: check, expectation
     await s.eventually(planc.node(store, "gateway")["running"], within=5.0)
 
     # > stays for 2s same(nodes(store).status.term)
+    # facts: check, expectation
     await s.stays(
         planc.same(planc.status_of(planc.nodes_of(store))["term"]),
         seconds=2.0,
     )
 
     # > always n2.status.term >= 0
+    # facts: check, expectation
     s.always(planc.status_of(planc.node(store, "n2"))["term"] >= 0)
 
     # > never log(n1) contains "panic"
+    # facts: check, expectation
     s.never(planc.contains(planc.log_of(planc.node(store, "n1")), "panic"))
 
     # > explore vm for 200 steps
+    # facts: check, expectation
     await s.explore(vm, steps=200)
 
     # > play anomalies over bank
+    # facts: check, expectation
     await s.play(everything.anomalies, everything.bank)
 
     # > play anomalies over bank at "serializable" showing ["lost update"]
+    # facts: check, expectation
     await s.play(
         everything.anomalies,
         everything.bank,
@@ -528,6 +563,7 @@ async def test_statements(s: planc.Scenario) -> None:
     await s.do(planc.heal(planc.node(store, "n1")))
 
     # > start extra1
+    # facts: fault=start
     await s.do(planc.start(planc.node(store, "extra1")))
 
 
@@ -536,65 +572,37 @@ async def test_statements(s: planc.Scenario) -> None:
     PLAN,
     "faults",
     clusters=[store],
-    facts=planc.facts(
-        faults=[
-            "bridge",
-            "corrupt",
-            "corrupt_messages",
-            "cut",
-            "drift",
-            "drop",
-            "duplicate",
-            "equivocate",
-            "exhaust_files",
-            "fail_fsync",
-            "fail_names",
-            "fill_disk",
-            "flap",
-            "flip_bits",
-            "isolate",
-            "jump",
-            "lie",
-            "limit",
-            "limit_memory",
-            "lose_unsynced",
-            "refuse",
-            "reorder",
-            "replay",
-            "restart",
-            "signal",
-            "silence",
-            "slow",
-            "slow_disk",
-            "start",
-            "stop",
-            "throttle_cpu",
-        ],
-    ),
 )
 async def test_faults(s: planc.Scenario) -> None:
 
     # > stop n1
+    # facts: fault=stop
     await s.do(planc.stop(planc.node(store, "n1")))
 
     # > restart all of store
+    # facts: fault=restart
     await s.do(planc.restart(planc.all_of(store)))
 
     # > start n1, n2
+    # facts: fault=start
     await s.do(
         planc.start(planc.group(planc.node(store, "n1"), planc.node(store, "n2"))),
     )
 
     # > send HUP to n1
+    # facts: fault=signal
     await s.do(planc.inject("signal", planc.node(store, "n1"), "HUP"))
 
     # > bridge through n3 for 1s
+    # facts: fault=bridge
     await s.do(planc.bridge(planc.node(store, "n3"), seconds=1.0))
 
     # > isolate zone east of store
+    # facts: fault=isolate
     await s.do(planc.isolate(planc.zone("east", store)))
 
     # > slow links of any 2 of store by 80ms +/- 20ms for 3s
+    # facts: fault=slow
     await s.do(
         planc.slow(
             planc.links_of(planc.any_of(2, store)),
@@ -605,6 +613,7 @@ async def test_faults(s: planc.Scenario) -> None:
     )
 
     # > slow links n1 -> n2 by 5ms
+    # facts: fault=slow
     await s.do(
         planc.slow(
             planc.links_to(planc.node(store, "n1"), planc.node(store, "n2")),
@@ -613,6 +622,7 @@ async def test_faults(s: planc.Scenario) -> None:
     )
 
     # > drop 10% on links between n1 and n2, n3
+    # facts: fault=drop
     await s.do(
         planc.drop(
             planc.links_between(
@@ -624,49 +634,61 @@ async def test_faults(s: planc.Scenario) -> None:
     )
 
     # > duplicate 5% on links of n1
+    # facts: fault=duplicate
     await s.do(
         planc.duplicate(planc.links_of(planc.node(store, "n1")), planc.quantity("5%")),
     )
 
     # > reorder 20% on links of n1
+    # facts: fault=reorder
     await s.do(
         planc.reorder(planc.links_of(planc.node(store, "n1")), planc.quantity("20%")),
     )
 
     # > corrupt 1% on links of n1
+    # facts: fault=corrupt
     await s.do(
         planc.corrupt(planc.links_of(planc.node(store, "n1")), planc.quantity("1%")),
     )
 
     # > limit links of n1 to 1Mbit/s
+    # facts: fault=limit
     await s.do(
         planc.limit(planc.links_of(planc.node(store, "n1")), planc.quantity("1Mbit/s")),
     )
 
     # > flap links of n1 every 1s for 10s
+    # facts: fault=flap
     await s.do(planc.flap(planc.links_of(planc.node(store, "n1")), 1.0, seconds=10.0))
 
     # > refuse connections to n1 from n2 for 1s
+    # facts: fault=refuse
     await s.do(
         planc.refuse(planc.node(store, "n1"), planc.node(store, "n2"), seconds=1.0),
     )
 
     # > refuse connections to n1
+    # facts: fault=refuse
     await s.do(planc.refuse(planc.node(store, "n1")))
 
     # > cut connections of n1
+    # facts: fault=cut
     await s.do(planc.cut(planc.node(store, "n1")))
 
     # > jump n1 by 1h
+    # facts: fault=jump
     await s.do(planc.jump(planc.node(store, "n1"), planc.quantity("1h")))
 
     # > drift n1 by 2%
+    # facts: fault=drift
     await s.do(planc.drift(planc.node(store, "n1"), planc.quantity("2%")))
 
     # > fill disk of n1
+    # facts: fault=fill_disk
     await s.do(planc.fill_disk(planc.node(store, "n1")))
 
     # > slow disk of n1 by 50ms +/- 5ms
+    # facts: fault=slow_disk
     await s.do(
         planc.slow_disk(
             planc.node(store, "n1"),
@@ -676,44 +698,57 @@ async def test_faults(s: planc.Scenario) -> None:
     )
 
     # > fail fsync of n1
+    # facts: fault=fail_fsync
     await s.do(planc.fail_fsync(planc.node(store, "n1")))
 
     # > lose unsynced writes of n1
+    # facts: fault=lose_unsynced
     await s.do(planc.lose_unsynced(planc.node(store, "n1")))
 
     # > flip bits in "wal/*" of n1
+    # facts: fault=flip_bits
     await s.do(planc.flip_bits("wal/*", planc.node(store, "n1")))
 
     # > flip 3 bits in "wal/{size}" of n1
+    # facts: fault=flip_bits
     await s.do(
         planc.flip_bits(planc.text("wal/", size), planc.node(store, "n1"), count=3),
     )
 
     # > limit memory of n1 to 64MiB
+    # facts: fault=limit_memory
     await s.do(planc.limit_memory(planc.node(store, "n1"), planc.quantity("64MiB")))
 
     # > throttle cpu of n1 to 20%
+    # facts: fault=throttle_cpu
     await s.do(planc.throttle_cpu(planc.node(store, "n1"), planc.quantity("20%")))
 
     # > exhaust files of n1
+    # facts: fault=exhaust_files
     await s.do(planc.exhaust_files(planc.node(store, "n1")))
 
     # > fail names of n1
+    # facts: fault=fail_names
     await s.do(planc.fail_names(planc.node(store, "n1")))
 
     # > make n1 lie
+    # facts: fault=lie
     await s.do(planc.lie(planc.node(store, "n1")))
 
     # > make n1 equivocate for 2s
+    # facts: fault=equivocate
     await s.do(planc.equivocate(planc.node(store, "n1"), seconds=2.0))
 
     # > make n1 replay
+    # facts: fault=replay
     await s.do(planc.replay(planc.node(store, "n1")))
 
     # > silence n1
+    # facts: fault=silence
     await s.do(planc.silence(planc.node(store, "n1")))
 
     # > corrupt messages of n1
+    # facts: fault=corrupt_messages
     await s.do(planc.corrupt_messages(planc.node(store, "n1")))
 
 
@@ -724,49 +759,21 @@ async def test_faults(s: planc.Scenario) -> None:
     clusters=[store],
     mocks=[billing],
     user_code=["checks:conserved_total", "checks:fine"],
-    facts=planc.facts(
-        features=[
-            "agrees",
-            "appears",
-            "check",
-            "durability",
-            "expectation",
-            "history",
-            "python",
-            "step latency",
-        ],
-        properties=["linearizable", "read-your-writes"],
-        measures=[
-            "availability",
-            "availability over time",
-            "downtime",
-            "error rate",
-            "goodput",
-            "latency",
-            "memory growth",
-            "metric",
-            "open files",
-            "open files growth",
-            "recovery",
-            "send lag",
-            "share",
-            "throughput",
-        ],
-        faults=["crash"],
-        workloads=["registers"],
-    ),
 )
 async def test_expectations(s: planc.Scenario) -> None:
 
     # > run registers for 5s {
+    # facts: workload=registers
     async with s.run(registers, seconds=5.0) as run:
         # > at 1s crash n1 for 1s
+        # facts: fault=crash
         run.at(1.0, planc.crash(planc.node(store, "n1"), seconds=1.0))
 
     # > mark "a"
     s.mark("a")
 
     # > let reply = http GET "http://example.org/"
+    # facts: check
     reply = await s.http("GET", "http://example.org/", may_fail=True)
 
     # > mark "b"
@@ -776,32 +783,41 @@ async def test_expectations(s: planc.Scenario) -> None:
     list_ = s.let("list", planc.items([1, 2, reply]))
 
     # > expect reply.status in [1, 2] after heal
+    # facts: check, expectation
     await s.expect(planc.is_in(reply["status"], [1, 2]), window=planc.after_heal())
 
     # > expect reply.text contains "a" during faults
+    # facts: check, expectation
     await s.expect(planc.contains(reply["text"], "a"), window=planc.during_faults())
 
     # > expect reply.text matches "^a{{3}}$"
+    # facts: check, expectation
     await s.expect(planc.matches(reply["text"], "^a{3}$"))
 
     # > expect (if reply.json.a then 1 else 2) == -1
+    # facts: check, expectation
     await s.expect(planc.if_else(reply["json"]["a"], 1, 2) == -1)
 
     # > expect 3 < len(list)
+    # facts: check, expectation
     await s.expect(planc.len_(list_) > 3)
 
     # > expect [1, reply.status] == list
+    # facts: check, expectation
     await s.expect(planc.items([1, reply["status"]]) == list_)
 
     # > expect reply.json.total - reply.json.used * 2 >= (reply.json.a + 1) / 2
+    # facts: check, expectation
     await s.expect(
         reply["json"]["total"] - reply["json"]["used"] * 2 >= (reply["json"]["a"] + 1) / 2,
     )  # fmt: skip
 
     # > expect -reply.json.x == -(reply.json.y + 1)
+    # facts: check, expectation
     await s.expect(-reply["json"]["x"] == -(reply["json"]["y"] + 1))
 
     # > expect metric(n1, "heap") < 10 and open_files(n1) < 5 and memory(n1) ...
+    # facts: check, expectation
     await s.expect(
         planc.both(
             planc.both(
@@ -813,12 +829,15 @@ async def test_expectations(s: planc.Scenario) -> None:
     )
 
     # > expect file(n1, "data/x") != none
+    # facts: check, expectation
     await s.expect(planc.file(planc.node(store, "n1"), "data/x") != None)
 
     # > expect files(n1, "wal/*") == []
+    # facts: check, expectation
     await s.expect(planc.files(planc.node(store, "n1"), "wal/*") == [])
 
     # > expect role(n1) == "leader" or role(n2) == "leader"
+    # facts: check, expectation
     await s.expect(
         planc.either(
             planc.role(planc.node(store, "n1")) == "leader",
@@ -827,6 +846,7 @@ async def test_expectations(s: planc.Scenario) -> None:
     )
 
     # > expect endpoint(n1, client) != url(n2, peer)
+    # facts: check, expectation
     await s.expect(
         planc.endpoint(
             planc.node(store, "n1"),
@@ -836,6 +856,7 @@ async def test_expectations(s: planc.Scenario) -> None:
     )
 
     # > expect distinct(sorted(nodes(store).name)) == nodes(store).name
+    # facts: check, expectation
     await s.expect(
         planc.distinct(
             planc.sorted_(planc.nodes_of(store)["name"]),
@@ -844,26 +865,33 @@ async def test_expectations(s: planc.Scenario) -> None:
     )
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect history of registers is not linearizable as register
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history(registers).is_not("linearizable", model="register"))
 
     # > expect history is read-your-writes
+    # facts: check, expectation, history, property=read-your-writes
     await s.expect(planc.history().is_("read-your-writes"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
     # > expect some acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.some_acknowledged_write_is_lost())
 
     # > expect p99 latency outside faults < 100ms
+    # facts: expectation, measure=latency
     await s.expect(
         planc.latency("p99", window=planc.outside_faults()) < planc.quantity("100ms"),
     )
 
     # > expect p99.9 latency of write on registers between "a" and "b" <= 1s
+    # facts: expectation, measure=latency
     await s.expect(
         planc.latency(
             "p99.9",
@@ -875,20 +903,25 @@ async def test_expectations(s: planc.Scenario) -> None:
     )
 
     # > expect mean latency < 5ms
+    # facts: expectation, measure=latency
     await s.expect(planc.latency("mean") < planc.quantity("5ms"))
 
     # > expect max latency < 5ms
+    # facts: expectation, measure=latency
     await s.expect(planc.latency("max") < planc.quantity("5ms"))
 
     # > expect max(reply.latency, 3ms) < 5ms
+    # facts: check, expectation, step latency
     await s.expect(
         planc.max_(reply["latency"], planc.quantity("3ms")) < planc.quantity("5ms"),
     )
 
     # > expect throughput >= 90/s
+    # facts: expectation, measure=throughput
     await s.expect(planc.throughput() >= 90.0)
 
     # > expect goodput before faults within 5% of 100/s
+    # facts: expectation, measure=goodput
     await s.expect(
         planc.near(
             planc.goodput(window=planc.before_faults()),
@@ -898,20 +931,25 @@ async def test_expectations(s: planc.Scenario) -> None:
     )
 
     # > expect error rate < 1%
+    # facts: expectation, measure=error rate
     await s.expect(planc.error_rate() < planc.quantity("1%"))
 
     # > expect availability >= 95%
+    # facts: expectation, measure=availability
     await s.expect(planc.availability() >= planc.quantity("95%"))
 
     # > expect availability over time of write on registers >= 95%
+    # facts: expectation, measure=availability over time
     await s.expect(
         planc.availability_over_time(of="write", on=registers) >= planc.quantity("95%"),
     )
 
     # > expect no log line matches "panic|DATA RACE"
+    # facts: check, expectation
     await s.expect(planc.no_log_line_matches("panic|DATA RACE"))
 
     # > expect no log line of n1, n2 matches "lost \\w+" ignoring case outsid...
+    # facts: check, expectation
     await s.expect(
         planc.no_log_line_matches(
             "lost \\w+",
@@ -923,9 +961,11 @@ async def test_expectations(s: planc.Scenario) -> None:
     )
 
     # > expect reached "two leaders"
+    # facts: check, expectation
     await s.expect(planc.reached("two leaders"))
 
     # > expect reached "log truncated" of n1, n2 during faults
+    # facts: check, expectation
     await s.expect(
         planc.reached(
             "log truncated",
@@ -935,6 +975,7 @@ async def test_expectations(s: planc.Scenario) -> None:
     )
 
     # > expect every acknowledged kv.write appears exactly once in call kv.re...
+    # facts: appears, check, expectation
     await s.expect(
         planc.appears(
             planc.operations_of(everything.kv, "write", acknowledged=True),
@@ -946,6 +987,7 @@ async def test_expectations(s: planc.Scenario) -> None:
     )
 
     # > expect every acknowledged kv.write of registers by { id: v } appears ...
+    # facts: appears, check, expectation
     await s.expect(
         planc.appears(
             planc.operations_of(
@@ -963,6 +1005,7 @@ async def test_expectations(s: planc.Scenario) -> None:
     )
 
     # > expect every acknowledged kv.write per k appears at most once in http...
+    # facts: appears, check, expectation
     await s.expect(
         planc.appears(
             planc.operations_of(everything.kv, "write", acknowledged=True),
@@ -977,6 +1020,7 @@ async def test_expectations(s: planc.Scenario) -> None:
     )
 
     # > expect call kv.read(k) on n1 agrees with call kv.read(k) on n2 for ea...
+    # facts: agrees, check, expectation
     await s.expect(
         planc.agrees(
             planc.do_call(
@@ -997,6 +1041,7 @@ async def test_expectations(s: planc.Scenario) -> None:
     )
 
     # > expect call kv.read(k) on n1 agrees with call kv.read(k) on n2 for ea...
+    # facts: agrees, check, expectation
     await s.expect(
         planc.agrees(
             planc.do_call(
@@ -1017,6 +1062,7 @@ async def test_expectations(s: planc.Scenario) -> None:
     )
 
     # > expect call kv.read(key) on n1 agrees with call kv.read(key) on n2 fo...
+    # facts: agrees, check, expectation
     await s.expect(
         planc.agrees(
             planc.do_call(
@@ -1038,15 +1084,19 @@ async def test_expectations(s: planc.Scenario) -> None:
     )
 
     # > expect downtime < 1s
+    # facts: expectation, measure=downtime
     await s.expect(planc.downtime() < 1.0)
 
     # > expect recovery after each fault < 3s
+    # facts: expectation, measure=recovery
     await s.expect(planc.recovery() < 3.0)
 
     # > expect send lag < 1ms
+    # facts: expectation, measure=send lag
     await s.expect(planc.send_lag() < planc.quantity("1ms"))
 
     # > expect share of requests per node within 10% of 20%
+    # facts: expectation, measure=share
     await s.expect(
         planc.near(
             planc.share_of_requests(),
@@ -1056,15 +1106,19 @@ async def test_expectations(s: planc.Scenario) -> None:
     )
 
     # > expect memory growth of leader(store) < 10MiB
+    # facts: expectation, measure=memory growth
     await s.expect(planc.memory_growth(planc.leader(store)) < planc.quantity("10MiB"))
 
     # > expect open files of n1 < 100
+    # facts: expectation, measure=open files
     await s.expect(planc.open_files_of(planc.node(store, "n1")) < 100)
 
     # > expect open files growth of each of store < 10
+    # facts: expectation, measure=open files growth
     await s.expect(planc.open_files_growth(planc.each(store)) < 10)
 
     # > expect increase of metric "elections_total" of store during faults <= 3
+    # facts: expectation, measure=metric
     await s.expect(
         planc.of_metric(
             "increase",
@@ -1076,6 +1130,7 @@ async def test_expectations(s: planc.Scenario) -> None:
     )
 
     # > expect rate of metric "requests_total" with { code: "500", "any key":...
+    # facts: expectation, measure=metric
     await s.expect(
         planc.of_metric(
             "rate",
@@ -1087,6 +1142,7 @@ async def test_expectations(s: planc.Scenario) -> None:
     )
 
     # > expect max of metric "process_open_fds" of each of store within 5% of...
+    # facts: expectation, measure=metric
     await s.expect(
         planc.near(
             planc.of_metric("max", "process_open_fds", planc.each(store)),
@@ -1096,9 +1152,11 @@ async def test_expectations(s: planc.Scenario) -> None:
     )
 
     # > expect min of metric "heap_bytes" of store > 1MiB
+    # facts: expectation, measure=metric
     await s.expect(planc.of_metric("min", "heap_bytes", store) > planc.quantity("1MiB"))
 
     # > expect mean of metric "{reply.json.name}_seconds" of n1, n2 not slowe...
+    # facts: expectation, measure=metric
     await s.expect(
         planc.not_slower_than_baseline(
             planc.of_metric(
@@ -1123,17 +1181,21 @@ async def test_expectations(s: planc.Scenario) -> None:
     max_ = s.let("max", 6)
 
     # > expect increase + rate + min < max
+    # facts: check, expectation
     await s.expect(increase + rate + min_ < max_)
 
     # > expect p50 latency not slower than baseline by 10%
+    # facts: expectation, measure=latency
     await s.expect(
         planc.not_slower_than_baseline(planc.latency("p50"), by=planc.quantity("10%")),
     )
 
     # > expect every illegal transition is refused
+    # facts: check, expectation
     await s.expect(planc.every_illegal_transition_is_refused())
 
     # > expect reply.json matches schema { type: "object", properties: { a: {...
+    # facts: check, expectation
     await s.expect(
         planc.matches_schema(
             reply["json"],
@@ -1142,15 +1204,19 @@ async def test_expectations(s: planc.Scenario) -> None:
     )
 
     # > expect python "checks:conserved_total"(history)
+    # facts: check, expectation, history, python
     await s.expect(planc.python("checks:conserved_total", planc.history()))
 
     # > expect python "checks:fine"
+    # facts: check, expectation, python
     await s.expect(planc.python("checks:fine"))
 
     # > expect any(nodes(store).running)
+    # facts: check, expectation
     await s.expect(planc.any_(planc.nodes_of(store)["running"]))
 
     # > expect billing.url != none
+    # facts: check, expectation
     await s.expect(billing["url"] != None)
 
 
@@ -1160,14 +1226,11 @@ async def test_expectations(s: planc.Scenario) -> None:
     "every kind of service and client",
     clusters=[extras],
     user_code=[everything.custom, "steps:do"],
-    facts=planc.facts(
-        features=["check", "expectation", "python"],
-        faults=["flip_bits", "slow"],
-    ),
 )
 async def test_every_kind_of_service_and_client(s: planc.Scenario) -> None:
 
     # > let value = call cache.read("k") on extras.p
+    # facts: check
     value = await s.call(
         everything.cache,
         "read",
@@ -1177,6 +1240,7 @@ async def test_every_kind_of_service_and_client(s: planc.Scenario) -> None:
     )
 
     # > call lines.ping("{value}") on extras.p
+    # facts: check
     await s.call(
         everything.lines,
         "ping",
@@ -1185,9 +1249,11 @@ async def test_every_kind_of_service_and_client(s: planc.Scenario) -> None:
     )
 
     # > call custom.write("k", value) on extras.p
+    # facts: check
     await s.call(everything.custom, "write", "k", value, on=planc.node(extras, "p"))
 
     # > expect value == none or extras.p.running
+    # facts: check, expectation
     await s.expect(planc.either(value == None, planc.node(extras, "p")["running"]))
 
     # > over 5s {
@@ -1196,21 +1262,27 @@ async def test_every_kind_of_service_and_client(s: planc.Scenario) -> None:
         run.at(
             1.0,
             # > exec "true" on extras.e
+            # facts: check
             planc.do_exec("true", on=planc.node(extras, "e")),
             # > python "steps:do"(1)
+            # facts: check, python
             planc.do_python("steps:do", 1),
             # > http GET "{url(extras.p, client)}/"
+            # facts: check
             planc.do_http(
                 "GET",
                 planc.text(planc.url(planc.node(extras, "p"), "client"), "/"),
             ),
             # > stays for 1s extras.p.running
+            # facts: check, expectation
             planc.do_stays(planc.node(extras, "p")["running"], seconds=1.0),
             # > wait until extras.p.running within 1s
             planc.do_wait_until(planc.node(extras, "p")["running"], within=1.0),
             # > flip 2 bits in "data" of extras.p
+            # facts: fault=flip_bits
             planc.flip_bits("data", planc.node(extras, "p"), count=2),
             # > slow links of p by value.delay for 1s
+            # facts: fault=slow
             planc.slow(
                 planc.links_of(planc.node(extras, "p")),
                 value["delay"],
@@ -1225,15 +1297,19 @@ async def test_every_kind_of_service_and_client(s: planc.Scenario) -> None:
     await s.wait(planc.between(1.0, 2.0))
 
     # > expect (value.a in [1, 2]) == (value.b or none)
+    # facts: check, expectation
     await s.expect(planc.is_in(value["a"], [1, 2]) == planc.or_none(value["b"]))
 
     # > expect max(1, 2) == max(value.c, 3)
+    # facts: check, expectation
     await s.expect(planc.max_(1, 2) == planc.max_(value["c"], 3))
 
     # > expect extras.url contains "http"
+    # facts: check, expectation
     await s.expect(planc.contains(planc.url(extras), "http"))
 
     # > expect first(nodes(extras)).name == "p" and last(nodes(extras)).statu...
+    # facts: check, expectation
     await s.expect(
         planc.both(
             planc.first(planc.nodes_of(extras))["name"] == "p",
@@ -1248,11 +1324,11 @@ async def test_every_kind_of_service_and_client(s: planc.Scenario) -> None:
     "how calls end",
     clusters=[extras],
     user_code=["steps:is_done"],
-    facts=planc.facts(features=["check", "expectation", "python"]),
 )
 async def test_how_calls_end(s: planc.Scenario) -> None:
 
     # > eventually within 5s call cache.read("k") on extras.p has value == 1 ...
+    # facts: check, expectation
     await s.eventually(
         planc.answers(
             planc.do_call(everything.cache, "read", "k", on=planc.node(extras, "p")),
@@ -1274,12 +1350,15 @@ async def test_how_calls_end(s: planc.Scenario) -> None:
     )
 
     # > eventually within 5s python "steps:is_done"(extras, 1)
+    # facts: check, expectation, python
     await s.eventually(planc.python("steps:is_done", extras, 1), within=5.0)
 
     # > expect call cache.read("k") fails
+    # facts: check, expectation
     await s.expect(planc.fails(planc.do_call(everything.cache, "read", "k")))
 
     # > expect http GET "{url(extras.p, client)}/" has status == 404
+    # facts: check, expectation
     await s.expect(
         planc.answers(
             planc.do_http(
@@ -1291,11 +1370,13 @@ async def test_how_calls_end(s: planc.Scenario) -> None:
     )
 
     # > expect exec "test -e x" on extras.e fails
+    # facts: check, expectation
     await s.expect(planc.fails(planc.do_exec("test -e x", on=planc.node(extras, "e"))))
 
     # > over 5s {
     async with s.over(5.0) as run:
         # > at 1s expect call cache.read("k") on extras.p times out
+        # facts: check, expectation
         run.at(
             1.0,
             planc.do_expect(
@@ -1317,13 +1398,13 @@ async def test_how_calls_end(s: planc.Scenario) -> None:
     "an outside service is slow",
     clusters=[store],
     mocks=[outside],
-    facts=planc.facts(faults=["isolate", "slow"]),
 )
 async def test_an_outside_service_is_slow(s: planc.Scenario) -> None:
 
     # > over 5s {
     async with s.over(5.0) as run:
         # > at 1s slow links between store and outside by 200ms for 2s
+        # facts: fault=slow
         run.at(
             1.0,
             planc.slow(
@@ -1334,6 +1415,7 @@ async def test_an_outside_service_is_slow(s: planc.Scenario) -> None:
         )
 
         # > at 2s isolate outside for good
+        # facts: fault=isolate
         run.at(2.0, planc.isolate(outside, seconds=planc.for_good()))
 
 
@@ -1342,19 +1424,16 @@ async def test_an_outside_service_is_slow(s: planc.Scenario) -> None:
     PLAN,
     "reads are fresh",
     clusters=[store],
-    facts=planc.facts(
-        features=["expectation"],
-        measures=["staleness", "throughput in bytes"],
-        workloads=["registers"],
-    ),
 )
 async def test_reads_are_fresh(s: planc.Scenario) -> None:
 
     # > run registers for 5s
+    # facts: workload=registers
     async with s.run(registers, seconds=5.0):
         pass
 
     # > expect max staleness of read on registers outside faults < 1s
+    # facts: expectation, measure=staleness
     await s.expect(
         planc.staleness(
             "max",
@@ -1366,12 +1445,15 @@ async def test_reads_are_fresh(s: planc.Scenario) -> None:
     )
 
     # > expect p99 staleness < 500ms
+    # facts: expectation, measure=staleness
     await s.expect(planc.staleness("p99") < planc.quantity("500ms"))
 
     # > expect mean staleness < 100ms
+    # facts: expectation, measure=staleness
     await s.expect(planc.staleness("mean") < planc.quantity("100ms"))
 
     # > expect throughput in bytes of read on registers outside faults >= 1MB/s
+    # facts: expectation, measure=throughput in bytes
     await s.expect(
         planc.throughput_in_bytes(
             of="read",

@@ -9,7 +9,7 @@ PLAN = planc.plan(
     "Names that mean something to Python",
     source="plans/names.plan",
     severity="medium",
-    version=4,
+    version=5,
 )
 
 # > let PLAN = 3
@@ -100,25 +100,28 @@ def run_all(class_: planc.Expr) -> planc.Action:
     PLAN,
     "import os; print('x')",
     clusters=[s_],
-    facts=planc.facts(features=["check", "expectation"], faults=["crash"]),
 )
 async def test_import_os_print_x(s: planc.Scenario) -> None:
 
     # > let global_ = call lambda.read(PLAN, planc)
+    # facts: check
     global_ = await s.call(lambda_, "read", PLAN_, planc_, may_fail=True)
 
     # > let eval = global_
     eval_ = s.let("eval", global_)
 
     # > test_chaos(s, 1)
+    # facts: fault=crash
     await s.do(plan_test_chaos(s_, planc.let("None_", 1)))
 
     # > for print in [1, 2] {
     for print_ in await s.each([1, 2]):
         # > expect print in [eval, PLAN]
+        # facts: check, expectation
         await s.expect(planc.is_in(print_, planc.items([eval_, PLAN_])))
 
     # > crash run
+    # facts: fault=crash
     await s.do(planc.crash(planc.node(s_, "run")))
 
 
@@ -127,7 +130,6 @@ async def test_import_os_print_x(s: planc.Scenario) -> None:
     PLAN,
     planc.text(planc.var("class_"), " in ", planc.var("def_")),
     clusters=[s_],
-    facts=planc.facts(features=["check", "expectation"], faults=["crash"]),
 )
 # ^
 @planc.for_values("class_", [1, 2])
@@ -145,9 +147,11 @@ async def test_in(s: planc.Scenario, class_: planc.Expr, def_: planc.Expr) -> No
     s2 = s.let("s2", planc.text(class_, " ", def_))
 
     # > expect s2 contains def
+    # facts: check, expectation
     await s.expect(planc.contains(s2, def_))
 
     # > crash leader(s)
+    # facts: fault=crash
     await s.do(planc.crash(planc.leader(s_)))
 
 
@@ -156,7 +160,6 @@ async def test_in(s: planc.Scenario, class_: planc.Expr, def_: planc.Expr) -> No
     PLAN,
     "an inner name hides an outer one, for as long as its block lasts",
     clusters=[s_],
-    facts=planc.facts(features=["check", "expectation"], faults=["crash", "pause"]),
 )
 async def test_an_inner_name_hides_an_outer_one_for_as_long_as_its_block(
     s: planc.Scenario,
@@ -173,9 +176,11 @@ async def test_an_inner_name_hides_an_outer_one_for_as_long_as_its_block(
         # > for x in ["a"] {
         for x_3 in await s.each(["a"]):
             # > expect x == "a"
+            # facts: check, expectation
             await s.expect(x_3 == "a")
 
         # > expect y == x
+        # facts: check, expectation
         await s.expect(y == x_2)
 
     # > when x == 1 {
@@ -184,16 +189,20 @@ async def test_an_inner_name_hides_an_outer_one_for_as_long_as_its_block(
         x_2 = s.let("x", 4)
 
         # > expect x == 4
+        # facts: check, expectation
         await s.expect(x_2 == 4)
     else:
         # > let x = 5
         x_2 = s.let("x", 5)
 
         # > expect x == 5
+        # facts: check, expectation
         await s.expect(x_2 == 5)
 
     # > expect x == 1
+    # facts: check, expectation
     await s.expect(x == 1)
 
     # > run_all(s)
+    # facts: fault=crash, fault=pause
     await s.do(run_all(s_))

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="storage team",
     tags=["consensus", "quickstart"],
     severity="critical",
-    version=4,
+    version=5,
 )
 
 raft = planc.library("systems/raft.py")
@@ -45,25 +45,22 @@ registers = planc.workload(
     clusters=[store],
     covers=["con-failover", "con-linear"],
     timeout=60.0,
-    facts=planc.facts(
-        features=["check", "durability", "expectation", "history"],
-        properties=["linearizable"],
-        measures=["availability", "latency", "recovery"],
-        faults=["crash", "partition", "slow"],
-        workloads=["registers"],
-    ),
 )
 async def test_an_acknowledged_write_is_never_lost(s: planc.Scenario) -> None:
 
     # > run registers for 30s {
+    # facts: workload=registers
     async with s.run(registers, seconds=30.0) as run:
         # > at 5s crash leader(store) for 5s
+        # facts: fault=crash
         run.at(5.0, planc.crash(planc.leader(store), seconds=5.0))
 
         # > at 15s partition leader(store) | others for 5s
+        # facts: fault=partition
         run.at(15.0, planc.partition(planc.leader(store), planc.others(), seconds=5.0))
 
         # > at 22s slow links of any 2 of store by 80ms +/- 20ms for 3s
+        # facts: fault=slow
         run.at(
             22.0,
             planc.slow(
@@ -75,24 +72,31 @@ async def test_an_acknowledged_write_is_never_lost(s: planc.Scenario) -> None:
         )
 
         # > always count(leaders(store) by term) <= 1
+        # facts: check, expectation
         run.always(planc.count(planc.leaders(store), by="term") <= 1)
 
     # > eventually within 5s count(leaders(store)) == 1
+    # facts: check, expectation
     await s.eventually(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > expect history is linearizable
+    # facts: check, expectation, history, property=linearizable
     await s.expect(planc.history().is_("linearizable"))
 
     # > expect no acknowledged write is lost
+    # facts: check, durability, expectation
     await s.expect(planc.no_acknowledged_write_is_lost())
 
     # > expect availability >= 95%
+    # facts: expectation, measure=availability
     await s.expect(planc.availability() >= planc.quantity("95%"))
 
     # > expect recovery after each fault < 3s
+    # facts: expectation, measure=recovery
     await s.expect(planc.recovery() < 3.0)
 
     # > expect p99 latency outside faults < 100ms
+    # facts: expectation, measure=latency
     await s.expect(
         planc.latency("p99", window=planc.outside_faults()) < planc.quantity("100ms"),
     )
