@@ -245,6 +245,7 @@ module.exports = grammar({
     _probe: $ => choice(
       $._request,
       $.grpc_probe,
+      $.status_call,
       $.tcp_check,
       $.log_check,
     ),

@@ -124,7 +124,8 @@ class _ServiceResolver:
             job=job(body, Scope(self.symbol.file)),
             restart=restart_policy(body, Scope(self.symbol.file)),
         )
-        self.check_status_port(resolved)
+        self.check_probe_port(resolved, resolved.ready.probe if resolved.ready else None)
+        self.check_probe_port(resolved, resolved.status.request if resolved.status else None)
         return resolved
 
     # --- the program ----------------------------------------------------------------------------
@@ -261,6 +262,11 @@ class _ServiceResolver:
         node = self.body.only(n.Ready)
         if node is None:
             return None
+        within = self.resolver.number(
+            node.within, self.scope, "duration", "the readiness timeout", positive=True
+        )
+        if isinstance(node.probe, n.ClientCall):
+            return self.ready_call(node, node.probe, within or 0.0)
         if node.has and isinstance(node.probe, n.TcpCheck | n.LogCheck | n.PythonCall):
             self.resolver.problems.report(
                 "has-without-response",
@@ -279,15 +285,21 @@ class _ServiceResolver:
             if node.has
             else None
         )
-        within = self.resolver.number(
-            node.within, self.scope, "duration", "the readiness timeout", positive=True
-        )
         probe = (
             grpc.resolve_probe(self.calls, node.probe, node, self.scope, self.port_names)
             if isinstance(node.probe, n.GrpcCall)
             else self.calls.probe(node.probe, self.scope, self.port_names)
         )
         return m.Ready(span=node.span, probe=probe, has=has, within=within or 0.0)
+
+    def ready_call(self, node: n.Ready, written: n.ClientCall, within: float) -> m.Ready | None:
+        if (call := self.calls.client_call(written, self.scope)) is None:
+            return None
+        has = None
+        if node.has:
+            scope = self.scope.inner(response_words(self.calls, call, self.scope))
+            has = condition(self.resolver, node.has, scope, "the condition after `has`")
+        return m.Ready(span=node.span, probe=call, has=has, within=within)
 
     def status(self) -> m.Status | None:
         node = self.body.only(n.Status)
@@ -322,8 +334,7 @@ class _ServiceResolver:
         returns = self.resolver.analyse(node.returns, scope) if node.returns else None
         return m.Status(span=node.span, request=call, returns=returns)
 
-    def check_status_port(self, service: m.Service) -> None:
-        call = service.status.request if service.status else None
+    def check_probe_port(self, service: m.Service, call: object) -> None:
         if isinstance(call, m.ClientCall) and not self.body.broken:
             client = self.resolver.names.model(call.client.key)
             assert isinstance(client, m.Client)

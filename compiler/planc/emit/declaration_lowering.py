@@ -150,14 +150,15 @@ class Declarations:
 
     def ready(self, node: m.Ready) -> Call:
         has = self.exprs.options(has=node.has)
-        return planc("ready", request(self.exprs, node.probe), *has, *durations(within=node.within))
+        return planc("ready", self.probe(node.probe), *has, *durations(within=node.within))
 
     def status(self, node: m.Status) -> Call:
-        if isinstance(node.request, m.ClientCall):
-            sent: Code = planc("do_call", *step(self.exprs, node.request)[1])
-        else:
-            sent = request(self.exprs, node.request)
-        return planc("status", sent, *self.exprs.options(returns=node.returns))
+        return planc("status", self.probe(node.request), *self.exprs.options(returns=node.returns))
+
+    def probe(self, node: m.Probe | m.ClientCall) -> Code:
+        if isinstance(node, m.ClientCall):
+            return planc("do_call", *step(self.exprs, node)[1])
+        return request(self.exprs, node)
 
     def metrics(self, node: m.Metrics) -> Call:
         every = durations(every=node.every)

@@ -106,11 +106,15 @@ def _sort_key(code: str | m.Client) -> tuple[str, ...]:
 
 
 def _implied_steps(plan: m.Plan, scenario: m.Scenario) -> tuple[m.Item | None, ...]:
-    """Return the `after ready` steps and status calls of a scenario's services and clusters."""
+    """Return the `after ready` steps and probe calls of a scenario's services and clusters."""
     clusters = [each for each in plan.declarations if each.key in scenario.clusters]
     keys = {*scenario.clusters, *m.references((*clusters, *scenario.own_clusters))}
     used = [each for each in plan.declarations if each.key in keys]
-    probes = (each.status.request for each in used if isinstance(each, m.Service) and each.status)
+    services = [each for each in used if isinstance(each, m.Service)]
+    probes = (
+        *(each.ready.probe for each in services if each.ready),
+        *(each.status.request for each in services if each.status),
+    )
     return (
         *(each.after_ready for each in used if isinstance(each, m.Service | m.Cluster)),
         *(each for each in probes if isinstance(each, m.ClientCall)),

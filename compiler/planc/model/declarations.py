@@ -55,7 +55,7 @@ class Need(Item):
 
 
 class Ready(Item):
-    probe: Probe
+    probe: Probe | ClientCall
     has: Expression | None
     within: float
 

@@ -680,7 +680,7 @@ class Needs(Node):
 
 
 class Ready(Node):
-    probe: Probe
+    probe: Probe | ClientCall
     has: Expr | None
     within: Expr
 

@@ -100,7 +100,7 @@ def module(name: str, wheel: str | None = None) -> ModuleNeed:
     return ModuleNeed(name, wheel)
 
 
-def ready(probe: Request, has: Any = None, within: Any = 10.0) -> Ready:
+def ready(probe: Request | Action, has: Any = None, within: Any = 10.0) -> Ready:
     """Declare a readiness probe and its deadline in seconds."""
     return Ready(probe, has, within)
 

@@ -61,7 +61,7 @@ class ModuleNeed:
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Ready:
-    probe: Request
+    probe: Request | Action
     has: Any = None
     within: Any = 10.0
     timeout: float | None = None

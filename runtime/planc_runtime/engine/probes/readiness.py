@@ -18,6 +18,7 @@ from planc_runtime.engine.nodes.probe_client import ProbeFailed
 from planc_runtime.engine.nodes.template_rendering import number, render_template
 from planc_runtime.engine.nodes.topology import OBSERVER
 from planc_runtime.engine.probes.node_commands import NodeCommands, probe_fields
+from planc_runtime.engine.probes.status import StatusProbe
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.wait_extender import Evidence, WaitExtender
@@ -26,6 +27,7 @@ from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.interfaces.backend import ReportsListeners, World
 from planc_runtime.interfaces.external_nodes import PodNode
 from planc_runtime.interfaces.images import HasImageReadiness, ImageProgress
+from planc_runtime.plan.actions import Step
 from planc_runtime.plan.builtin_functions import endpoint_of, host_and_port
 from planc_runtime.plan.entities import Ready
 from planc_runtime.plan.expr import Var, describe, subexpressions, value_of
@@ -83,6 +85,7 @@ class Readiness:
     user_code: UserCode
     commands: NodeCommands
     extender: WaitExtender
+    status_probe: StatusProbe
     report: ImageProgress | None = None
     _shown: set[str] = field(default_factory=set)
     """The services whose rejected probe has been shown."""
@@ -276,6 +279,8 @@ class Readiness:
                 await _probe_http(node, ready, ready.probe, scope)
             case ProtocolRequest():
                 await _probe_grpc(node, ready, ready.probe, scope)
+            case Step():
+                await self._probe_call(node, ready, ready.probe)
             case TcpOpen():
                 await _probe_tcp(node, ready.probe)
             case AnyPortOpen(ports=ports):
@@ -288,6 +293,14 @@ class Readiness:
                 await self._python_probe(node, ready.probe.reference)
             case _:
                 raise CannotRun(f"{type(ready.probe).__name__} is not a probe")
+
+    async def _probe_call(self, node: ClusterNode, ready: Ready, call: Step) -> None:
+        # The status may share the connection, so it must not belong to the host of a step.
+        probe = self.status_probe.require(node, call, ready.has)
+        try:
+            await asyncio.create_task(probe, context=self.world.host(OBSERVER))
+        except ProbeFailed as failure:
+            raise NotReady(str(failure)) from None
 
     async def _python_probe(self, node: ClusterNode, reference: str) -> None:
         try:

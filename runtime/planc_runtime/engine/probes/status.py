@@ -23,7 +23,7 @@ from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.entities import Service
-from planc_runtime.plan.expr import Var, subexpressions, value_of
+from planc_runtime.plan.expr import Var, describe, subexpressions, value_of
 from planc_runtime.plan.free_names import free_names
 from planc_runtime.plan.requests import Command, Http, ProtocolRequest, Python
 from planc_runtime.plan.scope import Missing, Scope
@@ -88,11 +88,7 @@ class StatusProbe:
                 call = grpc_probe.describe_call(request)
                 return _read(declared.returns, scope, names, lambda: f"{call} answered")
             case Step() as step:
-                self._sender = self._sender or self.new_sender()
-                try:
-                    reply = await self._sender.send(node, step, scope)
-                except PlancError as failure:
-                    raise ProbeFailed(f"{step.describe()}: {failure.message}") from failure
+                reply = await self._send(node, step, scope)
                 return _call_status(reply, step, declared.returns, scope)
             case Command():
                 try:
@@ -112,6 +108,22 @@ class StatusProbe:
                 except (StepFailed, CannotRun) as failure:
                     raise ProbeFailed(failure.message) from failure
         raise ProbeFailed(f"{type(declared.request).__name__} cannot read a status")
+
+    async def require(self, node: ClusterNode, call: Step, condition: Any) -> None:
+        """Send the call of `ready`. Raises ProbeFailed unless its reply meets the condition."""
+        scope = self._scope(node)
+        reply = await self._send(node, call, scope)
+        holds = _call_status(reply, call, condition, scope)
+        if condition is not None and not holds:
+            ending = f"ended {reply.outcome.value}: {reply.error or quoted(reply.value)}"
+            raise ProbeFailed(f"{call.describe()} {ending}; wanted: {describe(condition)}")
+
+    async def _send(self, node: ClusterNode, call: Step, scope: Scope) -> Reply:
+        self._sender = self._sender or self.new_sender()
+        try:
+            return await self._sender.send(node, call, scope)
+        except PlancError as failure:
+            raise ProbeFailed(f"{call.describe()}: {failure.message}") from failure
 
     async def close(self) -> None:
         if self._sender is not None:

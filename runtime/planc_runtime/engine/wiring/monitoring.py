@@ -47,11 +47,18 @@ def build_monitoring(run: RunState, clients: Callable[[], ClientFactory]) -> Mon
     recorder, faults = run.recorder, run.faults
     user_code = UserCode(config, topology, recorder, run.oplog, run.overload, run.time_limit)
     commands = NodeCommands(config, world, context)
-    readiness = Readiness(
-        config, world, context, user_code, commands, run.extender, progress_reporter(config)
-    )
     status_probe = StatusProbe(
         context, user_code, commands, config.added, lambda: _status_calls(clients())
+    )
+    readiness = Readiness(
+        config,
+        world,
+        context,
+        user_code,
+        commands,
+        run.extender,
+        status_probe,
+        progress_reporter(config),
     )
     log_timestamps = LogTimestamps(config.folder / "arrivals.jsonl", world.now)
     exits = UnexpectedExits(config, world, faults)
@@ -65,7 +72,9 @@ def build_monitoring(run: RunState, clients: Callable[[], ClientFactory]) -> Mon
     gauges = ResourceGauges(config, topology, context)
     scraper = MetricsScraper(config, context, user_code, commands, recorder.window_boundary)
     monitors = Monitors(config, world, run.overload, log_timestamps, observer, gauges, scraper)
-    readers = ValueReaders(topology, user_code, readiness, scraper, run.faults, run.oplog).by_name()
+    readers = ValueReaders(
+        topology, user_code, readiness, scraper, run.faults, run.oplog, run.extender
+    ).by_name()
     aim = Aim(recorder.summary)
     readers |= aim.functions()
     return Monitoring(
