@@ -177,7 +177,7 @@ def _declared_failure(fields: dict[str, Any]) -> Reply:
 
 def _absent(operation: OperationSpec, outcome: Outcome, fields: dict[str, Any]) -> Reply | None:
     """Return the reply to a response that the client declares to mean "absent"; else None."""
-    condition, verb = operation.absent_when, operation.verb
+    condition = operation.absent_when
     assert condition is not None
     try:
         # An error page also lacks the value, so it counts only if it has positive evidence.
@@ -187,6 +187,14 @@ def _absent(operation: OperationSpec, outcome: Outcome, fields: dict[str, Any]) 
             return None
     except (LookupError, TypeError, ValueError):
         return None
+    return declared_absence(operation, outcome, fields)
+
+
+def declared_absence(
+    operation: OperationSpec, outcome: Outcome, fields: dict[str, Any]
+) -> Reply | None:
+    """Return the reply to a response that matches `absent when`, or None if it keeps its own."""
+    verb = operation.verb
     if verb in READING_VERBS or (verb not in VERBS and operation.returns is not None):
         return absent_reply(operation, fields)
     # A change that succeeded may look the same, as a delete that gets 204 or returns no rows.

@@ -13,7 +13,7 @@ from typing import Any, cast
 
 from planc_runtime.clients.credentials import of_product
 from planc_runtime.clients.errors import NoResponse, NotSent, Unsendable
-from planc_runtime.clients.outcome import build_reply
+from planc_runtime.clients.outcome import build_reply, declared_absence
 from planc_runtime.clients.redis_errors import had_no_effect
 from planc_runtime.clients.redis_protocol import (
     RedisReply,
@@ -112,7 +112,7 @@ class RedisTransport:
             fields = {"reply": response.value}
             reply = build_reply(operation, Outcome.OK, {**fields, **scope}, fields)
         else:
-            reply = self._refused(words, response.error)
+            reply = self._error_reply(operation, words, response.error)
             if response.error.startswith(_NOT_SERVING) and reply.outcome is not Outcome.FAIL:
                 unserved = NoResponse(response.error)
                 unserved.word = f"{unserved.word}: {response.error}"
@@ -162,6 +162,12 @@ class RedisTransport:
                     raise NotSent(str(error), silence=True) from error
                 raise
         self._logged_in[node.node] = connection
+
+    def _error_reply(self, operation: OperationSpec, words: Sequence[Any], error: str) -> Reply:
+        reply = self._refused(words, error)
+        if _means_absent(operation, error):
+            return declared_absence(operation, reply.outcome, dict(reply.fields)) or reply
+        return reply
 
     def _refused(self, words: Sequence[Any], error: str) -> Reply:
         """Classify an error reply. `unknown on` and `fail on` take precedence over the defaults."""
@@ -276,7 +282,7 @@ class RedisTransport:
         if response.error is not None:
             if response.error.startswith((*_NOT_SERVING, *RETRYABLE)):
                 return None
-            return self._refused(_words(operation, scope), response.error)
+            return self._error_reply(operation, _words(operation, scope), response.error)
         fields: dict[str, Any] = {"reply": response.value}
         return build_reply(operation, Outcome.OK, {**fields, **scope}, fields)
 
@@ -290,6 +296,18 @@ class RedisTransport:
 
     async def close(self) -> None:
         self._pool.close()
+
+
+def _means_absent(operation: OperationSpec, error: str) -> bool:
+    """Return whether `absent when`, with the error's text as its `reply`, selects this error."""
+    condition = operation.absent_when
+    if condition is None or error.startswith((*_NOT_SERVING, *RETRYABLE)):
+        return False
+    try:
+        # A condition such as `reply != 1` holds for every error, and so says nothing about the key.
+        return condition({"reply": error}) and not condition({"reply": "ERR"})
+    except (LookupError, TypeError, ValueError):
+        return False
 
 
 def _words(operation: OperationSpec, scope: Scope) -> tuple[Any, ...]:

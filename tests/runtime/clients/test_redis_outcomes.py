@@ -7,6 +7,7 @@ import random
 import time
 from collections import Counter
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from typing import Any
 
 import pytest
@@ -14,7 +15,8 @@ import redis
 from tests.support.stores import HOST, redis_servers
 
 from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec, RedisCommand, connect
-from planc_runtime.clients.redis_protocol import encode_command
+from planc_runtime.clients.redis import RedisTransport
+from planc_runtime.clients.redis_protocol import RedisReply, encode_command
 from planc_runtime.clients.redis_slots import key_of
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
@@ -189,3 +191,27 @@ def test_the_key_of_a_command_is_the_one_that_redis_names(port: int, text: str) 
     assert key_of(encode_command(tuple(text.split()))) == (
         keys.value[0].encode() if keys.value else None
     )
+
+
+@pytest.mark.parametrize(
+    ("condition", "is_absent"),
+    [
+        (lambda names: "NOKEY" in names["reply"], True),
+        (lambda names: "OTHER" in names["reply"], False),
+        (lambda names: names["reply"] is None, False),
+        (lambda names: names["reply"] != 1, False),
+    ],
+)
+def test_an_error_is_an_absent_key_only_if_the_condition_names_it(port, condition, is_absent):
+    read = replace(ANY, absent_when=condition)
+    words = ("EVAL", "return redis.error_reply('NOKEY no such entry')", 0)
+
+    async def run() -> list[Reply]:
+        transport = RedisTransport(ClientSpec("kv", "redis", {"any": read}, timeout=30))
+        slow = await transport.ask(Endpoint("n1", HOST, port), read, {"words": words})
+        await transport.close()
+        response = RedisReply(value=None, error="NOKEY no such entry")
+        return [slow, transport.interpret(response, read, {"words": words})]
+
+    for reply in asyncio.run(run()):
+        assert (reply.outcome is Outcome.OK, reply.value) == (is_absent, None)
