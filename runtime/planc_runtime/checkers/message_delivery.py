@@ -162,13 +162,12 @@ def _duplicated(channel: Channel) -> list[Anomaly]:
 
 
 def _unexpected(channel: Channel) -> list[Anomaly]:
-    return [
-        (
-            f"{value_text(message)} was delivered but never sent",
-            [take, *channel.puts.get(message, ())],
-        )
-        for message, take in channel.unexpected()
-    ]
+    anomalies: list[Anomaly] = []
+    for message, take in channel.unexpected():
+        puts = channel.puts.get(message, ())
+        cause = "although its send was reported as failed" if puts else "but never sent"
+        anomalies.append((f"{value_text(message)} was delivered {cause}", [take, *puts]))
+    return anomalies
 
 
 def _count_reordered(channel: Channel) -> int:

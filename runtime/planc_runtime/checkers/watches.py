@@ -168,7 +168,8 @@ def _invalid_event(events: Sequence[Event], written: _Written) -> Anomaly | None
         writes = written.get((event.key, event.value), ())
         possible = [write for write in writes if write.outcome is not Outcome.FAIL]
         if not possible:
-            return f"{named} was delivered, but no client wrote it", [*writes, event.delivery]
+            cause = "its write was reported as failed" if writes else "no client wrote it"
+            return f"{named} was delivered, but {cause}", [*writes, event.delivery]
         if all(precedes(event.delivery, write) for write in possible):
             return f"{named} was delivered before it was written", [event.delivery, *possible]
         first_delivery = seen.setdefault(event.value, event)

@@ -58,6 +58,10 @@ def linearizable(history: History, *, options: Mapping[str, Any], budget: Budget
             return inconclusive(_WANTED, str(error))
         if isinstance(result, Violation):
             result = with_culprit(model, result, budget)
+            if result.unwritten is not None:
+                from planc_runtime.checkers.linearizable.failed_writes import with_failed_write
+
+                result = with_failed_write(model, result, history)
             culprits = {result.culprit.operation.index} if result.culprit is not None else None
             proof = [call.operation for call in result.calls if not call.synthetic]
             against = result.against

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Hashable, Sequence
 from dataclasses import dataclass
 
 from planc_runtime.checkers.linearizable.call_record import Call
@@ -25,6 +25,8 @@ class Violation:
     write.
     """
     symptom: str = ""
+    unwritten: Hashable = None
+    """The observed value, if the violation is that no call can have written it."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -173,7 +173,7 @@ def test_a_failed_write_did_not_happen() -> None:
         )
     )
     assert verdict.result is Result.FAILED
-    assert "no client wrote it" in verdict.measured
+    assert "its write was reported as failed" in verdict.measured
 
 
 def test_events_of_one_instant_keep_the_order_in_which_they_were_recorded() -> None:

@@ -102,7 +102,9 @@ def _unexpected_take(
         put = puts.get(value)
         if put is None:
             return Violation(
-                f"{value_text(value)} came out of {name}, but no client put it in", [take]
+                f"{value_text(value)} came out of {name}, but no client put it in",
+                [take],
+                unwritten=value,
             )
         if take.end < put.start:
             return Violation(f"{value_text(value)} came out before it was put in", [take, put])

@@ -191,7 +191,11 @@ def _prefix_violation(
 
 
 def _never_added(name: str, element: Hashable, read: Call) -> Violation:
-    return Violation(f"{value_text(element)} was read from {name}, but no client added it", [read])
+    return Violation(
+        f"{value_text(element)} was read from {name}, but no client added it",
+        [read],
+        unwritten=element,
+    )
 
 
 def _incomparable_reads(

@@ -15,7 +15,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Hashable, Iterable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from itertools import pairwise
 from math import inf
 
@@ -54,7 +54,7 @@ def check_unique_values(
     seen = [call for group in readers.values() for call in group]
     violation = find_unwritten_value(key, [*seen, *effective], effective)
     if violation is not None:
-        return Violation(violation.reason, _with_witnesses(violation.calls[0], readers, effective))
+        return replace(violation, calls=_with_witnesses(violation.calls[0], readers, effective))
     return _check_blocks(key, _blocks(effective, readers, successors), budget or Budget())
 
 
@@ -118,7 +118,8 @@ def find_unwritten_value(
     for call in finders:
         needed = call.value if call.f == "read" else call.args[0] if call.f == "cas" else None
         if needed is not None and needed not in left and not refused(call):
-            return Violation(f"{key} never held {value_text(needed)}: no client wrote it", [call])
+            reason = f"{key} never held {value_text(needed)}: no client wrote it"
+            return Violation(reason, [call], unwritten=needed)
     return None
 
 

@@ -55,7 +55,9 @@ def _check(element: _Element, label: str, name: str) -> Violation | None:
     adds, found = element.adds, element.found
     first = min(found, key=lambda call: call.end, default=None)
     if first is not None and not adds:
-        return Violation(f"{label} was found in {name}, but it was never added", [first])
+        return Violation(
+            f"{label} was found in {name}, but it was never added", [first], unwritten=first.args[0]
+        )
     if first is not None and first.end < min(add.start for add in adds):
         earliest = min(adds, key=lambda call: call.start)
         reason = f"{label} was found in {name} before it was added"
