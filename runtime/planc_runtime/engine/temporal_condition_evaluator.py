@@ -22,6 +22,7 @@ from typing import TYPE_CHECKING, Any
 from planc_runtime.controls.controller import Controller
 from planc_runtime.controls.controls_for_invariants import InvariantCheck
 from planc_runtime.engine.calls.fanout import Fanout
+from planc_runtime.engine.calls.target_node_resolver import failing_over
 from planc_runtime.engine.monitor import condition_observation_coverage
 from planc_runtime.engine.monitor.condition_sampler import (
     Sample,
@@ -152,7 +153,7 @@ class Conditions:
         began = self.context.now()
         last = Sample(None, [f"{condition.step.describe()} had not completed"])
         pause = _CALL_RETRY_INTERVAL
-        with contextlib.suppress(TimeoutError):
+        with contextlib.suppress(TimeoutError), failing_over(condition):
             async with asyncio.timeout(within):
                 for attempt in itertools.count():
                     last = await self.sample_call(condition, since)
@@ -218,8 +219,9 @@ class Conditions:
     async def eventually(self, condition: Any, within: float) -> tuple[Verdict, Sample]:
         """Check that a condition becomes true in time. Also return the last sample."""
         began = self.context.now()
-        after, last, dead = await self.unless_in_vain(condition, within, began)
-        return await self._verdict_of_wait(condition, within, began, after, last, dead), last
+        with failing_over(condition):
+            after, last, dead = await self.unless_in_vain(condition, within, began)
+            return await self._verdict_of_wait(condition, within, began, after, last, dead), last
 
     async def _verdict_of_wait(
         self,
@@ -268,12 +270,13 @@ class Conditions:
     async def wait_until(self, condition: Any, within: float) -> None:
         """Wait until a condition holds. Raises WaitTimedOut, or Inconclusive."""
         began = self.context.now()
-        after, last, dead = await self.unless_in_vain(condition, within, began)
-        if after is not None:
-            return
-        if dead:
-            raise _in_vain(last, within, dead)
-        extension, last = await self._extend(condition, within, began, last)
+        with failing_over(condition):
+            after, last, dead = await self.unless_in_vain(condition, within, began)
+            if after is not None:
+                return
+            if dead:
+                raise _in_vain(last, within, dead)
+            extension, last = await self._extend(condition, within, began, last)
         if extension is None or extension.evidence is not Evidence.HOLDS:
             raise not_in_time(last, within, extension)
         self.extender.mention(f"`wait until {describe(condition)}`", within, extension)

@@ -6,6 +6,7 @@ import os
 import py_compile
 import socket
 import sys
+from pathlib import Path
 
 
 async def server(node):
@@ -146,4 +147,33 @@ async def member(node):
             writer.write(f"HTTP/1.1 {head}\r\nContent-Length: 2\r\n\r\n{node.name}".encode())
 
     await asyncio.start_server(serve, node.address, 7000)
+    await asyncio.Event().wait()
+
+
+async def replica(node):
+    """Serve HTTP requests on n3. The others answer with the statuses that the path lists."""
+
+    async def serve(reader, writer):
+        served = 0
+        while request := await reader.read(4096):
+            statuses = request.split()[1].decode().strip("/").split("-")
+            status = 200 if node.name == "n3" else statuses[min(served, len(statuses) - 1)]
+            served += 1
+            writer.write(f"HTTP/1.1 {status} X\r\nContent-Length: 2\r\n\r\n{node.name}".encode())
+
+    await asyncio.start_server(serve, node.address, 7000)
+    await asyncio.Event().wait()
+
+
+async def store_that_starts_once(node):
+    """Serve one value over HTTP, and hang at any later start."""
+    marker = Path(node.data) / "started"
+
+    async def serve(reader, writer):
+        while await reader.read(4096):
+            writer.write(b"HTTP/1.1 200 OK\r\nContent-Length: 1\r\n\r\n1")
+
+    if not marker.exists():
+        marker.touch()
+        await asyncio.start_server(serve, node.address, 7000)
     await asyncio.Event().wait()

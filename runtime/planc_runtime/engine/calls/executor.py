@@ -32,7 +32,7 @@ from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.calls.caller_hosts import CallerHosts
 from planc_runtime.engine.calls.default_cluster import DefaultCluster
 from planc_runtime.engine.calls.form_submission import is_submitted
-from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES, wait_for_nodes
+from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES, FAILOVER, wait_for_nodes
 from planc_runtime.engine.clients.call_recording import log_call, record_call, track_call
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
 from planc_runtime.engine.clients.not_found_tracker import AbsentKeys, is_not_found
@@ -46,6 +46,7 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.failed_steps import StepEnding
 from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import CannotRun, NotSupported, StepFailed
 from planc_runtime.history.operation import Operation
@@ -64,6 +65,7 @@ from planc_runtime.plan.url_encoding import as_url_template
 from planc_vocabulary.additions import Added
 from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.rolled_back import FLUSH
+from planc_vocabulary.simulator_versions import CONFIRMS
 
 T = TypeVar("T")
 
@@ -156,7 +158,22 @@ class CallExecutor:
         location: SourceLocation | None = None,
     ) -> Reply:
         """Call an operation and return its reply, whatever the outcome."""
-        return await self._step(client, operation, await self._values(args), on, origin, location)
+        reply = await self._step(client, operation, await self._values(args), on, origin, location)
+        failover = FAILOVER.get() if is_at_least(CONFIRMS, self.config) else None
+        if failover is not None and failover.should_move(client, operation, reply):
+            await self._leave_node(client, (reply.last_step or reply).node, on, origin)
+        return reply
+
+    async def _leave_node(self, client: Client, name: str | None, on: Any, origin: Any) -> None:
+        """Send the following calls to the next node, if the target has another."""
+        nodes, host = await self.route(client, on, origin)
+        names = [each.node for each in self.client_factory.entrances(client, nodes)]
+        if len(names) < 2 or not name or name not in names:
+            return
+        idle, host = self._pool(client, nodes, host)
+        if idle:
+            await idle.pop().close()
+        idle.append(self.connect(client, nodes, host, start=names.index(name) + 1))
 
     async def _step(
         self,
@@ -257,11 +274,10 @@ class CallExecutor:
             reply.cluster_tag = nodes[0].cluster_tag
         return reply
 
-    @asynccontextmanager
-    async def _connection(
+    def _pool(
         self, client: Client, nodes: Sequence[ClusterNode], host: str
-    ) -> AsyncIterator[Connection]:
-        """Borrow an idle connection, or open a new one."""
+    ) -> tuple[list[Connection], str]:
+        """Return the idle connections for a call, and the host that they belong to."""
         is_setup = bool(DEFAULT_NODES.get()) and host == TESTER
         if is_setup and client.over == "sql" and self.user_code.runs_only_probes:
             # `after ready` borrows the worker of the probes, which has loaded the driver.
@@ -270,6 +286,14 @@ class CallExecutor:
         idle = self._idle.setdefault(
             (client, host, tuple((node.machine, node.starts) for node in nodes)), []
         )
+        return idle, host
+
+    @asynccontextmanager
+    async def _connection(
+        self, client: Client, nodes: Sequence[ClusterNode], host: str
+    ) -> AsyncIterator[Connection]:
+        """Borrow an idle connection, or open a new one."""
+        idle, host = self._pool(client, nodes, host)
         connection = idle.pop() if idle else self.connect(client, nodes, host)
         try:
             yield connection
@@ -414,7 +438,13 @@ class CallExecutor:
         return await self._nodes(client, on), await self._host(origin)
 
     def connect(
-        self, client: Client, nodes: Sequence[ClusterNode], host: str, min_timeout: float = 0.0
+        self,
+        client: Client,
+        nodes: Sequence[ClusterNode],
+        host: str,
+        min_timeout: float = 0.0,
+        *,
+        start: int = 0,
     ) -> Connection:
         spec = self.client_factory.client_spec(client, host=host)
         if spec.timeout < min_timeout:
@@ -423,7 +453,7 @@ class CallExecutor:
             spec = replace(spec, jar=self.jars.setdefault((client, host), CookieJar()))
         rng = self.context.rng("step", client.name)
         destination = self.client_factory.entrances(client, nodes)
-        return connect(spec, destination, clock=self.context.now, rng=rng)
+        return connect(spec, destination, clock=self.context.now, rng=rng, start=start)
 
     async def _nodes(self, client: Client, on: Any) -> Sequence[ClusterNode]:
         """Return the nodes named, or those of the cluster that the client is meant for."""

@@ -2,19 +2,41 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from contextvars import ContextVar
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import StepFailed
 from planc_runtime.faults.target_resolver import TARGET_TIMEOUT, resolve_nodes
+from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.scope import Missing
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.calls.wait_failover import WaitFailover
 
 DEFAULT_NODES: ContextVar[Sequence[ClusterNode]] = ContextVar("planc_home", default=())
 """The default targets of calls while the `after ready` steps of these nodes run."""
+FAILOVER: ContextVar[WaitFailover | None] = ContextVar("planc_failover", default=None)
+"""Set while a wait repeats a call."""
+
+
+@contextmanager
+def failing_over(condition: object) -> Iterator[None]:
+    """Let the call of a condition leave a node that refuses it. Nested uses are one wait."""
+    if not isinstance(condition, CallCondition) or condition.step.kind != "call" or FAILOVER.get():
+        yield
+        return
+    from planc_runtime.engine.calls.wait_failover import WaitFailover
+
+    token = FAILOVER.set(WaitFailover(condition))
+    try:
+        yield
+    finally:
+        FAILOVER.reset(token)
 
 
 async def wait_for_nodes(target: Any, topology: Topology, context: EvalContext) -> Sequence[Any]:
