@@ -110,6 +110,13 @@ class NodeSet:
             raise Missing(f"no node is running whose {name} could be read")
         return Each(node.field(name) for node in readable)
 
+    def at(self, index: int) -> NodeView:
+        """Return the node at an index. Raises Missing, because roles change the size of a set."""
+        if not -len(self.nodes) <= index < len(self.nodes):
+            names = ", ".join(self.display_names)
+            raise Missing(f"there is no item {index} among the nodes [{names}]; the first is 0")
+        return self.nodes[index]
+
     def one_by_one(self) -> list[NodeSet]:
         """Return one single-node set per node."""
         return [NodeSet((node,), single=True) for node in self.nodes]
@@ -126,7 +133,7 @@ def field_of(value: Any, key: Any) -> Any:
         return value[key]
     match value:
         case NodeSet():
-            return value.nodes[key] if isinstance(key, int) else value.field(str(key))
+            return value.at(key) if isinstance(key, int) else value.field(str(key))
         case Each() if isinstance(key, str):
             return Each(field_of(item, key) for item in value)
         case Records() | [Mapping(), *_] if isinstance(key, str):
