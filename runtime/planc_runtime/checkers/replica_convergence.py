@@ -21,7 +21,8 @@ def replicas_equal(history: History, *, options: Mapping[str, Any], budget: Budg
     """Check that the last final read of each key returned the same value on every node.
 
     With the option `unordered`, lists are compared as sets. The verdict is inconclusive if no key
-    was read on two nodes, or if a node did not respond for some key.
+    was read on two nodes, or if a node did not respond for some key. The option `running` names
+    the nodes that neither a start nor a heal would help.
     """
     wanted = "replicas-equal"
     keys, unresponsive = _last_reads(history)
@@ -43,7 +44,7 @@ def replicas_equal(history: History, *, options: Mapping[str, Any], budget: Budg
     if not compared:
         return inconclusive(wanted, "no key was read on two nodes")
     if unresponsive:
-        fix = f"`start` or `heal` {', '.join(sorted(set(unresponsive)))} first, or read the log"
+        fix = _advice(set(unresponsive), set(options.get("running", ())))
         reads = plural(len(unresponsive), "read")
         return inconclusive(wanted, f"{reads} of single nodes got no response; {fix}")
     if all(read.value is None for found in keys.values() for read in found.values()):
@@ -51,6 +52,16 @@ def replicas_equal(history: History, *, options: Mapping[str, Any], budget: Budg
     verb = "is" if compared == 1 else "are"
     measured = f"{plural(compared, 'key')} {verb} the same on {plural(len(nodes), 'node')}"
     return passed(wanted, measured, keys=compared, nodes=len(nodes))
+
+
+def _advice(unresponsive: set[str], running: set[str]) -> str:
+    parts = [
+        f"{node} is running, but does not serve them: its log may show why"
+        for node in sorted(unresponsive & running)
+    ]
+    if stopped := sorted(unresponsive - running):
+        parts.append(f"`start` or `heal` {', '.join(stopped)} first, or read the log")
+    return "; ".join(parts)
 
 
 def _describe_difference(name: Hashable, one: Operation, other: Operation) -> str:

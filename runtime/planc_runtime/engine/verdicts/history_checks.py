@@ -97,7 +97,8 @@ class HistoryChecks:
         prop, options = wanted.prop, {} if wanted.model is None else {"model": wanted.model}
 
         def check() -> Verdict:
-            return run_checker(prop, self._history(wanted), options, self.config)
+            state = {"running": self._undisturbed_nodes()} if each_node else {}
+            return run_checker(prop, self._history(wanted), {**options, **state}, self.config)
 
         faults = self._faults()
         each_node = prop in NEED_FINAL_READS_OF_EACH_NODE
@@ -201,6 +202,12 @@ class HistoryChecks:
         if not puts or not all(puts):
             return history
         return self.oplog.history.where(lambda o: id(o) in own or _is_unnamed(o, "dequeue", 0))
+
+    def _undisturbed_nodes(self) -> set[str]:
+        """Return the names of the nodes that run, and that no active fault targets."""
+        active = [each.record for each in self.faults.all if each.record.end is None]
+        running = {node.display_name for node in self.topology.nodes() if node.running}
+        return running.difference(*(each.targets for each in active))
 
     def _faults(self) -> list[Fault]:
         return faults_of([each.record for each in self.faults.all], lone_nodes(self.topology))
