@@ -42,6 +42,14 @@ _FORMATS = {
 """The heading of a thread, whose group is its state, and a frame."""
 _COVERAGE_HOOK = 'startup/sitecustomize.py"'
 """The frames above this file are those of planc's own request to save the coverage."""
+_ESCAPE = re.compile(r"\\(x[0-9a-f]{2}|u(?!d[89a-f])[0-9a-f]{4}|U000[0-9a-f]{5})")
+"""How faulthandler prints a character beyond ASCII. A surrogate stays so, as it is unprintable."""
+_VIRTUAL_THREAD_HELPER = re.compile(r'^"VirtualThread-(unparker|unblocker)', re.MULTILINE)
+"""The platform threads that a JVM starts for its virtual threads."""
+
+
+def omits_virtual_threads(dump: StackDump) -> bool:
+    return dump.language is Language.JAVA and bool(_VIRTUAL_THREAD_HELPER.search(dump.text))
 
 
 def parse_stacks(dump: StackDump) -> Iterator[Stack]:
@@ -58,4 +66,10 @@ def _frame(match: re.Match[str], language: Language) -> Frame:
     if language is Language.JAVA:
         names = function.split(".")
         function, file = ".".join(names[-2:]), "/".join([*names[:-2], file])
+    elif language is Language.PYTHON:
+        function, file = _unescaped(function), _unescaped(file)
     return Frame(function, file, int(match["line"] or 0))
+
+
+def _unescaped(text: str) -> str:
+    return _ESCAPE.sub(lambda match: chr(int(match[1][1:], 16)), text)

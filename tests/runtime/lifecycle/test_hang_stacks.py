@@ -1,14 +1,19 @@
 """Real programs that deadlock on their second start, and the stacks that planc shows of them."""
 
+import asyncio
 import re
+import runpy
 import sys
+from types import SimpleNamespace
 
 import pytest
 
 from planc_runtime.checkers.log_backtraces import last_message
 from planc_runtime.checkers.stack_dump_parser import Frame, Stack
 from planc_runtime.code_coverage.source_tree import SourceTree
-from planc_runtime.engine.summary.hang_stacks import grouped_stacks
+from planc_runtime.engine.summary.hang_stacks import describe_hangs, grouped_stacks
+from planc_runtime.interfaces.stack_dumps import StackDump
+from planc_vocabulary.source_languages import Language
 from support.coverage_projects import planc, reported, require_tools, shell, write
 from support.docker import require_engine
 
@@ -146,3 +151,31 @@ def test_the_stacks_of_a_crashed_python_do_not_hide_its_message():
     lines = ["Fatal Python error: Aborted", "", "Current thread 0x7f (most recent call first):"]
     lines += ['  File "a.py", line 1 in <module>', "", "Extension modules: a (total: 1)"]
     assert last_message(lines) == lines[0]
+
+
+def account_of(dump, folder):
+    class Process:
+        async def kill_with_stacks(self):
+            return [dump]
+
+    node = SimpleNamespace(display_name="n1", external=False, running=True, node=Process())
+    config = SimpleNamespace(root=folder, folder=folder)
+    return "\n".join(asyncio.run(describe_hangs([node], config)))
+
+
+@pytest.mark.parametrize("name", ["café", "仓库", "𠮷"])
+def test_python_names_need_not_be_ascii(tmp_path, name):
+    source = tmp_path / f"{name}.py"
+    code = f"import faulthandler\ndef {name}(): faulthandler.dump_traceback(log)\n{name}()\n"
+    source.write_text(code, encoding="utf-8")
+    with (tmp_path / "log").open("w") as log:
+        runpy.run_path(str(source), {"log": log})
+    dump = StackDump(Language.PYTHON, (tmp_path / "log").read_text())
+    assert f"{name}.py:2  {name}" in account_of(dump, tmp_path)
+
+
+@pytest.mark.parametrize("thread", ["VirtualThread-unblocker", "VirtualThread-unparker", "main"])
+def test_omitted_virtual_threads_are_mentioned(tmp_path, thread):
+    text = f'"{thread}" #30\n   java.lang.Thread.State: RUNNABLE\n\tat a.B.run(B.java:1)\n'
+    account = account_of(StackDump(Language.JAVA, text), tmp_path)
+    assert ("virtual threads" in account) == (thread != "main")

@@ -12,7 +12,12 @@ from functools import cache, partial
 from pathlib import Path
 
 from planc_runtime.atomic_files import write_whole
-from planc_runtime.checkers.stack_dump_parser import Frame, Stack, parse_stacks
+from planc_runtime.checkers.stack_dump_parser import (
+    Frame,
+    Stack,
+    omits_virtual_threads,
+    parse_stacks,
+)
 from planc_runtime.code_coverage.source_tree import SourceTree, is_third_party
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -57,6 +62,11 @@ async def _account(node: ClusterNode, tree: SourceTree, folder: Path) -> list[st
     except (OSError, PlancError) as error:
         return [f"{missing}: {error}"]
     lines = list(grouped_stacks([each for found in stacks for each in found], tree))
+    if any(map(omits_virtual_threads, dumps)):
+        lines.append(
+            "the JVM leaves out its virtual threads; "
+            "`jcmd PID Thread.dump_to_file FILE` shows them while the node runs"
+        )
     if needs:
         lines.append(f"another process printed no stack: {needs}")
     heading = f"where {node.display_name} hangs (all frames are in {file}):"
