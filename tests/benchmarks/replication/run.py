@@ -38,11 +38,7 @@ class Case:
     """The clients under those faults. More keep the load up while some wait for a response."""
 
     def write_project(self, root: Path, *, aimed: bool) -> None:
-        text = (HERE / "twins" / f"{self.twin}.plan").read_text()
-        for old, new in self.edits.items():
-            if text.count(old) != 1:
-                raise ValueError(f"{self.twin}.plan must contain `{old}` once")
-            text = text.replace(old, new)
+        text = edited((HERE / "twins" / f"{self.twin}.plan").read_text(), self.edits)
         if aimed:
             text = re.sub(r"(?m)^  run .*", rf"\g<0> {{\n{self.aimed}\n}}", text)
             text = re.sub(r"(?m)^client .*", r"\g<0>\n  route any", text)
@@ -71,6 +67,19 @@ CASES = BUGS | TWINS
 AIMED = {name: bug for name, bug in BUGS.items() if bug.aimed}
 
 
+def edited(text: str, edits: Mapping[str, str]) -> str:
+    for old, new in edits.items():
+        if text.count(old) != 1:
+            raise ValueError(f"the plan must contain `{old}` once")
+        text = text.replace(old, new)
+    return text
+
+
+def environment(planc: Path) -> dict[str, str]:
+    # Servers that come from wheels are installed beside planc.
+    return os.environ | {"PATH": f"{planc.parent}:{os.environ['PATH']}", "PYTHONUNBUFFERED": "1"}
+
+
 def failed_checks(output: str) -> list[str]:
     """Return the findings that a hunt has announced, without its advisories."""
     return list(dict.fromkeys(re.findall(r"(?m)^found \S+\.plan: `(.*)` does not hold", output)))
@@ -81,8 +90,7 @@ def measure(case: Case, planc: Path, flags: Sequence[str], out: Path, *, aimed: 
     command = [str(planc), *(RUN if aimed else HUNT), *flags]
     if case.plant:
         command += ["--plant", case.plant]
-    # Servers that come from wheels are installed beside planc.
-    env = os.environ | {"PATH": f"{planc.parent}:{os.environ['PATH']}", "PYTHONUNBUFFERED": "1"}
+    env = environment(planc)
     out.mkdir(parents=True)
     with tempfile.TemporaryDirectory() as root, (out / "output.txt").open("w") as log:
         case.write_project(Path(root), aimed=aimed)
@@ -96,33 +104,45 @@ def measure(case: Case, planc: Path, flags: Sequence[str], out: Path, *, aimed: 
     return [*row, "; ".join(checks) or "-", case.judge(status, checks)]
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
+def add_common_options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("names", nargs="*", metavar="NAME")
     parser.add_argument("--list", choices=["bugs", "twins"], help="print these names")
     parser.add_argument("--planc", default="planc", metavar="PATH")
     parser.add_argument("--out", type=Path, metavar="DIR", help="default: a new temporary folder")
-    parser.add_argument("--flags", default="", help="more flags for planc, as in --flags='-n 4'")
     parser.add_argument(
         "--aimed", choices=["bug", "twin"], help="do not hunt, but run the bug's faults on this"
     )
-    args = parser.parse_args()
-    if args.list:
-        print(*(BUGS if args.list == "bugs" else TWINS), sep="\n")
-        return
-    known = AIMED if args.aimed else CASES
-    if not args.names or set(args.names) - known.keys():
+
+
+def resolve_common_options(
+    parser: argparse.ArgumentParser, args: argparse.Namespace, known: Sequence[str]
+) -> tuple[Path, Path]:
+    """Return the paths of planc and of the output, or exit with a usage error."""
+    if not args.names or set(args.names) - set(known):
         parser.error(f"choose names from {', '.join(known)}")
     if (planc := shutil.which(args.planc)) is None:
         parser.error(f"{args.planc} is not a program; pass --planc PATH")
     out = args.out or Path(tempfile.mkdtemp(prefix="replication-"))
     if taken := [name for name in args.names if (out / name).exists()]:
         parser.error(f"{out / taken[0]} exists; pass another --out")
+    return Path(planc).absolute(), out
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    add_common_options(parser)
+    parser.add_argument("--flags", default="", help="more flags for planc, as in --flags='-n 4'")
+    args = parser.parse_args()
+    if args.list:
+        print(*(BUGS if args.list == "bugs" else TWINS), sep="\n")
+        return
+    known = AIMED if args.aimed else CASES
+    planc, out = resolve_common_options(parser, args, list(known))
     print(f"# name, exit status, seconds, failed check, symptom; details in {out}", flush=True)
     for name in dict.fromkeys(args.names):
         case = replace(CASES[name], edits={}, plant=None) if args.aimed == "twin" else CASES[name]
         flags = shlex.split(args.flags)
-        row = measure(case, Path(planc).absolute(), flags, out / name, aimed=bool(args.aimed))
+        row = measure(case, planc, flags, out / name, aimed=bool(args.aimed))
         print(name, *row, sep="\t", flush=True)
 
 
