@@ -48,6 +48,7 @@ class Case:
     old_nats: bool = False
     aimed: str = ""
     """Faults that show the bug. The first plan and the hunt never see them."""
+    aimed_clients: int = 6
     interruption: str = ""
     """A timed fault in the middle of `aimed`."""
 
@@ -77,7 +78,11 @@ class Case:
             shutil.copy(PARTS / "nats.conf", root)
 
     def _aimed_plan(self) -> str:
-        edits = {"# The schedule.": self.aimed, "# The interruption.": self.interruption}
+        edits = {
+            "# The schedule.": self.aimed,
+            "# The interruption.": self.interruption,
+            "clients 6": f"clients {self.aimed_clients}",
+        }
         if self.data == "transactions":
             edits["linearizable\n  expect no acknowledged write is lost"] = "serializable"
         if self.data == "set":
