@@ -16,8 +16,13 @@ from planc_runtime.results.progress_messages import Phase
 
 _SAMPLE = 1.0
 """The seconds of load after which the demand of a plan counts as known."""
+_MEMORY = 5.0
+"""The seconds of load in a recent average. Readings include other programs, whose bursts pass."""
 _CAPACITY = 0.9
 """The share of the CPUs that all loads together may need."""
+_CROWDED_CAPACITY = 0.6
+"""The same share if there are more loads than cores. Their bursts then queue for a CPU long before
+the host is full, and the repetition of a starved run costs more than its overlap has saved."""
 _STAGGER, _CORES_PER_READING = 30.0, 2
 """A check that reads every key fills two cores, with its client and the service, and has a bound to
 meet. Scenarios of one plan tend to be equally long, so those with such checks start apart."""
@@ -35,14 +40,30 @@ class Activity(NamedTuple):
     """The time since it was admitted."""
 
 
+class _Usage(NamedTuple):
+    """The seconds of a plan's loads, and two estimates of the share of the CPUs for one run."""
+
+    seconds: float = 0.0
+    recent: float = 0.0
+    cautious: float = 0.0
+    """The average of all readings, on the assumption that runs without a load were only waiting."""
+
+    def after(self, elapsed: float, share_per_run: float, share_per_load: float) -> _Usage:
+        seconds = self.seconds + elapsed
+        weight = min(1.0, elapsed / min(seconds, _MEMORY))
+        return _Usage(
+            seconds,
+            self.recent + (share_per_run - self.recent) * weight,
+            self.cautious + (share_per_load - self.cautious) * elapsed / seconds,
+        )
+
+
 class LoadDemand:
     def __init__(self, read: Callable[[], Reading], cores: int) -> None:
         self._read, self._cores = read, cores
         self._last = read()
         self._was_steady = False
-        self._samples: dict[str, tuple[float, float]] = {}
-        """For each plan, the seconds of its loads, and the busy seconds of one of its runs."""
-        self._demands: dict[str, float] = {}
+        self._samples: dict[str, _Usage] = {}
 
     def observe(self, running: Sequence[Activity]) -> None:
         """Attribute the CPU time since the last call to the loads, unless a cluster is changing."""
@@ -50,18 +71,16 @@ class LoadDemand:
         loads = Counter(each.plan for each in running if each.phase == Phase.LOAD)
         is_steady = all(each.phase in (Phase.LOAD, Phase.CHECK) for each in running)
         was_steady, self._was_steady, self._last = self._was_steady, is_steady, now
-        if not (is_steady and was_steady):
+        elapsed = now.time - last.time
+        if not (is_steady and was_steady and elapsed):
             return
+        share = (now.busy - last.busy) / elapsed
         for plan in loads:
-            seconds, busy = self._samples.get(plan, (0.0, 0.0))
-            seconds += now.time - last.time
-            busy += (now.busy - last.busy) / len(running)
-            self._samples[plan] = seconds, busy
-            if seconds >= _SAMPLE:
-                self._demands[plan] = busy / seconds
+            usage = self._samples.get(plan, _Usage())
+            self._samples[plan] = usage.after(elapsed, share / len(running), share / loads.total())
 
     def is_known(self, plan: str) -> bool:
-        return plan in self._demands
+        return self._samples.get(plan, _Usage()).seconds >= _SAMPLE
 
     def has_room(self, running: Sequence[Activity], further: Activity) -> bool:
         """Return whether a further scenario is expected to get its CPU time."""
@@ -69,10 +88,17 @@ class LoadDemand:
         if further.reads_every_key and readers >= max(1, self._cores // _CORES_PER_READING):
             return False
         loaded = [each.plan for each in running if each.has_load]
-        known = [self._demands[each] for each in loaded if each in self._demands]
+        is_crowded = len(loaded) >= self._cores
+        demands = {
+            plan: max(usage.cautious, usage.recent) if is_crowded else usage.recent
+            for plan, usage in self._samples.items()
+            if self.is_known(plan)
+        }
+        known = [demands[each] for each in loaded if each in demands]
         if len(loaded) - len(known) >= self._cores:
             return False
         if not known:
             return True
         plans = (*loaded, further.plan)
-        return sum(self._demands.get(each, fmean(known)) for each in plans) <= _CAPACITY
+        capacity = _CROWDED_CAPACITY if is_crowded else _CAPACITY
+        return sum(demands.get(each, fmean(known)) for each in plans) <= capacity

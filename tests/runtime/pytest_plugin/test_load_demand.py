@@ -32,7 +32,7 @@ def test_one_scenario_for_each_core_starts_before_a_load_is_known():
     assert host.demand.has_room(runs(2, Phase.CHECK, has_load=False), FURTHER)
 
 
-@pytest.mark.parametrize(("share", "most"), [(0.28, 6), (0.5, 3), (0.7, 2), (1.0, 1)])
+@pytest.mark.parametrize(("share", "most"), [(0.18, 6), (0.28, 4), (0.5, 2), (0.7, 2), (1.0, 1)])
 def test_the_load_decides_and_not_the_start(share, most):
     host = Host()
     host.spend(3, 1.0, runs(2, Phase.START))
@@ -53,3 +53,18 @@ def test_scenarios_that_read_every_key_start_apart():
     assert not demand.has_room([reader._replace(seconds=29)], reader)
     assert demand.has_room([reader._replace(seconds=31)], reader)
     assert demand.has_room([reader], FURTHER)
+
+
+def test_a_waiting_neighbour_does_not_make_a_load_look_light():
+    host = Host()
+    host.spend(5, 0.3, [*runs(1), *runs(1, Phase.CHECK)])
+    assert host.demand.has_room(runs(1), FURTHER)
+    assert not host.demand.has_room(runs(2), FURTHER)
+
+
+def test_a_past_burst_of_other_work_does_not_keep_scenarios_in_sequence():
+    host = Host()
+    host.spend(15, 1.0, runs(1))
+    host.spend(8, 0.2, runs(1))
+    assert host.demand.has_room(runs(1), FURTHER)
+    assert not host.demand.has_room(runs(2), FURTHER)
