@@ -1,6 +1,6 @@
 """The kinds of faults that `planc hunt` can generate, which a service may list in `tolerates`."""
 
-from planc_vocabulary.faults import CRASHES, FREEZING, PARTITIONS
+from planc_vocabulary.faults import CRASHES, DAMAGING, FREEZING, PARTITIONS
 
 DELAY_KINDS = FREEZING | PARTITIONS | {"slow", "drop", "cut", "slow_disk"}
 """Faults that any network, disk or scheduler causes. They destroy no state, so by default every
@@ -9,12 +9,18 @@ GENERATED_KINDS = DELAY_KINDS | CRASHES | {"restart", "skew", "duplicate", "reor
 DISK_ERRORS = frozenset({"fill_disk", "fail_fsync"})
 """Faults that a hunt injects only into single calls, at failure points."""
 POINT_KINDS = DISK_ERRORS | CRASHES | {"cut"}
-INCIDENT_KINDS = frozenset({"cut_silently", "cut_mid_reply", "hang_up", "crash_child", "move_name"})
+INCIDENT_KINDS = DAMAGING | {"cut_silently", "cut_mid_reply", "hang_up", "crash_child", "move_name"}
 """Faults that a hunt injects only in the incidents with which it opens."""
 SERVES_AGAIN = "serves-again"
 """The tag of a scenario whose requests must all work again after its faults."""
 IN_ROUNDS = "in-rounds"
 """The tag of a scenario in which each `heal` ends a round of faults and checks."""
+EVERY_REPLICA = "every-replica"
+"""The tag of a scenario whose final reads ask each running node."""
+INTERRUPTED_ACTIONS = "interrupted-actions"
+"""The tag of a scenario in which a failed step of a `run` ends only its own line or `at` block."""
+RESTORED_FILES = "restored-files"
+"""The tag of a scenario that writes the service's `file` lines again at each start of a node."""
 HUNT_ADVISORY = "hunt-advisory"
 """The tag of a saved advisory. Such a scenario is skipped unless the run has `--runxfail`."""
 DELAYS = "delays"

@@ -61,6 +61,7 @@ from planc_runtime.plan.builtin_functions import last as last
 from planc_runtime.plan.builtin_functions import len_ as len_
 from planc_runtime.plan.builtin_functions import log_of as log_of
 from planc_runtime.plan.builtin_functions import lower as lower
+from planc_runtime.plan.builtin_functions import majority_serves as majority_serves
 from planc_runtime.plan.builtin_functions import max_ as max_
 from planc_runtime.plan.builtin_functions import memory as memory
 from planc_runtime.plan.builtin_functions import metric as metric

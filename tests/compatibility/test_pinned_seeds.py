@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import re
 import runpy
 import shutil
 import sys
@@ -161,12 +162,12 @@ scenario "whole" {{
 @pytest.mark.parametrize(
     ("header", "setting", "chosen", "version"),
     [
-        ("", "", {}, 9),
-        ("", "", {"seed": 7}, 9),
+        ("", "", {}, 10),
+        ("", "", {"seed": 7}, 10),
         ("", "", {"seed": 7, "simulator": 1}, 1),
         ("seed 7", "", {}, 1),
         ("", "seed 7", {"seed": 7}, 1),
-        ("", "seed 7", {"seed": 8}, 9),
+        ("", "seed 7", {"seed": 8}, 10),
         ("simulator 2", "seed 7", {}, 2),
         ("simulator 2", "simulator 1", {}, 1),
         ("simulator 1", "", {"simulator": 2}, 2),
@@ -189,7 +190,7 @@ def test_the_version_decides_whether_a_framing_bug_shows(
         "passed" if version == 1 else "failed",
     )
     assert summary.replay.endswith(f"--simulator {version}")
-    assert any("simulator 1" in remark for remark in summary.remarks) == (version == 1)
+    assert any(re.search(r"simulator 1\b", each) for each in summary.remarks) == (version == 1)
 
 
 @pytest.mark.skipif(sys.version_info >= (3, 12), reason="recorded with the asyncio of Python 3.11")

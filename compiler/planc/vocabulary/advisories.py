@@ -12,6 +12,7 @@ class AdvisoryKind(StrEnum):
     # --- faults that a plan need not tolerate ---
     FULL_DISK = "full-disk"
     FAILED_SYNC = "failed-sync"
+    DAMAGED_FILES = "damaged-files"
     POWER_CUT = "power-cut"
     CLOCK_SKEW = "clock-skew"
     SILENT_CONNECTION = "silent-connection"
@@ -32,6 +33,7 @@ class AdvisoryKind(StrEnum):
 _DESCRIPTIONS = {
     AdvisoryKind.FULL_DISK: "a failure that needs a full disk",
     AdvisoryKind.FAILED_SYNC: "a failure that needs a failed sync",
+    AdvisoryKind.DAMAGED_FILES: "a failure that needs damaged or lost files",
     AdvisoryKind.POWER_CUT: "a failure that needs a power cut",
     AdvisoryKind.CLOCK_SKEW: "a failure that needs clock skew",
     AdvisoryKind.SILENT_CONNECTION: "a failure that needs a connection that dies silently",

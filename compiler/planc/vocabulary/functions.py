@@ -45,6 +45,7 @@ SCHEMA_FILE = "schema_file"
 """The function that the compiler evaluates. The generated module contains its result."""
 
 COOKIE = "cookie"
+MAJORITY_SERVES = "majority_serves"
 
 _AIMING = (
     _function("aimed_writes", "", "list", needs="world", fetches=True),
@@ -102,6 +103,7 @@ FUNCTIONS: dict[str, FunctionDefinition] = {
         _function("upper", "text", "text"),
         _function("ready", "nodes", "bool", needs="world", fetches=True),
         _function("failed_over", "nodes", "bool", needs="world", fetches=True),
+        _function(MAJORITY_SERVES, "nodes duration", "bool", needs="world", fetches=True),
         *_AIMING,
         _function("role", "nodes", "text", needs="world"),
         _function("status", "nodes", "any", needs="world"),

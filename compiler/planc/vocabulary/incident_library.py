@@ -14,6 +14,7 @@ from planc.vocabulary import aimed_incidents, incidents
 from planc.vocabulary.faults import FAULTS
 from planc.vocabulary.incident_steps import ENDS, steps_in_turn
 from planc.vocabulary.incidents import Incident, IncidentFault, Peer, Victim, duration_text
+from planc.vocabulary.succession_steps import succession_steps
 
 PATH = "planc/incidents"
 REPAIR = "restart_if_failed"
@@ -46,7 +47,7 @@ library "What happens to services in production"
 #
 # `callers` are the services that connect to `service`. All incidents of a dependency take them, so
 # that one loop can inject each. `members` is a replicated cluster. Its service needs `role leader`,
-# except for `node_alone`, `stalled_node` and `all_crash`.
+# except for `node_alone`, `stalled_node`, `all_crash` and `all_lose_power`.
 """
 _TAIL = f"""
 # After a failed check, this keeps the damage of one incident from failing the next.
@@ -105,7 +106,10 @@ class LibraryFault:
 
 def _among_peers(entry: LibraryFault) -> Iterator[str]:
     faults = entry.incident.faults
-    steps = [*steps_in_turn(((e, e.kinds[0], _of_peer(e)) for e in faults), "members")]
+    if faults[0].peer is Peer.SUCCESSOR:
+        steps = [*succession_steps(faults[0], faults[0].kinds[0], "members")]
+    else:
+        steps = [*steps_in_turn(((e, e.kinds[0], _of_peer(e)) for e in faults), "members")]
     if faults[0].peer is Peer.EACH:
         steps = ["for one_member in nodes(members) {", *steps, "}"]
     if faults[0].peer is Peer.ALL:
@@ -204,6 +208,12 @@ OF_PEERS = (
     ),
     LibraryFault("stalled_node", incidents.STALLED_NODE, "a stale leader that shows no role"),
     LibraryFault("all_crash", incidents.ALL_CRASH, "a log or a vote that is only in memory"),
+    LibraryFault("all_lose_power", incidents.ALL_LOSE_POWER, "an answer before any node's sync"),
+    LibraryFault(
+        "next_leader_loses_power",
+        incidents.NEXT_LEADER_LOSES_POWER,
+        "a follower that confirms a write before its sync",
+    ),
 )
 ALL = (GRACEFUL_RESTART, BUSY_CRASH, SUDDEN_CRASH, NEW_CONTAINER, *OF_DEPENDENCIES, *OF_PEERS)
 NAMES = (REPAIR, "await_answers", *(e.name for e in ALL), *(e.name for e in aimed_incidents.ALL))

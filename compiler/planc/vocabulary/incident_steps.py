@@ -21,7 +21,7 @@ ENDS = {"restart": "start", "crash": "start", "pause": "resume"}
 _POLL = 250
 _TWO_LEADERS = 1500
 """Milliseconds in which the old leader is asked about what the new one has written."""
-_REJOIN = 2000
+REJOIN = 2000
 """Milliseconds of load after the last fault, in which the nodes find each other again."""
 
 
@@ -33,10 +33,7 @@ def steps_in_turn(faults: Iterable[tuple[IncidentFault, str, str]], cluster: str
         yield from later
         later = []
         if fault.ends_at_failover:
-            yield f"repeat {fault.length // _POLL} times {{"
-            yield from (f"when not failed_over({cluster}) {{", f"wait {duration_text(_POLL)}", "}")
-            yield "}"
-            yield f"wait {duration_text(_TWO_LEADERS)}"
+            yield from until_failover(cluster, fault.length)
         else:
             yield f"wait {duration_text(fault.length)}"
         end = f"{ENDS.get(kind, 'heal')} {cluster}"
@@ -46,4 +43,11 @@ def steps_in_turn(faults: Iterable[tuple[IncidentFault, str, str]], cluster: str
         else:
             yield end
     yield from later
-    yield f"wait {duration_text(_REJOIN)}"
+    yield f"wait {duration_text(REJOIN)}"
+
+
+def until_failover(cluster: str, limit: int) -> Iterator[str]:
+    yield f"repeat {limit // _POLL} times {{"
+    yield from (f"when not failed_over({cluster}) {{", f"wait {duration_text(_POLL)}", "}")
+    yield "}"
+    yield f"wait {duration_text(_TWO_LEADERS)}"

@@ -8,6 +8,8 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from enum import Enum, auto
 
+from planc_vocabulary.faults import DAMAGING
+
 
 class Victim(Enum):
     """The clusters to which an incident happens."""
@@ -36,6 +38,8 @@ class Peer(Enum):
     EACH = auto()
     """One node after another, so that a leader which the plan does not declare is among them."""
     ALL = auto()
+    SUCCESSOR = auto()
+    """A follower that gets the chance to lead after the fault. See `succession_steps`."""
 
 
 @dataclass(frozen=True)
@@ -47,6 +51,7 @@ class IncidentFault:
     length: int = 0
     at: int = 0
     delay: int = 0
+    bits: int = 0
     hits_callers: bool = False
     """Whether it hits all replicas of the services that depend on the victim instead."""
     hits_rivals: bool = False
@@ -89,6 +94,17 @@ class Incident:
     """Whether the victim's callers start while it is away. Those that exit are started again."""
     is_variation: bool = False
     """Whether it only repeats an earlier incident, with another length or more often."""
+    has_action: bool = False
+    """Whether it happens during an action of the team, from whose start its times count."""
+
+    @property
+    def damages_files(self) -> bool:
+        return any(DAMAGING.intersection(fault.kinds) for fault in self.faults)
+
+    @property
+    def changes_cluster(self) -> bool:
+        """Whether no other incident may follow it in the same cluster."""
+        return self.has_action or self.damages_files
 
 
 def duration_text(milliseconds: int) -> str:
@@ -211,7 +227,10 @@ def _among_peers(name: str, *faults: IncidentFault) -> Incident:
     return Incident(name, Victim.PEERS, faults, tests_internals=True)
 
 
-def _deposing(kinds: tuple[str, ...], limit: int = 15_000) -> IncidentFault:
+FAILOVER_LIMIT = 15_000
+
+
+def _deposing(kinds: tuple[str, ...], limit: int = FAILOVER_LIMIT) -> IncidentFault:
     return IncidentFault(kinds, limit, peer=Peer.LEADER, ends_at_failover=True)
 
 
@@ -239,6 +258,20 @@ LAGGING_FOLLOWER = _among_peers(
 )
 """The follower must lose the first election. Of three nodes, it alone can win the second."""
 ALL_CRASH = _among_peers("crashes on all nodes", IncidentFault(("crash",), 500, peer=Peer.ALL))
+ALL_LOSE_POWER = _among_peers(
+    "loses power on all nodes", IncidentFault(("lose_unsynced",), 500, peer=Peer.ALL)
+)
+"""A hunt has this as "loses power"."""
+
+
+def _of_successor(what: str, kind: str, length: int = 0, bits: int = 0) -> Incident:
+    fault = IncidentFault((kind,), length, bits=bits, peer=Peer.SUCCESSOR)
+    return _among_peers(f"is led by a node {what}", fault)
+
+
+NEXT_LEADER_LOSES_POWER = _of_successor("that lost power", "lose_unsynced", 500)
+_LONG_PARTITION = IncidentFault(_APART, 45_000, peer=Peer.ANY)
+"""It outlasts the usual failure detectors, which give a member up after 30 to 40 s."""
 
 OPENING = (
     LEADER_ALONE,
@@ -291,6 +324,16 @@ variations last."""
 
 _LEAK_ROUNDS = 7
 LONG_INCIDENTS = (
+    _among_peers("has a node cut off for 45 s", _LONG_PARTITION),
+    NEXT_LEADER_LOSES_POWER,
+    _of_successor("with 8 flipped bits", "flip_bits", bits=8),
+    _of_successor("with truncated files", "truncate"),
+    _of_successor("that lost its files", "delete"),
+    # By then, the leader may have compacted its log, and has to send a snapshot.
+    _of_successor("that lagged for 15 s", "partition", 15_000),
+    # One bit may leave a file readable, and many reach the small files beside a large one.
+    replace(_of_successor("with 1 flipped bit", "flip_bits", bits=1), is_variation=True),
+    replace(_of_successor("with 200 flipped bits", "flip_bits", bits=200), is_variation=True),
     NAME_MOVES,
     # Each cut blocks only the threads or the slots of a pool that have a connection then.
     Incident(
@@ -328,3 +371,32 @@ LONG_INCIDENTS = (
     ),
 )
 """These take too long for the opening, or change the cluster. Each gets a new one after it."""
+
+
+def _during_action(name: str, *faults: IncidentFault, is_variation: bool = False) -> Incident:
+    return Incident(name, Victim.ANY, faults, is_variation=is_variation, has_action=True)
+
+
+def _interruptions(at: int, *, is_variation: bool = False) -> tuple[Incident, ...]:
+    crash = IncidentFault(("crash",), 500, at, peer=Peer.LEADER)
+    partition = IncidentFault(_APART, 5000, at, peer=Peer.LEADER)
+    moment = f"{duration_text(at)} into {{}}"
+    return (
+        _during_action(f"crashes {moment}", crash, is_variation=is_variation),
+        _during_action(f"is partitioned {moment}", partition, is_variation=is_variation),
+    )
+
+
+DURING_ACTIONS = (
+    _during_action("runs {}"),
+    *_interruptions(100),
+    _during_action("lacks a follower during {}", replace(_LAG, length=6000, at=-1000)),
+    # One action takes milliseconds, and another takes seconds.
+    *(each for at in (1000, 15, 400, 3000) for each in _interruptions(at, is_variation=True)),
+    _during_action(
+        "crashes on all nodes during {}",
+        IncidentFault(("crash",), 500, 100, peer=Peer.ALL),
+        is_variation=True,
+    ),
+)
+"""The name of each has a place for that of the action."""

@@ -529,6 +529,141 @@ def all_crash(members: planc.Expr) -> planc.Action:
     )
 
 
+# > fault all_lose_power(members) {
+def all_lose_power(members: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
+        "all_lose_power",
+        # > wait 1500ms
+        planc.do_wait(planc.quantity("1500ms")),
+        # > lose unsynced writes of all of members
+        planc.lose_unsynced(planc.all_of(members)),
+        # > wait 500ms
+        planc.do_wait(planc.quantity("500ms")),
+        # > heal members
+        planc.heal(members),
+        # > eventually within 30s ready(members)
+        planc.do_eventually(planc.is_ready(members), within=30.0),
+        # > wait 2s
+        planc.do_wait(2.0),
+    )
+
+
+# > fault next_leader_loses_power(members) {
+def next_leader_loses_power(members: planc.Expr) -> planc.Action:
+    # ^
+    return planc.fault(
+        "next_leader_loses_power",
+        # > wait 1500ms
+        planc.do_wait(planc.quantity("1500ms")),
+        # > wait until count(leaders(members)) == 1 and count(followers(members))...
+        planc.do_wait_until(
+            planc.both(
+                planc.count(planc.leaders(members)) == 1,
+                planc.count(
+                    planc.followers(members),
+                )
+                >= planc.int_(planc.count(planc.nodes_of(members)) / 2),
+            ),
+            within=30.0,
+        ),
+        # > for last_leader in leader(members) {
+        planc.for_each(
+            "last_leader",
+            planc.leader(members),
+            lambda last_leader: planc.sequence(
+                # > for next_leader in followers(members)[int(count(nodes(members)) / 2) ...
+                planc.for_each(
+                    "next_leader",
+                    planc.followers(
+                        members,
+                    )[planc.int_(planc.count(planc.nodes_of(members)) / 2) - 1],
+                    lambda next_leader: planc.sequence(
+                        # > for one_member in nodes(members) {
+                        planc.for_each(
+                            "one_member",
+                            planc.nodes_of(members),
+                            lambda one_member: planc.sequence(
+                                # > when one_member.index > next_leader.index and one_member.index != las...
+                                planc.when(
+                                    planc.both(
+                                        one_member["index"] > next_leader["index"],
+                                        one_member["index"] != last_leader["index"],
+                                    ),
+                                    [
+                                        # > partition one_member | others
+                                        planc.partition(one_member, planc.others()),
+                                    ],
+                                ),
+                            ),
+                        ),
+                        # > wait 2s
+                        planc.do_wait(2.0),
+                        # > lose unsynced writes of next_leader
+                        planc.lose_unsynced(next_leader),
+                        # > for one_member in nodes(members) {
+                        planc.for_each(
+                            "one_member",
+                            planc.nodes_of(members),
+                            lambda one_member: planc.sequence(
+                                # > when one_member.index < next_leader.index or one_member.index == last...
+                                planc.when(
+                                    planc.either(
+                                        one_member["index"] < next_leader["index"],
+                                        one_member["index"] == last_leader["index"],
+                                    ),
+                                    [
+                                        # > partition one_member | others
+                                        planc.partition(one_member, planc.others()),
+                                    ],
+                                ),
+                            ),
+                        ),
+                        # > for one_member in nodes(members) {
+                        planc.for_each(
+                            "one_member",
+                            planc.nodes_of(members),
+                            lambda one_member: planc.sequence(
+                                # > when one_member.index > next_leader.index and one_member.index != las...
+                                planc.when(
+                                    planc.both(
+                                        one_member["index"] > next_leader["index"],
+                                        one_member["index"] != last_leader["index"],
+                                    ),
+                                    [
+                                        # > heal one_member
+                                        planc.heal(one_member),
+                                    ],
+                                ),
+                            ),
+                        ),
+                        # > start next_leader
+                        planc.start(next_leader),
+                        # > repeat 60 times {
+                        planc.repeat(
+                            60,
+                            # > when not failed_over(members) {
+                            planc.when(
+                                planc.negate(planc.failed_over(members)),
+                                [
+                                    # > wait 250ms
+                                    planc.do_wait(planc.quantity("250ms")),
+                                ],
+                            ),
+                        ),
+                        # > wait 1500ms
+                        planc.do_wait(planc.quantity("1500ms")),
+                        # > heal members
+                        planc.heal(members),
+                    ),
+                ),
+            ),
+        ),
+        # > wait 2s
+        planc.do_wait(2.0),
+    )
+
+
 # > fault restart_if_failed(services, patience) {
 def restart_if_failed(services: planc.Expr, patience: planc.Expr) -> planc.Action:
     # ^

@@ -72,6 +72,8 @@ class ActiveFault:
     """For a crash that no statement has injected, the fault to which the node responded so."""
     is_permanent: bool = False
     """Whether it was injected `for good`."""
+    sides: Sequence[Sequence[FaultTarget]] = ()
+    """All nodes that its statement has named, such as both sides of a partition."""
     part_of: tuple[str, int] | None = field(default_factory=DECLARED_FAULT.get)
 
     @property
@@ -96,6 +98,8 @@ class ActiveFaults:
     """Notes the state of the nodes that a fault is about to change."""
     before_healing: Callable[[], None] = lambda: None
     """Enters the crashes that faults have caused, if no poll has seen them yet."""
+    before_ending_statement: list[Callable[[], Awaitable[None]]] = field(default_factory=list)
+    """These may delay a `heal`, `start` or `resume` until the active faults have been judged."""
     listeners: list[Callable[[ActiveFault], bool]] = field(default_factory=list)
     """These hear of each fault that begins or ends, and return whether they now ask its nodes."""
 

@@ -149,6 +149,11 @@ class FaultInjector:
 
     async def _perform(self, action: Action, entry: Entry) -> None:
         complete = partial(self._pending.complete, entry)
+        if isinstance(action, Heal) or (
+            isinstance(action, Fault) and action.kind in HEALING_FAULTS
+        ):
+            for delay in self._faults.before_ending_statement:
+                await delay()
         match action:
             case Fault():
                 await self._fault(action, entry)
@@ -468,7 +473,7 @@ class FaultInjector:
             injected = self._faults.enter(fault, nodes, handles, since, divide)
         sides = [[each.display_name for each in side] for side in targets.sides]
         injected.record.applied = applied_text(fault, sides, targets.amounts)
-        injected.record.leaders = leaders
+        injected.record.leaders, injected.sides = leaders, targets.sides
         injected.is_permanent = _is_permanent(fault)
         if not injected.is_permanent:
             self.injected.append(injected)

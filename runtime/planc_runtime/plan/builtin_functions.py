@@ -446,6 +446,11 @@ def failed_over(target: Any) -> Expr:
     return Probe("failed_over", (target,))
 
 
+def majority_serves(target: Any, bound: Any) -> Expr:
+    """Return whether no absence of a minority has stopped all changes for a number of seconds."""
+    return Probe("majority_serves", (target, bound))
+
+
 def aimed_writes() -> Expr:
     """Return the names of the writes of the aimed loads that are running."""
     return Probe("aimed_writes")

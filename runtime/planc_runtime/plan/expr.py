@@ -168,6 +168,13 @@ def only_expressions(*things: Any) -> tuple[Expr, ...]:
     return tuple(thing for thing in things if isinstance(thing, Expr))
 
 
+@dataclass(frozen=True, slots=True)
+class Refuted:
+    """A fetched value that is false, with the evidence."""
+
+    reason: str
+
+
 class AsyncExpr(Expr):
     """An expression whose value is fetched from the running system: `metric(n1, "heap")`."""
 
@@ -192,7 +199,13 @@ class AsyncExpr(Expr):
             raise Missing(f"{self.describe()} was not read: {advice}")
         if isinstance(found := scope.readings[id(self)], Missing):
             raise found
-        return found
+        return False if isinstance(found, Refuted) else found
+
+    def witness(self, scope: Scope) -> Iterator[str]:
+        if isinstance(found := scope.readings.get(id(self)), Refuted):
+            yield found.reason
+        else:
+            yield from super().witness(scope)
 
     def parts(self) -> Iterable[Expr]:
         return only_expressions(*self.query[1])
@@ -340,6 +353,8 @@ def _contains(container: Any, part: Any) -> bool:
         return as_text(part) in container
     if isinstance(container, Headers):
         return as_text(part) in container
+    if isinstance(container, NodeSet) and isinstance(part, NodeSet):
+        container = container.one_by_one()
     return any(_equal(item, part) for item in container)
 
 

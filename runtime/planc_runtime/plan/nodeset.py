@@ -110,12 +110,12 @@ class NodeSet:
             raise Missing(f"no node is running whose {name} could be read")
         return Each(node.field(name) for node in readable)
 
-    def at(self, index: int) -> NodeView:
+    def at(self, index: int) -> NodeSet:
         """Return the node at an index. Raises Missing, because roles change the size of a set."""
         if not -len(self.nodes) <= index < len(self.nodes):
             names = ", ".join(self.display_names)
             raise Missing(f"there is no item {index} among the nodes [{names}]; the first is 0")
-        return self.nodes[index]
+        return NodeSet((self.nodes[index],), single=True)
 
     def one_by_one(self) -> list[NodeSet]:
         """Return one single-node set per node."""

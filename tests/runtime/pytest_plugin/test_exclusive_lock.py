@@ -52,5 +52,5 @@ def test_workers_on_real_processes_get_one_test_at_a_time(given, taken, tmp_path
             seen.append(session.config.getoption("maxschedchunk"))
 
     options = ["--planc-backend=local", f"--planc-reports={tmp_path}", "--collect-only", *given]
-    pytest.main([*options, str(tmp_path)], plugins=[Looking()])
+    pytest.main([*options, "--tx=popen", str(tmp_path)], plugins=[Looking()])
     assert seen == [taken]

@@ -135,7 +135,7 @@ def test_x_stops_at_the_first_failure(pytest_in: Run) -> None:
 
 
 def test_a_skip_says_why(pytest_in: Run) -> None:
-    out = pytest_in("-k", "elsewhere", "-rs").stdout
+    out = pytest_in("-k", "elsewhere", "-rs", code=1).stdout
     assert "the plan runs it only on local" in out
     assert "test_tiny.py" in out
 

@@ -16,6 +16,7 @@ from planc.cli.init.new_files import advise_on_gitignore, compile_new_plan, next
 from planc.config import CONFIG
 from planc.errors import UsageError
 from planc.exit_status import CLEAN
+from planc.vocabulary.data_kinds import DATA_KINDS, READS_AND_WRITES
 from planc_host.platform_support import where
 
 if TYPE_CHECKING:
@@ -95,6 +96,17 @@ def main(arguments: Sequence[str]) -> int:
         metavar="N",
         help="write a plan to fill in for a replicated system, whose N nodes each run --command",
     )
+    parser.add_argument(
+        "--data",
+        choices=DATA_KINDS,
+        metavar="KIND",
+        help=f"with --nodes: {', '.join(DATA_KINDS)} (default: keys that are read and written)",
+    )
+    parser.add_argument(
+        "--client",
+        metavar="COMMAND",
+        help="with --nodes: a program that sends the operations through your own library",
+    )
     _add_start_options(parser)
     given = parser.read(arguments)
     folder = Path(given.folder)
@@ -112,6 +124,8 @@ def main(arguments: Sequence[str]) -> int:
         )
     if given.nodes is not None:
         return _init_cluster(folder, given)
+    if given.data or given.client:
+        raise UsageError("--data and --client describe a replicated system", "add --nodes 3")
     if given.system is not None:
         return _init_system(folder, given.system)
     has_files = any(folder.glob("[!.]*"))
@@ -181,7 +195,9 @@ def _init_cluster(folder: Path, given: Namespace) -> int:
         )
     root = Path(os.path.abspath(folder))
     options = options_of(given)
-    plan, secrets = without_secrets(cluster_plan(root, options, given.nodes), secrets_of(options))
+    data = DATA_KINDS.get(given.data, READS_AND_WRITES)
+    plan = cluster_plan(root, options, given.nodes, data, given.client)
+    plan, secrets = without_secrets(plan, secrets_of(options))
     config, texts = project_settings(root, BACKEND)
     path = f"{config.plans}/cluster.plan"
     files = {name: text.encode() for name, text in {**texts, path: plan}.items()}

@@ -14,6 +14,7 @@ from planc.commands.hunt.exit_rule import Gap, exit_status, gaps
 from planc.commands.hunt.findings.failure_signature import symptom_of
 from planc.commands.hunt.findings.finding_store import Finding
 from planc.commands.hunt.findings.standing import Standing
+from planc.commands.hunt.incidents.opening_matrix import Cell
 from planc.commands.hunt.incidents.opening_rounds import Outcome
 from planc.commands.hunt.markdown_text import as_text
 from planc.commands.hunt.plurals import plural
@@ -114,13 +115,27 @@ def _never_tried(stats: HuntStats, bases: Sequence[BaseScenario]) -> str:
     """Name the kinds of faults that the hunt could have injected, and did not."""
     models = [model for base in bases for model in base.fault_models]
     kinds = {kind for each in models for kind in each.usable_kinds | each.unclaimed}
-    cells = (*stats.opening.missing(), *stats.opening.missing(late=True))
-    planned = (e for cell in cells for e in cell.trial.schedule if not e.from_scenario)
-    kinds.update(e.kind for each in planned for e in each.statements if isinstance(e, n.Fault))
+    kinds |= _kinds_in([*stats.opening.missing(), *stats.opening.missing(late=True)])
+    # A run that was repeated or interrupted is in the table, but not in the coverage.
+    untried = Outcome.NOT_TRIED, Outcome.NO_TARGET, Outcome.ACCEPTED, Outcome.UNSUPPORTED
+    kinds -= _kinds_in(each for each in stats.opening.cells if each.result.outcome not in untried)
     kinds.difference_update(stats.unsupported, (kind for kind, _ in stats.coverage.injections))
     if stats.only_points or not kinds:
         return ""
     return f"faults that were never tried: {', '.join(sorted(map(name_of, kinds)))}"
+
+
+def _kinds_in(cells: Iterable[Cell]) -> set[str]:
+    planned = (e for cell in cells for e in cell.trial.schedule if not e.from_scenario)
+    return {e.kind for each in planned for e in each.statements if isinstance(e, n.Fault)}
+
+
+def _omitted_actions(bases: Sequence[BaseScenario]) -> Iterator[str]:
+    if places := dict.fromkeys(place for base in bases for place in base.omitted_actions):
+        yield (
+            f"actions left out: {', '.join(places)}; a hunt keeps those in a scenario's main "
+            "`run` that share no block with a fault"
+        )
 
 
 def _listed_checks(label: str, skipped: Iterable[tuple[str, str]]) -> list[str]:
@@ -210,6 +225,7 @@ def _closing_lines(stats: HuntStats, bases: Sequence[BaseScenario]) -> Iterator[
         yield f"not tried, but passed in an earlier hunt: {plural(earlier, 'incident')}"
     if accepted := sum(each.result.outcome is Outcome.ACCEPTED for each in cells):
         yield f"not tried, because the plan accepts the failure: {plural(accepted, 'incident')}"
+    yield from _omitted_actions(bases)
     yield from map(plain, stats.overlaps.lines())
     if bases and not any(base.has_checks for base in bases):
         yield "these scenarios have no invariants, so the hunt checked only for recovery"

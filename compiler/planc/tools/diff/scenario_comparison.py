@@ -21,7 +21,14 @@ from planc.tools.diff.change_collector import Differ, Scope
 from planc.tools.diff.known_bug_comparison import compare_known_bugs
 from planc.vocabulary import BACKENDS
 from planc.vocabulary.keywords import SEVERITIES
-from planc_vocabulary.hunt_faults import HUNT_ADVISORY, IN_ROUNDS, SERVES_AGAIN
+from planc_vocabulary.hunt_faults import (
+    EVERY_REPLICA,
+    HUNT_ADVISORY,
+    IN_ROUNDS,
+    INTERRUPTED_ACTIONS,
+    RESTORED_FILES,
+    SERVES_AGAIN,
+)
 from planc_vocabulary.io_steps import NEIGHBOURING_STEPS
 from planc_vocabulary.simulator_versions import version_for
 
@@ -102,8 +109,8 @@ def compare_tags(
     items: tuple[m.Item | None, m.Item | None],
 ) -> None:
     """Compare tags. Some add a check, or decide whether a scenario guards a merge."""
-    demanding = INTO_CI | {SERVES_AGAIN, IN_ROUNDS}
-    lenient = OUT_OF_CI | {NEIGHBOURING_STEPS}
+    demanding = INTO_CI | {SERVES_AGAIN, IN_ROUNDS, EVERY_REPLICA}
+    lenient = OUT_OF_CI | {NEIGHBOURING_STEPS, INTERRUPTED_ACTIONS, RESTORED_FILES}
     for lost, known in ((STRONGER, lenient), (WEAKER, demanding), (NEUTRAL, None)):
         before, after = (
             {each for each in side

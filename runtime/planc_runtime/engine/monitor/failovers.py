@@ -8,12 +8,41 @@ from math import inf
 
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.state.operation_log import OperationLog
-from planc_runtime.faults.active_fault_registry import ActiveFaults
+from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.history.normalize import normalize_operation
+from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.operation_verbs import READING_VERBS
+from planc_vocabulary.result_kinds import Routine
 
 
-def has_failed_over(
+class Failovers:
+    """Keeps a remark for each fault after which the plan has waited in vain for a new leader."""
+
+    def __init__(self, faults: ActiveFaults, oplog: OperationLog, summary: ScenarioSummary) -> None:
+        self._faults, self._oplog, self._summary = faults, oplog, summary
+
+    def has_failed_over(self, nodes: Sequence[ClusterNode]) -> bool:
+        has_failed_over = _has_failed_over(nodes, self._faults, self._oplog)
+        if applied := [each for each in self._faults.all if each.is_disturbance]:
+            remark, remarks = _remark_on(applied[-1]), self._summary.remarks
+            if has_failed_over and remark in remarks:
+                remarks.remove(remark)
+            elif not has_failed_over and remark not in remarks:
+                remarks.append(remark)
+        return has_failed_over
+
+
+def _remark_on(fault: ActiveFault) -> str:
+    record = fault.record
+    text = (
+        f"no new leader served after `{record.applied or record.name}` at {record.start:.1f} s, "
+        "so that failover was not tested"
+    )
+    # Followers that still hear their leader rightly elect no other.
+    return Routine(text) if fault.kind == "partition_one_way" else text
+
+
+def _has_failed_over(
     nodes: Sequence[ClusterNode], faults: ActiveFaults, oplog: OperationLog
 ) -> bool:
     """Return whether a node has become a leader since the last fault began, and has served.
@@ -30,5 +59,6 @@ def has_failed_over(
         return True  # The operations of other processes arrive only when their load ends.
     earlier = {node.display_name for node, at in elections.items() if at <= began}
     recent = takewhile(lambda o: o.invoked >= elected, reversed(oplog.history.operations))
-    served = (o for o in recent if o.succeeded and o.display_node not in earlier)
-    return any(normalize_operation(o).f not in READING_VERBS for o in served)
+    served = (normalize_operation(o) for o in recent if o.served and o.display_node not in earlier)
+    # Clients whose outcomes are unknown may hold every lock.
+    return any(o.f == "acquire" or (o.succeeded and o.f not in READING_VERBS) for o in served)

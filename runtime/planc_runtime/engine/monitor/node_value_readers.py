@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
 from planc_runtime.engine.monitor.prometheus_parser import InvalidMetrics, sample_sum
@@ -15,12 +15,18 @@ from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.probes.readiness import Readiness
 from planc_runtime.engine.state.cluster_view import Reader
 from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.wait_extender import WaitExtender
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import NotSupported
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.backend import CountsConnections, CrashesChildren
+from planc_runtime.plan.expr import Refuted
 from planc_runtime.plan.nodeset import Each, NodeSet
 from planc_runtime.plan.scope import Missing
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.monitor.failovers import Failovers
+    from planc_runtime.engine.monitor.majority_service import MajorityService
 
 
 @dataclass(eq=False, repr=False)
@@ -31,12 +37,16 @@ class ValueReaders:
     scraper: MetricsScraper
     faults: ActiveFaults
     oplog: OperationLog
+    extender: WaitExtender
+    _failovers: Failovers | None = None
+    _majorities: dict[tuple[str, float], MajorityService] = field(default_factory=dict)
 
     def by_name(self) -> dict[str, Reader]:
         return {
             "python": self._python,
             "ready": self._ready,
             "failed_over": self._failed_over,
+            "majority_serves": self._majority_serves,
             "memory": partial(_of_each, "memory", partial(self._resource, "memory")),
             "open_files": partial(_of_each, "open_files", partial(self._resource, "files")),
             "connections": partial(_of_each, "connections", self._connections),
@@ -57,11 +67,26 @@ class ValueReaders:
         return bool(nodes)
 
     async def _failed_over(self, target: Any) -> bool:
-        from planc_runtime.engine.monitor.failovers import has_failed_over
+        from planc_runtime.engine.monitor.failovers import Failovers
 
         named = _node_set("failed_over", target)
         nodes = [self.topology.node_on(node.placement.name) for node in named]
-        return has_failed_over(nodes, self.faults, self.oplog)
+        if self._failovers is None:
+            self._failovers = Failovers(self.faults, self.oplog, self.extender.summary)
+        return self._failovers.has_failed_over(nodes)
+
+    async def _majority_serves(self, target: Any, bound: float) -> bool | Refuted:
+        from planc_runtime.engine.monitor.majority_service import MajorityService
+
+        clusters = {node.cluster for node in _node_set("majority_serves", target)}
+        if len(clusters) != 1:
+            raise Missing("majority_serves needs the name of one cluster")
+        [cluster] = clusters
+        if (cluster, bound) not in self._majorities:
+            self._majorities[cluster, bound] = MajorityService(
+                self.topology.nodes_of(cluster), bound, self.faults, self.oplog, self.extender
+            )
+        return self._majorities[cluster, bound].read()
 
     async def _resource(self, name: str, node: ClusterNode) -> Any:
         return (await resource_usage(node, self.topology.world))[name]

@@ -79,6 +79,8 @@ class NodeListener:
     """See `Observations.changed`."""
     reports_role: Callable[[ClusterNode, str | None], None] = lambda node, role: None
     """See `GroupNames.follow_role`."""
+    restores_files: bool = False
+    """See the tag `RESTORED_FILES`."""
 
 
 class NodeMoment(NamedTuple):
@@ -442,7 +444,8 @@ class ClusterNode:
         if not self.starts or not (self.spare or self.usable.is_set()):
             launch = launch.first_start or launch
         # Files are written only at the first start, because the plan may have changed them since.
-        launch = replace(launch, files=self._new_files) if self.starts else launch
+        if self.starts and not self._listener.restores_files:
+            launch = replace(launch, files=self._new_files)
         self._new_files = {}
         if self.starts and self.state not in (NodeState.RUNNING, NodeState.PAUSED):
             with contextlib.suppress(OSError):

@@ -26,7 +26,7 @@ from planc_runtime.engine.state.run_phases import BlockRecord, RunPhases
 from planc_runtime.engine.state.version_switches import aligns_loads
 from planc_runtime.engine.task_groups import first_error
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
-from planc_runtime.errors import PlancError
+from planc_runtime.errors import PlancError, StepFailed
 from planc_runtime.faults.active_fault_registry import INSTANT_FAULTS, uninterruptible
 from planc_runtime.faults.injector import FaultInjector, InjectorFactory, is_triggered
 from planc_runtime.faults.interfaces import Upgrades
@@ -34,11 +34,13 @@ from planc_runtime.faults.statement_completion_tracker import Entry
 from planc_runtime.plan.actions import Action, Fault
 from planc_runtime.plan.entities import Suite, Workload
 from planc_runtime.plan.location import MarkedLocation, SourceLocation, caller_location, marked
+from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_runtime.results.progress_messages import Phase
 from planc_runtime.workloads import LoadStats
 from planc_vocabulary import limits
 from planc_vocabulary.faults import FAULTS
+from planc_vocabulary.hunt_faults import INTERRUPTED_ACTIONS
 
 if TYPE_CHECKING:
     from planc_runtime.engine.suites.runner import SuiteRunner
@@ -75,6 +77,7 @@ class BlockTasks:
         # A dict keeps the order of cancellation deterministic, which a set would not.
         self._monitors: set[asyncio.Task[None]] = set()
         self._done = 0
+        self.was_interrupted = False
         self._progress = asyncio.Event()
         self.group: asyncio.TaskGroup | None = None
         self.injector: FaultInjector = self._injectors(self.spawn, until)
@@ -88,9 +91,15 @@ class BlockTasks:
 
     async def at(self, begin: float, actions: Sequence[Action], entries: Sequence[Entry]) -> None:
         await self.injector.wait_before(actions, begin)
-        for action, entry in zip(actions, entries, strict=True):
-            self._recorder.emit_step(action.location, action.describe())
-            await self.injector.perform(action, entry)
+        try:
+            for action, entry in zip(actions, entries, strict=True):
+                self._recorder.emit_step(action.location, action.describe())
+                await self.injector.perform(action, entry)
+        except (StepFailed, Missing) as error:
+            if INTERRUPTED_ACTIONS not in self._recorder.summary.tags:
+                raise
+            self.was_interrupted = True
+            self._recorder.summary.remarks.append(f"an action was given up: {error.message}")
         self._done += 1
         self._progress.set()
 
@@ -283,7 +292,8 @@ class BlockRunner:
                 record.end, self.phases.load_since = self.context.now(), None
                 for monitor in monitors:
                     await monitor.finish()
-                self._cut_off(running.injector, record, early=until is not None)
+                if not running.was_interrupted:
+                    self._cut_off(running.injector, record, early=until is not None)
                 running.stop()
                 # Operations that are still in flight complete against a healed system.
                 await uninterruptible(running.injector.heal_injected())

@@ -52,6 +52,7 @@ from planc_runtime.plan.requests import NOTHING
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary import limits
+from planc_vocabulary.hunt_faults import INTERRUPTED_ACTIONS
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
 
@@ -98,7 +99,16 @@ class StepRunner:
     async def take(self, step: Step) -> None:
         """Execute a step that appears in a block or a fault declaration."""
         options = dict(step.options)
+        # The checks of an action were not written for the faults that interrupt it.
+        may_be_interrupted = (
+            INTERRUPTED_ACTIONS in self._recorder.summary.tags
+            and self._phases.load_since is not None
+        )
         match step.kind:
+            case "eventually" if may_be_interrupted:
+                await self.wait_until(step.arguments[0], options["within"])
+            case "expect" | "stays" if may_be_interrupted:
+                self._recorder.summary.remarks.append(f"`{step.describe()}` was not checked")
             case "call" | "http" | "exec":
                 await self.request(step, must=True)
             case "python":

@@ -16,6 +16,7 @@ class Member(Service, asyncio.DatagramProtocol):
         self.state, self.committed = [0, 0, {}], {}
         self.progress = asyncio.Event()
         self.transport = None
+        self.copies = {}
 
     def send(self, kind, address=None):
         others = (e for e in self.node.peers if e.name != self.node.name)
@@ -38,7 +39,9 @@ class Member(Service, asyncio.DatagramProtocol):
             self.leads, self.copied, self.committed = term, 0, self.state[2]
             self.state = [term, 0, self.state[2]]
         elif kind == "copied" and state[0] == self.leads and state[1] > self.copied:
-            self.copied, self.committed = state[1:]
+            self.copies[address] = state[1]
+            if not self.has("needs_all_nodes") or min(self.copies.values()) == state[1]:
+                self.copied, self.committed = state[1:]
         self.progress.set()
 
     async def tick(self):
@@ -70,6 +73,10 @@ class Member(Service, asyncio.DatagramProtocol):
         return await self.commit({key: value}, None)
 
     async def on_read(self, key):
+        if self.has("cannot_read_odd_keys") and key[-1] in "13579":
+            return Status(500)
+        if not self.leads and self.has("has_an_empty_follower"):
+            return None if self.node.index == 3 else self.state[2].get(key)
         has_lease = self.has("counts_its_lease_in_ticks") and self.silence < 3
         if self.leads and (has_lease or self.has("reads_alone")):
             return self.committed.get(key)

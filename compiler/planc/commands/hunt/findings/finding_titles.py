@@ -7,7 +7,7 @@ from planc.commands.hunt.trials.trial_result import TrialViolation
 from planc.syntax import nodes as n
 from planc.syntax.printer import SyntaxPrinter
 from planc.syntax.traversal import walk
-from planc_vocabulary.faults import CRASHES, DOWN_KINDS, PARTITIONS
+from planc_vocabulary.faults import CRASHES, DAMAGING, DOWN_KINDS, PARTITIONS
 from planc_vocabulary.multiplicities import NEVER
 from planc_vocabulary.result_kinds import DUPLICATED, ResultKind
 
@@ -24,6 +24,7 @@ _FAULTS = {
     "crash_child": "the death of a child process",
     **dict.fromkeys(PARTITIONS, "a partition"),
     **dict.fromkeys(DOWN_KINDS - CRASHES, "a restart"),
+    **dict.fromkeys(DAMAGING, "damaged files"),
     "pause": "a stall",
     "slow": "a slow network",
     "slow_disk": "a slow disk",
@@ -75,6 +76,9 @@ def occasion_of(trial: Trial, culprit: Trial) -> str:
     entries = (each for each in culprit.schedule if not each.is_operator_action)
     faults = [e for each in entries for e in walk(each.statements) if isinstance(e, n.Fault)]
     if not faults:
+        for action in culprit.base.actions:
+            if any(each.statements == action.entry.statements for each in culprit.schedule):
+                return f"after {action.name}"
         return "under load"
     episode = culprit.episode
     # A control may have put a milder fault in the place of the incident's.

@@ -7,13 +7,14 @@ from __future__ import annotations
 
 import threading
 from collections import Counter
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import replace
 from random import Random
 
 from planc.commands.hunt.corpus_progress import Progress, trial_key
 from planc.commands.hunt.findings.advisories import accepted_advisory
 from planc.commands.hunt.findings.trade_offs import unjudged_rest, without_accepted_checks
+from planc.commands.hunt.incidents.action_episodes import action_episodes
 from planc.commands.hunt.incidents.opening import distinct_loads, episodes
 from planc.commands.hunt.incidents.opening_matrix import Cell, Matrix
 from planc.commands.hunt.incidents.opening_rounds import PASSES, Outcome, Round
@@ -53,9 +54,13 @@ class EpisodeQueue:
         self._clusters = 1
         self._spent = self._planned = 0.0
         self._lock = threading.Lock()
-        for base in (_using_its_plan(_without_idle_waits(e)) for e in distinct_loads(bases)):
+        unsupported = generator.unsupported
+        # The team's actions are few, and no other test interleaves them with faults.
+        groups = [(e, action_episodes(e, unsupported)) for e in _prepared(_with_own_actions(bases))]
+        groups += [(e, episodes(e, unsupported, backend)) for e in _prepared(distinct_loads(bases))]
+        for base, trials in groups:
             random = Random(f"{seed}/opening/{base.location}")
-            fixed = map(without_accepted_checks, episodes(base, generator.unsupported, backend))
+            fixed = map(without_accepted_checks, trials)
             self._add(
                 [Cell(generator.opening_trial(e, random), e.episode) for e in fixed if e.episode]
             )
@@ -73,7 +78,7 @@ class EpisodeQueue:
             if accepted_advisory(cell.trial) is not None:
                 cell.result = Round(Outcome.ACCEPTED)
         cells = sorted(_untried(cells), key=self._turn_of)
-        shared = [e for e in cells if is_repeatable(e.trial.base) and not e.episode.is_late]
+        shared = [each for each in cells if _can_share(each)]
         # Late damage from an unclaimed fault must not count as a broken promise.
         shared.sort(key=_is_unclaimed)
         self._waiting += (
@@ -89,7 +94,11 @@ class EpisodeQueue:
         """
         incident = cell.episode.incident
         is_put_off = cell.episode.is_late and incident in OPENING
-        return self._progress.last_passed(self._keys[cell]), incident.is_variation, is_put_off
+        # A team with a stack looks for the bugs of its services, and not of their replication.
+        is_remote = cell.trial.base.is_stack and incident.victim is Victim.PEERS
+        is_remote &= cell.episode.is_late and not is_put_off
+        last_passed = self._progress.last_passed(self._keys[cell])
+        return last_passed, incident.is_variation or is_remote, is_put_off or is_remote
 
     def spread(self, clusters: int) -> None:
         """Divide the opening among some clusters that run at once.
@@ -99,7 +108,9 @@ class EpisodeQueue:
         self._clusters = clusters
         claimed = [[e for e in batch if not _is_unclaimed(e)] for batch in self._waiting]
         unclaimed = [[e for e in batch if _is_unclaimed(e)] for batch in self._waiting]
-        each_gets = clusters // max(self.clusters_needed, 1)
+        firsts = (batch[0].episode for batch in self._waiting)
+        sharing = sum(not (each.is_late or each.incident.changes_cluster) for each in firsts)
+        each_gets = clusters // max(sharing, 1)
         parts = [part for each in claimed for part in _deal(each, each_gets)]
         parts += filter(None, unclaimed)
         self._waiting = sorted(parts, key=lambda batch: self._turn_of(batch[0]))
@@ -152,7 +163,9 @@ class EpisodeQueue:
 
     def _record(self, batch: Batch, result: TrialResult) -> Trial | None:
         for cell, done in zip(batch, result.rounds, strict=False):
-            cell.result = done
+            # An action alone has no fault by which its round could be recognized.
+            is_bare_action = done.outcome is Outcome.NO_TARGET and not cell.episode.incident.faults
+            cell.result = replace(done, outcome=Outcome.PASSED) if is_bare_action else done
             if done.outcome is Outcome.NO_EFFECT and cell.episode.incident is NODE_ALONE:
                 self._drop_partitions(cell)
         # A cluster that does not start will not do so for the next episode either.
@@ -234,6 +247,26 @@ class EpisodeQueue:
         self._spent += result.seconds
         self._planned += sum(each.planned_seconds for each in cells)
         self.matrix.pace = max(self._spent / self._planned, 1.0 if self._is_real else 0.0)
+
+
+def _can_share(cell: Cell) -> bool:
+    episode = cell.episode
+    is_apart = episode.is_late or episode.incident.changes_cluster
+    return is_repeatable(cell.trial.base) and not is_apart
+
+
+def _with_own_actions(bases: Sequence[BaseScenario]) -> Iterator[BaseScenario]:
+    """Yield the scenarios, each without the actions that an earlier one has under the same load."""
+    seen = set[object]()
+    for base in bases:
+        load = base.services, base.target_load.workloads, base.settings
+        if actions := tuple(each for each in base.actions if (load, each.entry) not in seen):
+            seen.update((load, each.entry) for each in actions)
+            yield replace(base, actions=actions)
+
+
+def _prepared(bases: Iterable[BaseScenario]) -> list[BaseScenario]:
+    return [_using_its_plan(_without_idle_waits(each)) for each in bases]
 
 
 def _untried(cells: Batch) -> Batch:

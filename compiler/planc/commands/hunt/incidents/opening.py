@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 
+from planc.commands.hunt.incidents.open_ended_steps import can_await
 from planc.commands.hunt.plans.syntax_node_helpers import (
     GENERATED,
     OTHERS,
@@ -17,7 +18,7 @@ from planc.commands.hunt.plans.syntax_node_helpers import (
     group,
     name,
 )
-from planc.commands.hunt.scenarios.base_scenario import BaseScenario
+from planc.commands.hunt.scenarios.base_scenario import BaseScenario, Load
 from planc.commands.hunt.scenarios.fault_model import FaultModel
 from planc.commands.hunt.schedules.fault_schedule import Schedule, ScheduledFault, expected_end
 from planc.commands.hunt.schedules.shared_clusters import is_repeatable
@@ -26,7 +27,7 @@ from planc.syntax import nodes as n
 from planc.syntax.printer import SyntaxPrinter
 from planc.vocabulary import incidents
 from planc.vocabulary.incidents import Incident, IncidentFault, Peer, Victim
-from planc_vocabulary.faults import BETWEEN_SIDES, DOWN_KINDS
+from planc_vocabulary.faults import BETWEEN_SIDES, DAMAGING, DOWN_KINDS
 from planc_vocabulary.hunt_faults import INCIDENT_KINDS
 
 _LEAD, _TAIL = 1000, 1000
@@ -64,7 +65,7 @@ def episodes(base: BaseScenario, unsupported: Collection[str], backend: str) -> 
         if incident.watches_leaks and backend not in _WITH_DESCRIPTORS:
             continue
         for model in models:
-            yield from _EpisodeBuilder(base, incident, model, unsupported).trials()
+            yield from EpisodeBuilder(base, incident, model, unsupported).trials()
 
 
 def hurried(trial: Trial) -> Trial:
@@ -104,7 +105,7 @@ def distinct_loads(bases: Sequence[BaseScenario]) -> list[BaseScenario]:
 
 
 @dataclass(frozen=True)
-class _EpisodeBuilder:
+class EpisodeBuilder:
     """Turns an incident into the faults and statements that a cluster's fault model allows."""
 
     base: BaseScenario
@@ -118,6 +119,15 @@ class _EpisodeBuilder:
         nodes = self.victim.nodes[: _MAX_NODES if self.incident.hits_each_node else 1]
         for schedule in filter(None, dict.fromkeys(map(self._schedule, nodes))):
             yield self._trial(schedule)
+
+    def faults_from(self, start: int) -> Schedule:
+        """Return the faults with their times counted from `start`, if the model allows them all."""
+        entries = [
+            self._scheduled(replace(fault, at=fault.at + start - _LEAD), self.victim, node)
+            for node in self.victim.nodes[:1]
+            for fault in self.incident.faults
+        ]
+        return tuple(filter(None, entries)) if all(entries) else ()
 
     @property
     def _callers(self) -> list[FaultModel]:
@@ -136,6 +146,8 @@ class _EpisodeBuilder:
 
     def _applies(self) -> bool:
         victim, has_dependency = self.victim, self._has_dependency
+        if self.incident.faults[0].peer is Peer.SUCCESSOR:
+            return self._has_succession()
         is_own = not victim.is_stock and is_repeatable(self.base)
         has_equals = len(victim.nodes) > 1 and not victim.has_leader
         return {
@@ -147,6 +159,14 @@ class _EpisodeBuilder:
             Victim.PEERS: len(victim.nodes) > 1 and victim.may_listen,
             Victim.REPLICATED: victim.has_leader and len(victim.nodes) > 1,
         }[self.incident.victim]
+
+    def _has_succession(self) -> bool:
+        """Return whether the faults by which a certain node comes to lead are possible."""
+        victim, kinds = self.victim, self.victim.usable_kinds.difference(self.unsupported)
+        if self.incident.damages_files and not (victim.max_down and kinds & DOWN_KINDS):
+            return False
+        has_data = victim.has_leader or not self._has_dependency
+        return len(victim.nodes) > 2 and has_data and "partition" in kinds and can_await(self.base)
 
     # --- the faults -------------------------------------------------------------------------------
 
@@ -170,7 +190,7 @@ class _EpisodeBuilder:
         """Each fault begins when the one before it is expected to end."""
         schedule, at = [], 0
         for fault in self.incident.faults:
-            length = min(fault.length, _USUAL_FAILOVER)
+            length = min(fault.length, _USUAL_FAILOVER) if fault.ends_at_failover else fault.length
             for node in self.victim.nodes[: _MAX_PEERS if fault.peer is Peer.EACH else 1]:
                 entry = self._scheduled(replace(fault, at=at, length=length), self.victim, node)
                 if entry is None:
@@ -187,6 +207,8 @@ class _EpisodeBuilder:
                 may_try = model.configured_max_down is None and bool(model.unclaimed)
                 is_allowed = may_try or model.max_down >= len(model.nodes)
                 return n.AllOf(GENERATED, cluster) if is_allowed else None
+            case Peer.SUCCESSOR:
+                return name(node)  # The printed steps choose the node by its role.
             case Peer.LEADER if model.has_leader:
                 return call("leader", cluster)
             case Peer.FOLLOWER | Peer.ANY if model.has_leader:
@@ -270,6 +292,8 @@ class _EpisodeBuilder:
                 return n.Fault(GENERATED, kind, sides)
             callers = group(*(name(each.cluster) for each in self._callers))
             return n.Fault(GENERATED, kind, (cluster, callers))
+        if kind in DAMAGING:
+            return n.Fault(GENERATED, kind, (target,), pattern=n.Text(GENERATED, ("*",)))
         if fault.delay:
             slowed = target if self.incident.victim is Victim.REPLICA else cluster
             links = n.Links(GENERATED, "of", slowed)
@@ -287,6 +311,8 @@ class _EpisodeBuilder:
         tail = _IDLE_TAIL if incident.is_idle else _TAIL // 2 if is_down else _TAIL
         if incident.victim is Victim.PEERS and not is_down:
             tail = 2 * _TAIL
+        if incident.faults[0].peer is Peer.SUCCESSOR:
+            tail += _USUAL_FAILOVER
         needs_warm_up = incident.is_idle or incident.repeats_for_children
         episode = Episode(
             incident,
@@ -300,13 +326,17 @@ class _EpisodeBuilder:
         kinds = incident.faults[-1].kinds
         is_extra = len(kinds) == 1 and kinds[0] in victim.unclaimed | victim.unclaimed_in_incidents
         is_extra |= incident.victim is Victim.PEERS and schedule[0].nodes_down > victim.max_down
-        trial = Trial(self.base, schedule, expected_end(schedule) + tail, 0, episode=episode)
+        base = _without_checks_of_nodes(self.base) if incident.damages_files else self.base
+        trial = Trial(base, schedule, expected_end(schedule) + tail, 0, episode=episode)
         trial = replace(trial, extra_kind=kinds[0] if is_extra else "")
         is_loop = incident.repeats > 1 or incident.repeats_for_children
         return hurried(trial) if is_loop else trial
 
     def _is_late(self) -> bool:
         incident, victim = self.incident, self.victim
+        is_declared = victim.tolerated.kinds.issuperset(incident.faults[0].kinds)
+        if incident.damages_files and is_declared and not incident.is_variation:
+            return False
         is_lone_server = len(victim.nodes) == 1 and victim.is_called
         # Replicas on a database seldom talk to each other. Their first partition shows if they do.
         may_be_strangers = self._has_dependency and not victim.has_leader
@@ -344,6 +374,12 @@ class _EpisodeBuilder:
         if not load.workloads:
             return f"wait {time}"
         return f"run {', '.join(map(text, load.workloads))} for {time}{rate}"
+
+
+def _without_checks_of_nodes(base: BaseScenario) -> BaseScenario:
+    """A node may refuse damaged files, so the guess that all nodes recover does not hold."""
+    steps = (e for e in base.steps if isinstance(e, Load) or e not in base.inferred_checks)
+    return replace(base, steps=tuple(steps))
 
 
 def _block(header: str, *body: str) -> str:

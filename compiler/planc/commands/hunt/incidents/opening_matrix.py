@@ -99,7 +99,7 @@ class Matrix:
             yield f"the report has {hidden} more of these columns"
 
     def markdown_lines(self, entries: Sequence[Finding] = ()) -> Iterator[str]:
-        if rows := self._rows({*OPENING, *LONG_INCIDENTS}, entries):
+        if rows := self._rows({each.episode.incident for each in self.cells}, entries):
             rule = ["---", *["---:"] * (len(rows[0]) - 1)]
             header = [*map(as_text, rows[0])]
             yield from (f"| {' | '.join(row)} |" for row in (header, rule, *rows[1:]))
@@ -111,9 +111,10 @@ class Matrix:
         victims = [*dict.fromkeys(each.episode.victim for each in cells)]
         rows = [[_CORNER, *victims]]
         early = {each.episode.incident for each in cells if not each.episode.is_late}
-        listed = (each for each in (*OPENING, *LONG_INCIDENTS) if each in shown)
+        order = dict.fromkeys((*OPENING, *LONG_INCIDENTS, *(e.episode.incident for e in cells)))
+        listed = (each for each in order if each in shown)
         for incident in sorted(listed, key=lambda each: each not in early):
-            if own := [each for each in cells if each.episode.incident is incident]:
+            if own := [each for each in cells if each.episode.incident == incident]:
                 texts = (_text([e for e in own if e.episode.victim == v], entries) for v in victims)
                 rows.append([incident.name, *texts])
         return rows if cells else []

@@ -8,6 +8,7 @@ from dataclasses import replace
 from itertools import groupby, pairwise
 
 from planc.commands.hunt.findings.finding_titles import as_title
+from planc.commands.hunt.incidents.open_ended_steps import open_ended_steps
 from planc.commands.hunt.incidents.opening import episode_statements, hurried
 from planc.commands.hunt.incidents.opening_rounds import is_in_rounds
 from planc.commands.hunt.plans.syntax_node_helpers import (
@@ -19,16 +20,20 @@ from planc.commands.hunt.plans.syntax_node_helpers import (
 )
 from planc.commands.hunt.scenarios.base_scenario import LibraryUse, Load, Step
 from planc.commands.hunt.schedules.fault_schedule import Schedule, ScheduledFault
-from planc.commands.hunt.schedules.shared_clusters import is_repeatable
-from planc.commands.hunt.trials.trial import Episode, FaultScript, PlanFile, Trial
+from planc.commands.hunt.trials.trial import FaultScript, PlanFile, Trial
 from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc.syntax.printer import SyntaxPrinter, comment, literal
 from planc.tools.format import format_source
-from planc.vocabulary.incident_steps import steps_in_turn
+from planc.vocabulary.incident_steps import REJOIN
 from planc_host import bundled_libraries
-from planc_vocabulary.hunt_faults import IN_ROUNDS, SERVES_AGAIN
+from planc_vocabulary.hunt_faults import (
+    IN_ROUNDS,
+    INTERRUPTED_ACTIONS,
+    RESTORED_FILES,
+    SERVES_AGAIN,
+)
 from planc_vocabulary.io_steps import NEIGHBOURING_STEPS
 from planc_vocabulary.rolled_back import FLUSH
 
@@ -100,7 +105,7 @@ class _PlanPrinter:
         tags = [SERVES_AGAIN] if trial.must_serve or base.suites else []
         tags += [IN_ROUNDS] if is_in_rounds(trial) else []
         tags += [NEIGHBOURING_STEPS] if trial.script and trial.schedule else []
-        tags += more_tags
+        tags += [*_tags_of_faults(trial), *more_tags]
         body += [f"tags {', '.join(tags)}"] if tags else []
         body += [*map(text, base.settings)]
         body += [f"seed {trial.seed}", f"simulator {trial.simulator}"]
@@ -152,20 +157,14 @@ class _PlanPrinter:
             yield from episode.warm_up
         load = replace(load, workloads=()) if episode.incident.is_idle else load
         faults = self._load(load, trial.load_duration, trial.schedule)
-        if _awaits_failover(trial, episode):
-            faults = self._load_until_failover(load, trial.schedule, episode)
+        if steps := open_ended_steps(trial, episode, self._syntax.text):
+            faults = self._load_during(load, trial.schedule[0].at, steps)
         yield from episode_statements(episode, faults)
 
-    def _load_until_failover(
-        self, load: Load, schedule: Schedule, episode: Episode
-    ) -> Iterator[str]:
-        text = self._syntax.text
-        statements = (e for each in schedule for e in each.statements if isinstance(e, n.Fault))
-        pairs = zip(episode.incident.faults, statements, strict=True)
-        steps = steps_in_turn(((fault, e.kind, text(e)) for fault, e in pairs), episode.victim)
+    def _load_during(self, load: Load, at: int, steps: Sequence[str]) -> Iterator[str]:
         [line] = self._load(replace(load, invariants=()), None, ())
-        yield from (f"{line} {{", f"at {self._time(schedule[0].at)} {{", *steps, "}")
-        yield from (*map(text, load.invariants), "}")
+        yield from (f"{line} {{", f"at {self._time(at)} {{", *steps, "}")
+        yield from (*map(self._syntax.text, load.invariants), "}")
 
     def _step(self, step: Step) -> Iterator[str]:
         if isinstance(step, n.Run) and {e.id for e in step.workloads} <= self._trial.base.suites:
@@ -189,9 +188,14 @@ class _PlanPrinter:
     def _load(self, load: Load, milliseconds: float | None, schedule: Schedule) -> Iterator[str]:
         text = self._syntax.text
         line = "run " + ", ".join(map(text, load.workloads))
+        body = [*self._timeline(schedule), *map(text, load.invariants)]
+        may_be_open = milliseconds and load.workloads and not self._trial.base.suites
+        if may_be_open and any(each.is_team_action for each in schedule):
+            # An action takes an unknown time, so the duration is only a minimum.
+            body.append(f"at 0s wait {self._time(int(milliseconds or 0))}")
+            milliseconds = None
         line += "" if milliseconds is None else f" for {self._time(int(milliseconds))}"
         line += f" at {text(load.rate)}" if load.rate else ""
-        body = [*self._timeline(schedule), *map(text, load.invariants)]
         if not load.workloads:
             line = f"{'over' if body else 'wait'} {self._time(int(milliseconds or 0))}"
         yield from (f"{line} {{", *body, "}") if body else (line,)
@@ -217,6 +221,8 @@ class _PlanPrinter:
 
     def _fault(self, fault: ScheduledFault) -> str:
         text = "\n".join(map(self._syntax.text, fault.statements))
+        if fault.is_team_action:
+            return f"{text}\nwait {self._time(REJOIN)}"
         return f"{text} for {self._time(fault.duration)}" if fault.duration else text
 
     def _time(self, milliseconds: int) -> str:
@@ -228,18 +234,12 @@ def _joined(statement: str) -> str:
     return statement if re.search('#|"""', statement) else re.sub(r"\s*\n\s*", " ", statement)
 
 
-def _awaits_failover(trial: Trial, episode: Episode) -> bool:
-    """Return whether a load can last as long as its faults. A test command would run only once."""
-    faults, base = episode.incident.faults, trial.base
-    is_open_ended = is_repeatable(base) and bool(base.target_load.workloads) and not base.suites
-    # A `restart` without a duration ends at once.
-    has_restart = any(
-        isinstance(e, n.Fault) and e.kind == "restart"
-        for each in trial.schedule
-        for e in each.statements
-    )
-    is_whole = len(faults) == len(trial.schedule) and not has_restart
-    return is_open_ended and is_whole and any(each.ends_at_failover for each in faults)
+def _tags_of_faults(trial: Trial) -> Iterator[str]:
+    has_action = any(each.is_team_action for each in trial.schedule)
+    if has_action and trial.schedule != trial.operator_actions:
+        yield INTERRUPTED_ACTIONS
+    if trial.episode is not None and trial.episode.incident.damages_files:
+        yield RESTORED_FILES
 
 
 def _without_unused_libraries(text: str, uses: Sequence[LibraryUse]) -> str:

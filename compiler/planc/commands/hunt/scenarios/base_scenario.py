@@ -11,6 +11,7 @@ from planc.commands.hunt.plans.syntax_node_helpers import CHECKS
 from planc.commands.hunt.scenarios.check_selection import CheckNote
 from planc.commands.hunt.scenarios.fault_model import FaultModel
 from planc.commands.hunt.scenarios.sent_operations import SentOperation
+from planc.commands.hunt.scenarios.team_actions import TeamAction
 from planc.commands.hunt.schedules.fault_schedule import Schedule, ScheduledFault
 from planc.source.span import Span
 from planc.syntax import nodes as n
@@ -91,6 +92,10 @@ class BaseScenario:
     sources: Sources = field(compare=False, repr=False)
     upgrades: ScheduledFault | None = None
     """The upgrades during the target load, which every trial includes."""
+    actions: tuple[TeamAction, ...] = ()
+    """The team's actions during the target load."""
+    omitted_actions: tuple[str, ...] = ()
+    """The locations of the operator's steps that no trial has."""
     variants: tuple[BaseScenario, ...] = ()
     """The same scenario on the clusters that other plans build from the same services."""
     known_params: frozenset[str] = frozenset()
@@ -126,6 +131,11 @@ class BaseScenario:
     @property
     def is_stack(self) -> bool:
         return any(model.in_stack for model in self.fault_models)
+
+    @property
+    def acts_in_every_trial(self) -> bool:
+        """Whether its load has upgrades or plain calls, on which its checks may depend."""
+        return bool(self.upgrades) or any(each.is_operator_action for each in self.own_schedule)
 
     @property
     def has_checks(self) -> bool:

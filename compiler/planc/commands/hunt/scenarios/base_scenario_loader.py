@@ -72,6 +72,7 @@ from planc.commands.hunt.scenarios.statement_filter import (
     select_statements,
 )
 from planc.commands.hunt.scenarios.suite_steps import load_candidates, with_suites_as_invariants
+from planc.commands.hunt.scenarios.team_actions import ActionFinder
 from planc.commands.hunt.scenarios.unmarked_inputs import UnmarkedInputs
 from planc.commands.hunt.schedules.fault_schedule import ScheduledFault
 from planc.commands.hunt.schedules.upgrade_schedules import upgrade_entry
@@ -160,7 +161,7 @@ def _without_repetitions(bases: list[BaseScenario], unused: dict[str, str]) -> l
     """Of the scenarios and cases of a stack that differ only in their faults, keep the last."""
 
     def essence(base: BaseScenario) -> object:
-        parts = (base.steps, base.settings, base.own_schedule, base.upgrades)
+        parts = (base.steps, base.settings, base.own_schedule, base.upgrades, base.actions)
         return (base.plan, base.services, *parts) if base.is_stack else id(base)
 
     kept = {essence(each): each for each in bases}
@@ -220,12 +221,15 @@ class _PlanLoader:
             for case, plan in self._expand(node, scenario):
                 model = plan.scenarios[index]
                 case = names.with_unambiguous_nodes(case)
-                plain = with_loads_at_top(case, model, symbols, names.reserved)
+                finder = ActionFinder(case, symbols, clusters_of(plan, model))
+                # In a stack, a block with calls and an `eventually` checks the recovery.
+                actions = None if in_stack else finder
+                plain = with_loads_at_top(case, model, symbols, names.reserved, actions)
                 is_loaded = any(isinstance(each, n.Run) for each in plain.body)
                 unused[location] = "it has no cluster" if is_loaded else _NO_LOAD
                 if is_loaded or in_stack:
                     loaded = plain if is_loaded else _with_idle_period(plain)
-                    bases.append(self._base_scenario(loaded, plan, model, names))
+                    bases.append(self._base_scenario(loaded, plan, model, names, finder))
             if bases := [base for base in bases if base.fault_models]:
                 del unused[location]
                 yield from bases
@@ -247,7 +251,12 @@ class _PlanLoader:
                 yield case, plan
 
     def _base_scenario(
-        self, node: n.Scenario, plan: m.Plan, scenario: m.Scenario, names: PlanNamespace
+        self,
+        node: n.Scenario,
+        plan: m.Plan,
+        scenario: m.Scenario,
+        names: PlanNamespace,
+        finder: ActionFinder,
     ) -> BaseScenario:
         has_faults, clusters = bool(faults_of(plan, scenario)), clusters_of(plan, scenario)
         invariants = self._facts.invariants.for_clusters(clusters, names.clusters)
@@ -318,6 +327,7 @@ class _PlanLoader:
             is_rate_limited=all(each.rate for each in workloads),
             own_schedule=tuple(self._own_schedule(target)),
             upgrades=upgrade_entry(target),
+            actions=tuple(finder.actions_in(target, kept)),
             inferred_checks=frozenset(steps.inferred_checks),
             sources=sources,
             has_faults=has_faults,
@@ -341,6 +351,11 @@ class _PlanLoader:
             watch_seconds=planned_watch(selected),
             accepted_advisories=self._accepted_advisories(scenario),
         )
+        entries = (*base.own_schedule, base.upgrades, *(each.entry for each in base.actions))
+        omitted = finder.left_out(
+            [*kept, *(e for each in entries if each for e in each.statements)]
+        )
+        base = replace(base, omitted_actions=omitted)
         return with_suites_as_invariants(base) if suites else base
 
     def _accepted_advisories(self, scenario: m.Scenario) -> tuple[tuple[AdvisoryKind, str], ...]:

@@ -81,7 +81,7 @@ def apply_cluster_variants(
     base: BaseScenario, variants: Iterable[ClusterVariant]
 ) -> Iterator[BaseScenario]:
     """Yield the base scenario on each other cluster that its load can run on."""
-    if len(base.fault_models) != 1:
+    if len(base.fault_models) != 1 or (base.actions and not base.acts_in_every_trial):
         return
     [model] = base.fault_models
     clusters = (each for each in base.declarations if isinstance(each, n.Cluster))

@@ -23,7 +23,7 @@ def steps_of(call: n.FaultCall, file: FileSymbols, *, is_set_up: bool) -> Sequen
 
     A library's statements cannot move into the plan, where their names may mean something else.
     """
-    symbol = file.find(_written(call.name))
+    symbol = file.find(written_name(call.name))
     block = symbol.node if symbol else None
     if symbol is None or not isinstance(block, n.FaultDeclaration):
         return None
@@ -46,15 +46,15 @@ def calls_in(statements: Sequence[n.Node], file: FileSymbols) -> Iterator[n.Faul
     calls = (each for each in walk(statements) if isinstance(each, n.FaultCall))
     for call in sorted(calls, key=lambda each: each.span.start):
         yield call
-        symbol = file.find(_written(call.name))
+        symbol = file.find(written_name(call.name))
         block = symbol.node if symbol and symbol.file.path == file.path else None
         if isinstance(block, n.FaultDeclaration) and steps_of(call, file, is_set_up=False) is None:
             yield from calls_in(block.body, file)
 
 
-def _written(name: n.Node) -> str:
+def written_name(name: n.Node) -> str:
     if isinstance(name, n.Attribute):
-        return f"{_written(name.value)}.{name.name}"
+        return f"{written_name(name.value)}.{name.name}"
     return name.id if isinstance(name, n.Name) else ""
 
 

@@ -16,7 +16,14 @@ from planc.errors import UsageError, suggestion
 from planc.model.scenario_facts import suites_of
 from planc_host.bundled_libraries import BUNDLED_FOLDER
 from planc_vocabulary.cluster_tag import ClusterTag
-from planc_vocabulary.faults import BETWEEN_SIDES, CRASHES, DOWN_KINDS, POWER_CUTS, kinds_of
+from planc_vocabulary.faults import (
+    BETWEEN_SIDES,
+    CRASHES,
+    DAMAGING,
+    DOWN_KINDS,
+    POWER_CUTS,
+    kinds_of,
+)
 from planc_vocabulary.hunt_faults import (
     DELAY_KINDS,
     DELAYS,
@@ -250,6 +257,8 @@ def _with_inferred_faults(model: FaultModel, without: Collection[str]) -> FaultM
         excluded.add("crash_child")
     if "cut" in excluded:
         excluded |= {"cut_silently", *_KINDS_OF_CUT}
+    if len(model.nodes) < 3:
+        excluded |= DAMAGING
     if not model.movable_names:
         excluded.add("move_name")
     tolerated = model.tolerated | FaultKinds(_KINDS_OF_CUT - excluded)
@@ -373,7 +382,9 @@ def infer_tolerated(tested: FaultKinds) -> FaultKinds:
     if "upgrade" in kinds:
         kinds |= {"restart"}
     related = {kind for group in RELATED_KINDS if kinds.intersection(group) for kind in group}
-    return FaultKinds(DELAY_KINDS | related | (kinds & INCIDENT_KINDS), tested.cluster_wide)
+    # To tolerate damage to one file says nothing about the others.
+    incidents = (kinds & INCIDENT_KINDS) - DAMAGING
+    return FaultKinds(DELAY_KINDS | related | incidents, tested.cluster_wide)
 
 
 def _kinds(config: Mapping[str, Any], setting: str) -> frozenset[str]:

@@ -26,6 +26,7 @@ from planc.commands.hunt.scenarios.base_scenario import DEFAULT_LOAD_SECONDS
 from planc.commands.hunt.scenarios.fault_blocks import calls_in, steps_of
 from planc.commands.hunt.scenarios.fault_model import MIN_RECOVERY_SECONDS
 from planc.commands.hunt.scenarios.statement_filter import is_cross_service_check
+from planc.commands.hunt.scenarios.team_actions import ActionFinder
 from planc.syntax import nodes as n
 from planc.syntax.fault_loops import is_fault_loop, passes
 from planc.syntax.traversal import substitute, walk, with_fields
@@ -36,17 +37,29 @@ def has_load(root: object) -> bool:
 
 
 def with_loads_at_top(
-    node: n.Scenario, model: m.Scenario, file: FileSymbols, reserved: Collection[str]
+    node: n.Scenario,
+    model: m.Scenario,
+    file: FileSymbols,
+    reserved: Collection[str],
+    actions: ActionFinder | None,
 ) -> n.Scenario:
     """Unwrap the blocks with loads. Variables get distinct names that are not `reserved`."""
-    return with_fields(node, body=tuple(_Unwrapper(node, model, file, reserved).block(node.body)))
+    unwrapper = _Unwrapper(node, model, file, reserved, actions)
+    return with_fields(node, body=tuple(unwrapper.block(node.body)))
 
 
 class _Unwrapper:
     def __init__(
-        self, node: n.Scenario, model: m.Scenario, file: FileSymbols, reserved: Collection[str]
+        self,
+        node: n.Scenario,
+        model: m.Scenario,
+        file: FileSymbols,
+        reserved: Collection[str],
+        actions: ActionFinder | None,
     ) -> None:
         self._file = file
+        self._actions = actions
+        """Recognizes the blocks that stay in their load although they contain a check."""
         self._is_before_load = has_load(node)
         self._open_loads: set[tuple[n.Name, ...]] = set()
         self._repeated: set[n.Node] = set()
@@ -100,6 +113,8 @@ class _Unwrapper:
             self._repeated.clear()
             yield with_fields(run, duration=quantity(DEFAULT_LOAD_SECONDS, "s"))
         for call in calls_in(run.body, self._file):
+            if self._actions is not None and self._actions.is_action(call):
+                continue
             if not call.arguments and steps_of(call, self._file, is_set_up=False):
                 yield from self._fault_block(call)
 

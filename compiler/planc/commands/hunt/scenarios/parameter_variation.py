@@ -119,6 +119,7 @@ def resize_cluster(base: BaseScenario, size: int) -> BaseScenario:
         or model.nodes[:1] != ("n1",)
         or removed & words_in((*base.step_nodes(), *base.declarations))
         or (base.upgrades and removed & words_in(base.upgrades.statements))
+        or any(removed & words_in(each.entry.statements) for each in base.actions)
     ):
         return base
     resized = with_fields(members[0], count=number(size))

@@ -13,7 +13,7 @@ from planc.commands.hunt.trials.trial_result import TrialResult, TrialViolation
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk, with_fields
 from planc.vocabulary.advisories import AdvisoryKind
-from planc_vocabulary.faults import DOWN_KINDS, POWER_CUTS
+from planc_vocabulary.faults import DAMAGING, DOWN_KINDS, POWER_CUTS
 from planc_vocabulary.result_kinds import ResultKind
 
 _ADVISORIES = {
@@ -25,6 +25,7 @@ _ADVISORIES = {
     "cut_silently": AdvisoryKind.SILENT_CONNECTION,
     "move_name": AdvisoryKind.MOVED_NAME,
     "crash_child": AdvisoryKind.CHILD_DEATH,
+    **dict.fromkeys(DAMAGING, AdvisoryKind.DAMAGED_FILES),
 }
 """The kinds of faults that a hunt may inject without a claim."""
 _MILDER = {"lose_unsynced": ("crash", "restart"), "crash": ("restart",)}

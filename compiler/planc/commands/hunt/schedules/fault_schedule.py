@@ -34,20 +34,22 @@ class ScheduledFault:
     """Milliseconds that the fault is likely to wait for its target."""
     from_scenario: bool = False
     """Whether the entry comes from the base scenario instead of a strategy."""
-    upgrade_time: int = 0
-    """Milliseconds that the entry takes if it holds the upgrades of the base scenario."""
+    action_time: int = 0
+    """Milliseconds that the entry takes if it holds upgrades or an action of the base scenario."""
+    is_team_action: bool = False
+    """Whether it is a `TeamAction`, which faults may interrupt, and whose end the load awaits."""
 
     @property
     def end(self) -> int:
-        return self.at + self.duration + self.upgrade_time
+        return self.at + self.duration + self.action_time
 
     @property
     def is_operator_action(self) -> bool:
-        """Whether the entry is a call or a `start` of the base scenario, and thus not a fault."""
+        """Whether the entry is an action, a call or a `start` of the base scenario."""
         match self.statements[0]:
             case n.CallStatement() | n.Fault(kind="start"):
                 return self.from_scenario
-        return False
+        return self.is_team_action
 
     @property
     def is_background(self) -> bool:

@@ -27,8 +27,7 @@ def can_share(trial: Trial) -> bool:
 
 def is_repeatable(base: BaseScenario) -> bool:
     """Return whether a scenario's load and checks mean the same when they run again."""
-    has_actions = any(each.is_operator_action for each in base.own_schedule)
-    if base.upgrades or base.load_checks or base.is_counted or has_actions:
+    if base.acts_in_every_trial or base.load_checks or base.is_counted:
         return False
     later = base.steps[base.target_index + 1 :]
     return not any(

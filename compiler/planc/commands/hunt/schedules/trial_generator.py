@@ -46,6 +46,8 @@ _VARIANT_PROBABILITY = 0.7
 """The share of trials that use the cluster of another plan."""
 _OWN_FAULTS_PROBABILITY = 0.1
 """The share of trials that include the scenario's own faults."""
+_ACTION_PROBABILITY = 0.75
+"""The share of a scenario's trials that include one of its actions."""
 _WINDOW_TIME_SCALES, _MAX_WINDOW = 14, 20_000
 """The window in which faults are injected, in time scales and at most in milliseconds. Many short
 runs find more bugs than one long run."""
@@ -89,11 +91,14 @@ class TrialGenerator:
             kinds = [getattr(each.statements[0], "kind", None) for each in trial.schedule]
             if not extra_kind or extra_kind in kinds:
                 break
-        return replace(trial, extra_kind=extra_kind)
+        return replace(_with_action(trial, random), extra_kind=extra_kind)
 
     def opening_trial(self, fixed: Trial, random: Random) -> Trial:
         """Complete an episode with a seed and with the scenario's own actions."""
         base = replace(fixed.base, variants=())
+        if fixed.episode is not None and fixed.episode.incident.has_action:
+            # Its schedule has the action already.
+            base = replace(base, own_schedule=(), upgrades=None)
         trial = self._with_schedule(base, _after_operator(base, fixed.schedule, 1000), random)
         length = fixed.load_duration if is_repeatable(base) else trial.load_duration
         if length and base.load_checks:
@@ -218,6 +223,19 @@ class TrialGenerator:
             trial = Trial(low_load, (fault,), fault.end, 0, planted_bug=self._planted_bug)
             self._failovers[key] = self._calibrate(trial)
         return self._failovers.get(key)
+
+
+def _with_action(trial: Trial, random: Random) -> Trial:
+    """Add one of the team's actions at a random time."""
+    base = trial.base
+    has_own = any(each.from_scenario for each in trial.schedule)
+    if not base.actions or has_own or random.random() >= _ACTION_PROBABILITY:
+        return trial
+    max_down = None if base.is_stack else min(each.max_down for each in base.fault_models)
+    action = random.choice(base.actions).entry
+    schedule = sort_by_time(with_upgrades(random, action, trial.schedule, max_down))
+    length = trial.load_duration and max(trial.load_duration, expected_end(schedule))
+    return replace(trial, schedule=schedule, load_duration=length, must_serve=False)
 
 
 def _has_only_generated_faults(base: BaseScenario, schedule: Schedule) -> bool:

@@ -51,7 +51,7 @@ def upgrade_entry(run: n.Run) -> ScheduledFault | None:
     # The scenario's author has left enough time, but here no upgrade overlaps a wait.
     time = length - first + (previous - first) if length > first else _DEFAULT_TIME
     return ScheduledFault(
-        first, 0, tuple(statements), nodes_down=1, from_scenario=True, upgrade_time=time
+        first, 0, tuple(statements), nodes_down=1, from_scenario=True, action_time=time
     )
 
 

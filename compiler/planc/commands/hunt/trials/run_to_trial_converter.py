@@ -39,7 +39,7 @@ def trial_from_run(
     for fault in (each for each in faults if each.start < load_end):
         if fault.kind in UPGRADE_KINDS:
             # One statement has a record for each node, and the base scenario has the statements.
-            is_first = not any(each.upgrade_time for each in schedule)
+            is_first = not any(each.action_time for each in schedule)
             if base.upgrades and is_first and fault.start >= load_start:
                 at = max(1, int((fault.start - load_start) * 1000))
                 schedule.append(replace(base.upgrades, at=at))

@@ -12,6 +12,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from string import Template
 
+from planc.commands.init.printing.cluster_client import ClusterClient
+from planc.commands.init.printing.cluster_scenarios import scenario_lines
 from planc.commands.init.starting.service.library_printer import SHELL_SYNTAX
 from planc.commands.init.starting.service.shell_lines import PROGRAM_FILE
 from planc.commands.init.starting.service.start_options import StartOptions
@@ -21,6 +23,8 @@ from planc.syntax import parse
 from planc.syntax.printer import printed
 from planc.syntax.printer.generated_nodes import text, verbatim
 from planc.tools.format import format_source
+from planc.vocabulary.data_kinds import READS_AND_WRITES, DataKind
+from planc_vocabulary.hunt_faults import EVERY_REPLICA
 from planc_vocabulary.limits import LOCAL_NODES
 
 _FEWEST_NODES = 3
@@ -33,7 +37,8 @@ _VALUE = re.compile(
 _PORT = re.compile(r"\bport\.([A-Za-z_]\w*)")
 _PLAN = Template("""\
 # Replace each TODO. See docs/how-to/test-a-replicated-system.md in planc's manual.
-plan "The cluster stays consistent"
+# Delete each promise that your system does not make. `planc hunt` enforces the others.
+plan "The cluster stays consistent" $header
 
 use "planc/incidents"
 
@@ -41,57 +46,48 @@ service server {
   $launch
   ports $ports
   ready tcp on $port within 30s
-  status GET "/{TODO}" on $port returns json  # Where a node reports its own state.
-  role leader when TODO  # For example: status.state == "Leader"
+$role
 
   # If the other nodes join the first one, adapt these lines:
   # args once "--bootstrap" when node.index == 1
   # args once "--join {first.ip}:{port.$port}" when node.index > 1
   # start one by one
+
+  # To promise that damage to one node's files is neither served nor spread:
+  # tolerates delays, restart, crash, lose unsynced, flip bits, truncate, delete with $count down
 }
 
 cluster store {
   nodes $count of server
 }
 
-client kv over http on port $port {
-  read(k) GET "/{TODO}/{k}" returns text
-  write(k, v) PUT "/{TODO}/{k}" body "{v}"
-  absent when TODO  # The error for a missing key, such as: code == 404
-  timeout 1s
-}
+$clients
 
 workload traffic on store {
   client kv
-  clients $clients
+  clients $processes
   think 20ms
-  keys 5 uniform
+  $workload
 }
+$scenarios
 """)
-_SCENARIO = Template("""
-scenario "$title" {
-  wait until count(leaders(store)) == 1 within 30s
-  run traffic {
-    $incidents
-  }
-  expect history is linearizable
-  expect no acknowledged write is lost
-}
-""")
-_IN_TURN = "for incident in [{}] {{\nincident(store)\n}}"
-_INCIDENTS = {
-    "the leader is cut off": "leader_alone(store)",
-    # A resumed leader is wrong only for an instant, which one stall often misses.
-    "the leader stalls": "repeat 5 times {\nstalled_leader(store)\n}",
-    "the leader loses some links": _IN_TURN.format("deaf_leader, mute_leader, bridge_partition"),
-    "a follower falls behind": _IN_TURN.format("follower_alone, lagging_follower"),
-    "each node is cut off or stalls, and all crash": _IN_TURN.format(
-        "node_alone, stalled_node, all_crash"
-    ),
-}
+_HEADER = f"""{{
+  # Promise: every replica ends with the data.
+  tags {EVERY_REPLICA}
+}}"""
+_ROLE = """\
+  # Where a node reports its own state, and a condition such as: status.state == "Leader"
+  {status}
+  role leader when TODO"""
 
 
-def cluster_plan(root: Path, options: StartOptions, count: int) -> str:
+def cluster_plan(
+    root: Path,
+    options: StartOptions,
+    count: int,
+    data: DataKind = READS_AND_WRITES,
+    client_program: str | None = None,
+) -> str:
     """Return the plan for `count` nodes that run the first command. Raises UsageError."""
     options.check()
     if not _FEWEST_NODES <= count <= LOCAL_NODES.most:
@@ -107,15 +103,20 @@ def cluster_plan(root: Path, options: StartOptions, count: int) -> str:
             "write {port.NAME} for each port, as in --listen {node.ip}:{port.http}; if the port is "
             "fixed, add --env 'PORT={port.http}', and correct its number in the plan",
         )
+    program = _command(_from_root(root, client_program)) if client_program else None
+    client = ClusterClient.for_ports(names, data, program)
     plan = _PLAN.substitute(
         launch="\n".join(_launch(root, options)),
         ports=", ".join(f"{name} {number}" for number, name in enumerate(names, _FIRST_PORT)),
-        port="http" if "http" in names else names[0] if len(names) == 1 else "TODO",
+        port=client.port,
         count=count,
-        clients=2 * count,
+        header=_HEADER if data.has_final_reads else "",
+        role=_ROLE.format(status=client.status) if data.has_leader else "",
+        clients="\n".join(client.blocks()),
+        processes=2 * count,
+        workload="\n".join(data.workload),
+        scenarios="\n".join(scenario_lines(data, client.set_up)),
     )
-    for title, incidents in _INCIDENTS.items():
-        plan += _SCENARIO.substitute(title=title, incidents=incidents)
     if problems := parse(from_text(plan))[1]:
         raise UsageError(
             f"a value in braces is not valid: {problems[0].message}",

@@ -34,7 +34,7 @@ _SIGNS = {
 _SPECIAL = re.compile(r"([\\`*_{}\[\]()#+!|~@$:<>&-])")
 _LEGEND = (
     "<sub>Weaker means that some system passes now that did not pass before. Accept an intended "
-    'weakening with <code>allow weaker "reason"</code> next to the change, or list a deleted '
+    'weakening with <code>allow weaker "reason"</code> in its scenario, or list a deleted '
     "plan under <code>removed</code> in planc.yaml.</sub>\n"
 )
 MARK = "<!-- planc diff -->"

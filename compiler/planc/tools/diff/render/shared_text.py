@@ -57,7 +57,7 @@ def needs_reason(change: Change, context: RenderContext) -> bool:
 
 
 def how_to_accept(change: Change, context: RenderContext) -> str:
-    old, where = change.old_span, 'next to the change: `allow weaker "REASON"`'
+    old, where = change.old_span, 'at the top of its scenario: `allow weaker "REASON"`'
     if change.kind == "scenario" and old is not None and old.path not in context.sources:
         where = f"in planc.yaml: `removed: {{{old.path}: REASON}}`"
     elif change.kind == "settings":

@@ -1,0 +1,113 @@
+"""The lines of a cluster's first plan that depend on its protocol: the client and the status."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from enum import StrEnum
+
+from planc.vocabulary.data_kinds import APPEND, READ_LIST, TRANSACTION, DataKind, Operation
+
+
+class Protocol(StrEnum):
+    """The first of these that is the name of a port is the protocol of the client."""
+
+    HTTP = "http"
+    GRPC = "grpc"
+    REDIS = "redis"
+    SQL = "sql"
+    TCP = "tcp"
+
+
+_STATUS_REQUESTS = {
+    Protocol.GRPC: "grpc TODO.TODO { todo: TODO } returns message",
+    Protocol.REDIS: "command [TODO] returns { state: reply }",
+    Protocol.SQL: 'query "select {TODO} as state" returns rows[0]',
+    Protocol.TCP: 'line "{TODO}" returns { state: reply }',
+}
+
+
+@dataclass(frozen=True)
+class ClusterClient:
+    data: DataKind
+    protocol: Protocol
+    port: str
+    program: str | None
+    """The command of a client program, as a string of the plan."""
+
+    @classmethod
+    def for_ports(cls, ports: Sequence[str], data: DataKind, program: str | None) -> ClusterClient:
+        for protocol in Protocol:
+            if protocol in ports:
+                return cls(data, protocol, protocol, program)
+        return cls(data, Protocol.HTTP, ports[0] if len(ports) == 1 else "TODO", program)
+
+    @property
+    def status(self) -> str:
+        if self._has_status_client:
+            return "status call admin.state()"
+        return f'status GET "/{{TODO}}" on {self.port} returns json'
+
+    @property
+    def set_up(self) -> list[str]:
+        """The statements that precede each load."""
+        return ["wait until call kv.create() within 30s"] if self._has_table else []
+
+    def blocks(self) -> Iterator[str]:
+        yield f"# {self.data.contract}"
+        if self.program is not None:
+            yield "# docs/how-to/write-a-client.md has the program's protocol, and examples."
+        if self._has_table:
+            yield "# The statements are in the dialect of PostgreSQL."
+        yield from self._client("kv", self._operations())
+        if self._has_status_client and self.data.has_leader:
+            request = "" if self.program else _STATUS_REQUESTS[self.protocol]
+            yield from ("", *self._client("admin", [f"state() {request}"]))
+
+    @property
+    def _has_status_client(self) -> bool:
+        return self.protocol is not Protocol.HTTP or bool(self.program and self.port != "http")
+
+    @property
+    def _has_table(self) -> bool:
+        return self.protocol is Protocol.SQL and self.program is None
+
+    def _client(self, name: str, lines: Iterable[str]) -> Iterator[str]:
+        over = 'sql "psycopg"' if self._has_table else self.protocol
+        over = over if self.program is None else f"exec {self.program}"
+        yield f"client {name} over {over} on port {self.port} {{"
+        if self._has_table:
+            yield "connect host node.ip, port node.port, user TODO"
+        yield from (*lines, "timeout 1s", "}")
+
+    def _operations(self) -> Iterator[str]:
+        operations = self.data.operations
+        if self._has_table:
+            yield f'create() query "create table if not exists planc ({self.data.table})"'
+            if TRANSACTION in operations:
+                operations = (READ_LIST, APPEND, *operations)
+        for each in operations:
+            # The lists of the table hold the integers that a transaction appends.
+            is_numeric = self._has_table and each is APPEND
+            parameters = "k, number v" if is_numeric else ", ".join(each.parameters)
+            yield f"{each.name}({parameters}) {self._request(each)}"
+        if self.data.has_missing_keys and self.protocol is Protocol.HTTP and not self.program:
+            yield from ("# The error for a missing key, such as: code == 404", "absent when TODO")
+
+    def _request(self, operation: Operation) -> str:
+        if self.program is not None:
+            return ""
+        names = operation.parameters
+        match self.protocol:
+            case Protocol.HTTP:
+                return operation.http
+            case Protocol.REDIS:
+                return f"command {operation.redis}"
+            case Protocol.SQL:
+                return operation.sql
+            case Protocol.GRPC:
+                fields = ", ".join([*(f"{each}: {each}" for each in names), "todo: TODO"])
+                return f"grpc TODO.TODO {{ {fields} }} {operation.ending}"
+            case Protocol.TCP:
+                words = " ".join(f"{{{each}}}" for each in ("TODO", *names))
+                return f'line "{words}" {operation.ending} unknown when TODO'

@@ -1,0 +1,198 @@
+"""The kinds of data for which `planc init --nodes` writes a workload and checks."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+
+@dataclass(frozen=True)
+class Operation:
+    """An operation with its usual request in each protocol. `TODO` marks what a team fills in."""
+
+    name: str
+    parameters: tuple[str, ...]
+    http: str
+    redis: str
+    sql: str
+    ending: str = ""
+    """What the response must be interpreted for, in a protocol without conventions."""
+
+
+@dataclass(frozen=True)
+class DataKind:
+    operations: tuple[Operation, ...]
+    workload: tuple[str, ...]
+    checks: tuple[str, ...]
+    contract: str
+    """What the checks assume about the operations."""
+    table: str
+    """The columns of the table that the SQL statements use."""
+    has_missing_keys: bool = True
+    has_final_reads: bool = True
+    has_leader: bool = True
+
+
+_RETURNS, _FAILS = "returns TODO", "fails when TODO"
+_UNCHANGED = "fails when changed == 0"
+_READ = Operation(
+    "read",
+    ("k",),
+    'GET "/{TODO}/{k}" returns text',
+    '["GET", k] returns reply',
+    'query "select v from planc where k = {k}" returns rows[0].v or none',
+    _RETURNS,
+)
+_UPSERT = "on conflict (k) do update set v ="
+_WRITE = Operation(
+    "write",
+    ("k", "v"),
+    'PUT "/{TODO}/{k}" body "{v}"',
+    '["SET", k, v]',
+    f'query "insert into planc values ({{k}}, {{v}}) {_UPSERT} excluded.v"',
+)
+_IF_HOLDS = "if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end"
+_CAS = Operation(
+    "cas",
+    ("k", "old", "new"),
+    'POST "/{TODO}/{k}" json { old: old, new: new } fails when code == 409',
+    f"""["EVAL", "{_IF_HOLDS} redis.call('SET', KEYS[1], ARGV[2]) return 1", 1, k, old, new]"""
+    " fails when reply == 0",
+    'query "update planc set v = {new} where k = {k} and v = {old}" ' + _UNCHANGED,
+    _FAILS,
+)
+_DELETE = Operation(
+    "delete",
+    ("k",),
+    'DELETE "/{TODO}/{k}"',
+    '["DEL", k]',
+    'query "delete from planc where k = {k}"',
+)
+READ_LIST = Operation(
+    "read",
+    ("k",),
+    'GET "/{TODO}/{k}" returns json',
+    '["LRANGE", k, 0, -1] returns reply',
+    _READ.sql,
+    _RETURNS,
+)
+APPEND = Operation(
+    "append",
+    ("k", "v"),
+    'POST "/{TODO}/{k}" body "{v}"',
+    '["RPUSH", k, v]',
+    f'query "insert into planc values ({{k}}, array[{{v}}::bigint]) '
+    f'{_UPSERT} planc.v || excluded.v"',
+)
+_ENQUEUE = Operation(
+    "enqueue", ("k", "v"), APPEND.http, APPEND.redis, 'query "insert into planc values ({k}, {v})"'
+)
+_DEQUEUE = Operation(
+    "dequeue",
+    ("k",),
+    'DELETE "/{TODO}/{k}" returns text',
+    '["LPOP", k] returns reply',
+    'query "delete from planc where v = (select min(v) from planc where k = {k}) returning v"'
+    " returns rows[0].v or none",
+    _RETURNS,
+)
+_ADD = Operation(
+    "add",
+    ("v",),
+    'POST "/{TODO}" body "{v}"',
+    '["SADD", "planc", v]',
+    'query "insert into planc values ({v})"',
+)
+_READ_SET = Operation(
+    "read",
+    (),
+    'GET "/{TODO}" returns json',
+    '["SMEMBERS", "planc"] returns reply',
+    'query "select v from planc" returns rows.v',
+    _RETURNS,
+)
+_ACQUIRE = Operation(
+    "acquire",
+    ("lock", "owner"),
+    'PUT "/{TODO}/{lock}/{owner}" fails when code == 409',
+    '["SETNX", lock, owner] fails when reply == 0',
+    'query "insert into planc values ({lock}, {owner}) on conflict do nothing" ' + _UNCHANGED,
+    _FAILS,
+)
+_RELEASE = Operation(
+    "release",
+    ("lock", "owner"),
+    'DELETE "/{TODO}/{lock}/{owner}" fails when code == 409',
+    f"""["EVAL", "{_IF_HOLDS} return redis.call('DEL', KEYS[1])", 1, lock, owner]"""
+    " fails when reply == 0",
+    'query "delete from planc where k = {lock} and v = {owner}" ' + _UNCHANGED,
+    _FAILS,
+)
+TRANSACTION = Operation(
+    "txn",
+    ("steps",),
+    'POST "/{TODO}" json { steps: steps } returns json',
+    "[TODO, str(steps)] returns json(reply)",
+    "transaction of read, append",
+    _RETURNS,
+)
+
+_KEYS = "keys 5 uniform"
+_DURABLE = "no acknowledged write is lost"
+_CONSISTENT = ("history is linearizable", _DURABLE)
+_TEXTS, _LISTS = "k text primary key, v text", "k text primary key, v bigint[]"
+
+READS_AND_WRITES = DataKind(
+    (_READ, _WRITE), (_KEYS,), _CONSISTENT, "A read returns the string that was written.", _TEXTS
+)
+"""The default, which every store has."""
+DATA_KINDS = {
+    "registers": DataKind(
+        (_READ, _WRITE, _CAS, _DELETE),
+        ("mix read 45%, write 30%, cas 20%, delete 5%", _KEYS),
+        _CONSISTENT,
+        "A read returns the string that was written. `cas` fails unless the key holds `old`.",
+        _TEXTS,
+    ),
+    "log": DataKind(
+        (APPEND, READ_LIST),
+        ("mix append 70%, read 30%", _KEYS),
+        _CONSISTENT,
+        "A read returns the list of all entries of the log `k`, the oldest first.",
+        _LISTS,
+    ),
+    "queue": DataKind(
+        (_ENQUEUE, _DEQUEUE),
+        ("mix enqueue 60%, dequeue 40%", "keys 2 uniform"),
+        ("history is at-least-once",),
+        "`dequeue` takes one message, or returns none. Expect `exactly-once` if you promise it.",
+        "k text, v text primary key",
+        has_final_reads=False,
+    ),
+    "set": DataKind(
+        (_ADD, _READ_SET),
+        ("mix add 95%, read 5%",),
+        ("history is set-total", _DURABLE),
+        "A read returns the list of all elements, in any order. It may lag until the faults end.",
+        "v text primary key",
+        has_missing_keys=False,
+        has_leader=False,
+    ),
+    "lock": DataKind(
+        (_ACQUIRE, _RELEASE),
+        ("keys 20 uniform",),
+        ("history is mutually-exclusive",),
+        "`acquire` fails while the lock is held. If locks expire, give it a parameter `ttl`.",
+        _TEXTS,
+        has_missing_keys=False,
+        has_final_reads=False,
+    ),
+    "transactions": DataKind(
+        (TRANSACTION,),
+        ("mix txn 100%", "keys 10 uniform"),
+        ("history is strict-serializable",),
+        '`txn` gets [["append", k, 7], ["r", k, none]], and returns that with each list it read.',
+        _LISTS,
+        has_missing_keys=False,
+        has_final_reads=False,
+    ),
+}

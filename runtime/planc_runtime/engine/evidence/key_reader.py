@@ -1,0 +1,230 @@
+"""The requests of final reads: the probe write, and the reads of keys with their retries."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Container, Sequence
+from dataclasses import dataclass, replace
+from typing import Any, NamedTuple
+
+from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.clients.connect import connect
+from planc_runtime.clients.spec import Endpoint
+from planc_runtime.engine.clients.call_recording import complete_operation
+from planc_runtime.engine.clients.factory import ClientFactory, may_choose_node
+from planc_runtime.engine.clients.not_found_tracker import AbsentKeys, is_not_found
+from planc_runtime.engine.loads.key_reservation_policy import (
+    operation_of,
+)
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.version_switches import is_at_least
+from planc_runtime.history.history import History
+from planc_runtime.history.operation import Operation as Recorded
+from planc_runtime.interfaces.backend import World
+from planc_runtime.interfaces.client import Connection
+from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import KEY_MISSING
+from planc_runtime.plan.entities import Client, Operation
+from planc_runtime.results.progress_messages import Phase
+from planc_vocabulary.additions import Added
+from planc_vocabulary.cluster_tag import ClusterTag
+from planc_vocabulary.simulator_versions import BOTH_SIDES
+
+RECOVERY_TIMEOUT = 15.0
+"""Seconds in which a healed cluster must serve again."""
+SILENCE_TIMEOUT = 5.0
+"""Further seconds without an answer after which the remaining keys stay unread."""
+PAUSE = 0.1
+PROBE = "planc-probe"
+_NOT_AWAITED = "since an earlier check, and the wait ended early, because the scenario has failed"
+Arguments = tuple[Any, ...]
+
+
+@dataclass(slots=True)
+class RetryTime:
+    """The seconds that some readers may still spend together on the repetition of failed reads."""
+
+    left: float = RECOVERY_TIMEOUT
+
+
+class Probe(NamedTuple):
+    read_back: bool = True
+    error: str = ""
+    """The reason why the cluster does not serve. Empty if it does."""
+    node: str | None = None
+    """The node that answered last."""
+
+
+@dataclass(frozen=True, slots=True)
+class KeyReader:
+    """Reader that makes final reads with one client on one cluster and records them in a
+    history.
+    """
+
+    config: ScenarioConfig
+    world: World
+    oplog: OperationLog
+    client_factory: ClientFactory
+    absent_keys: AbsentKeys
+    client: Client
+    cluster_tag: ClusterTag
+    endpoints: Sequence[Endpoint]
+    history: History
+    stream: tuple[Any, ...]
+    """The name of its random stream."""
+    retry_time: RetryTime
+
+    @property
+    def running_nodes(self) -> list[str]:
+        nodes = self.client_factory.topology.nodes_of(self.cluster_tag.name or "")
+        running = {node.name for node in nodes if node.running}
+        return [each.node for each in self.endpoints if each.node in running]
+
+    @property
+    def replicas(self) -> list[str]:
+        """The nodes at which the client may read, or none if it has to find a certain one."""
+        if not may_choose_node(self.client):
+            return []
+        running = self.running_nodes
+        usable = (each for each in self.endpoints if not (each.is_replica and each.is_replica()))
+        return [each.node for each in usable if each.node in running]
+
+    def beginning_at(self, node: str | None) -> KeyReader:
+        """Return a reader that tries a given node first."""
+        return replace(self, endpoints=sorted(self.endpoints, key=lambda each: each.node != node))
+
+    def _connect(self, node: str | None = None) -> Connection:
+        endpoints = [each for each in self.endpoints if each.node == node] or self.endpoints
+        spec, rng = self.client_factory.client_spec(self.client), self.config.rng(*self.stream)
+        if spec.route == "each" and node is None and is_at_least(BOTH_SIDES, self.config):
+            # That route resends nothing, so a write and its read could never both find a leader.
+            spec = replace(spec, route="any")
+        return connect(spec, endpoints, clock=self.world.now, rng=rng)
+
+    def _past(self, node: str | None) -> KeyReader | None:
+        """Return a reader that leaves a node which keeps refusing, as a follower may do forever."""
+        names = [each.node for each in self.endpoints]
+        is_stuck = self.client_factory.client_spec(self.client).route == "sticky"
+        if is_stuck and node in names and len(names) > 1 and is_at_least(BOTH_SIDES, self.config):
+            start = names.index(node) + 1
+            return replace(self, endpoints=[*self.endpoints[start:], *self.endpoints[:start]])
+        return None
+
+    @property
+    def _why_in_vain(self) -> str:
+        topology = self.client_factory.topology
+        return topology.all_dead(topology.clusters.get(self.cluster_tag.name or "", ()))
+
+    async def probe(self, retry_for: float = RECOVERY_TIMEOUT, *, is_awaited: bool = True) -> Probe:
+        """Wait until the cluster acknowledges a write and returns it."""
+        write, read = operation_of(self.client, "write"), keyed_read(self.client)
+        if write is None or read is None or len(write.parameters) != 2:
+            return Probe()
+        now, absences = self.world.now, self.absent_keys
+        deadline, number, error, node = now() + retry_for, 0, "", None
+        connection = self._connect()
+        try:
+            while now() < deadline:
+                number += 1
+                # An interface may accept only strings or only numbers, so the probe alternates.
+                value = f"probe-{number}" if number % 2 else number
+                pair = (PROBE, value) if write.meaning.in_order else (value, PROBE)
+                self.config.added[Added.PROBE_WRITE] += 1
+                asked, reply = write, await connection.invoke(write.name, pair)
+                if reply.succeeded:
+                    self.config.added[Added.PROBE_READ] += 1
+                    asked, reply = read, await connection.invoke(read.name, (PROBE,))
+                    reply = absences.interpreted(self.client, read.name, reply)
+                    if reply.outcome is Outcome.OK and canonical(reply.value) == canonical(value):
+                        return Probe(node=reply.node)
+                is_repeat, node = bool(error) and reply.node == node, reply.node
+                ending = f"`{asked.name}` ended with {reply.error or 'a refusal'}"
+                error = "" if reply.succeeded else f"within {retry_for:g} s: {ending}"
+                if error and (dead := self._why_in_vain):
+                    return Probe(False, f"because {dead}: {ending}", node)
+                # The first two values are of different types.
+                if error and not is_awaited and number > 1:
+                    return Probe(False, f"{_NOT_AWAITED}: {ending}", node)
+                if error and is_repeat and (following := self._past(node)):
+                    await connection.close()
+                    connection = following._connect()
+                if error:
+                    self.config.show_phase(Phase.CHECK, f"before the final reads, {ending}")
+                await asyncio.sleep(PAUSE)
+        finally:
+            await connection.close()
+        return Probe(False, error, node)
+
+    async def read(
+        self,
+        keys: Sequence[Arguments],
+        node: str | None = None,
+        retry_for: float = RECOVERY_TIMEOUT,
+        optional: Container[Arguments] = (),
+    ) -> bool:
+        """Read keys from one node or from any, and return whether any key had a value.
+
+        After one failed key the remaining keys are tried without retries, and only for a limited
+        time. If any node may answer, the others are tried when the first key has failed. The
+        `optional` keys come last, and get no retry.
+        """
+        if not keys:
+            return False
+        process, found, wait = next(self.oplog.processes), False, retry_for
+        connection, now = self._connect(node), self.world.now
+        answered, other_nodes = now(), 0 if node else len(self.endpoints) - 1
+        try:
+            for args in sorted(keys, key=lambda each: each in optional):
+                wait = 0.0 if args in optional else wait
+                # The wait comes first, because a node that is still starting may have lost data.
+                last = await self._read(connection, args, process, wait, node)
+                while other_nodes and _is_unread(last) and (following := self._past(last.node)):
+                    await connection.close()
+                    connection, other_nodes = following._connect(), other_nodes - 1
+                    last = await self._read(connection, args, process, 0.0, node)
+                other_nodes = 0
+                wait, answered = (
+                    (retry_for, now()) if last.outcome is Outcome.OK else (0.0, answered)
+                )
+                if now() - answered > retry_for + SILENCE_TIMEOUT:
+                    break
+                found = found or last.value is not None
+        finally:
+            await connection.close()
+        return found
+
+    async def _read(
+        self, connection: Connection, args: Arguments, process: int, wait: float, node: str | None
+    ) -> Recorded:
+        """Read one key until it succeeds or time runs out. Record each attempt and return the
+        last.
+        """
+        read = operation_of(self.client, "read")
+        assert read is not None
+        deadline = self.world.now() + min(wait, self.retry_time.left)
+        while True:
+            now = self.world.now()
+            operation = self.history.begin(Recorded(-1, process, "final_read", args, now, now))
+            operation.cluster_tag = self.cluster_tag
+            self.config.added[Added.FINAL_READ] += 1
+            reply = await connection.invoke(read.name, args)
+            absent = is_not_found(self.client, read.name, reply)
+            reply = self.absent_keys.interpreted(self.client, read.name, reply)
+            complete_operation(operation, reply, self.world, self.oplog, self.history)
+            operation.node = operation.node or node
+            is_over = self.world.now() >= deadline or self._why_in_vain
+            if absent or operation.outcome is Outcome.OK or is_over:
+                return operation
+            self.config.show_phase(Phase.CHECK, f"a final read ended with {operation.error}")
+            await asyncio.sleep(PAUSE)
+            self.retry_time.left -= self.world.now() - now
+
+
+def _is_unread(read: Recorded) -> bool:
+    return read.outcome is not Outcome.OK and read.reply_class not in KEY_MISSING
+
+
+def keyed_read(client: Client) -> Operation | None:
+    read = operation_of(client, "read")
+    return read if read is not None and len(read.parameters) == 1 else None

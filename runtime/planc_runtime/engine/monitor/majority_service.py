@@ -1,0 +1,202 @@
+"""The function `majority_serves` of plans: changes succeed while a minority of nodes is away."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from math import inf
+
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.wait_extender import WaitExtender
+from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
+from planc_runtime.history.normalize import normalize_operation
+from planc_runtime.history.operation import Operation
+from planc_runtime.plan.actions import Fault
+from planc_runtime.plan.expr import Refuted
+from planc_runtime.plan.scope import Missing, NotObserved
+from planc_runtime.results.summary import Reason
+from planc_vocabulary.faults import DAMAGING, FREEZING, HEALED_BY_START
+from planc_vocabulary.operation_verbs import READING_VERBS
+from planc_vocabulary.result_kinds import ResultKind
+
+_REMOVING = HEALED_BY_START | FREEZING | {"isolate"}
+_RECENT = 1.0
+"""Seconds for which an acknowledged change shows that the majority still serves."""
+_NOTABLE = 2.0
+"""Seconds from which an outage gets a remark, if its fault ends before the bound does."""
+_POLL = 0.1
+
+
+@dataclass
+class _Absence:
+    """A period of one load in which the same minority is away."""
+
+    away: frozenset[ClusterNode]
+    began: float
+    served_at: float = -inf
+    asked: set[str | None] = field(default_factory=set)
+    """The nodes that have got a change since then."""
+    last_error: str = ""
+    is_decided: bool = False
+
+    @property
+    def silent_since(self) -> float:
+        return max(self.began, self.served_at)
+
+    @property
+    def names(self) -> str:
+        return ", ".join(sorted(node.display_name for node in self.away))
+
+
+class MajorityService:
+    """Follows the load on one cluster, and remembers the first outage that exceeds a bound."""
+
+    def __init__(
+        self,
+        nodes: Sequence[ClusterNode],
+        bound: float,
+        faults: ActiveFaults,
+        oplog: OperationLog,
+        extender: WaitExtender,
+    ) -> None:
+        self._nodes, self._bound = nodes, bound
+        self._faults, self._oplog, self._extender = faults, oplog, extender
+        self._phases = extender.phases
+        self._absence: _Absence | None = None
+        self._violation: Refuted | None = None
+        self._watched_load: float | None = None
+        self._unread = len(oplog.history)
+        self._in_flight: list[Operation] = []
+        oplog.is_watched = True
+        faults.before_ending_statement.append(self._await_decision)
+
+    def read(self) -> bool | Refuted:
+        if self._watched_load != self._phases.load_since:
+            self._watched_load = self._phases.load_since
+            self._end_absence()
+        if self._violation is not None:
+            return self._violation
+        if self._watched_load is None:
+            raise Missing("it follows a load, so write `always` with it before the `run`")
+        if self._oplog.forked:
+            raise NotObserved("the load runs in other processes; move the `always` before `run`")
+        self._update()
+        return self._violation or True
+
+    async def _await_decision(self) -> None:
+        """A fault that ends before the majority has served would leave the promise untested."""
+        due = self._phases.now()
+        while self._violation is None and self._watched_load is not None:
+            if self._watched_load != self._phases.load_since or self._oplog.forked:
+                return
+            self._update()
+            absence = self._absence
+            if absence is None or absence.is_decided or absence.served_at >= due - _RECENT:
+                return
+            await asyncio.sleep(_POLL)
+
+    def _update(self) -> None:
+        now, away = self._phases.now(), _absent_minority(self._nodes, self._faults)
+        if self._absence is not None and self._absence.away != away:
+            self._end_absence()
+        if away and self._absence is None:
+            self._absence = _Absence(away, now)
+            self._unread, self._in_flight = len(self._oplog.history), []
+        if (absence := self._absence) is None or absence.is_decided:
+            return
+        self._read_operations(absence)
+        since = absence.silent_since
+        if now >= since + self._bound and self._extender.patience(since, self._bound).is_over(now):
+            self._decide(absence, now - since)
+
+    def _read_operations(self, absence: _Absence) -> None:
+        operations, away = self._oplog.history.operations, {node.name for node in absence.away}
+        cluster = self._nodes[0].cluster
+        new = [each for each in operations[self._unread :] if each.cluster in (None, cluster)]
+        waiting, self._in_flight, self._unread = [*self._in_flight, *new], [], len(operations)
+        for operation in waiting:
+            if operation.completed is None and operation.error is None:
+                self._in_flight.append(operation)
+            elif _is_change(normalized := normalize_operation(operation)):
+                if operation.node not in away and _needed_consent(normalized):
+                    absence.served_at = self._phases.now()
+                    absence.asked.clear()
+                elif not operation.served or operation.node in away:
+                    absence.asked.add(operation.node)
+                    absence.last_error = operation.error or absence.last_error
+
+    def _decide(self, absence: _Absence, seconds: float) -> None:
+        absence.is_decided = True
+        majority = [node for node in self._nodes if node.starts and node not in absence.away]
+        has_roles = any("leader" in node.service.roles for node in majority)
+        able = [node for node in majority if node.role == "leader"] if has_roles else majority
+        outage = f"no change was acknowledged for {seconds:.1f} s without {absence.names}"
+        was_asked = None in absence.asked or absence.asked >= {node.name for node in able}
+        if absence.asked and was_asked:
+            details = [outage, "" if able else "none of the other nodes leads"]
+            details.append(absence.last_error and f"the last error: {absence.last_error}")
+            self._violation = Refuted("; ".join(filter(None, details)))
+            return
+        text = f"the load sent no change to a node of the majority that could serve it: {outage}"
+        self._extender.summary.reasons.append(Reason(kind=ResultKind.NODE_NOT_ASKED, text=text))
+
+    def _end_absence(self) -> None:
+        absence, self._absence = self._absence, None
+        if absence is None or absence.is_decided:
+            return
+        if (seconds := self._phases.now() - absence.silent_since) >= _NOTABLE:
+            self._extender.summary.remarks.append(
+                f"no change was acknowledged in the last {seconds:.1f} s without {absence.names}; "
+                f"only a fault of more than {self._bound:g} s shows whether the majority serves"
+            )
+
+
+def _absent_minority(nodes: Sequence[ClusterNode], faults: ActiveFaults) -> frozenset[ClusterNode]:
+    """Return the nodes that are away, or none unless the rest is an undisturbed majority."""
+    members = [node for node in nodes if node.starts]
+    away = {node for node in members if not node.running}
+    for fault in faults.all:
+        if not fault.is_disturbance:
+            continue
+        if fault.kind in DAMAGING:
+            away.update(node for node in members if node in fault.nodes)
+        elif fault.record.end is None:
+            if (removed := _removed_by(fault, members)) is None:
+                return frozenset()
+            away.update(removed)
+    # A spare node may not have joined yet, so it does not enlarge the cluster.
+    is_minority = 2 * len(away) < sum(not node.spare for node in nodes)
+    return frozenset(away if is_minority else ())
+
+
+def _removed_by(fault: ActiveFault, members: Sequence[ClusterNode]) -> list[ClusterNode] | None:
+    """Return the members that a fault takes away, or None if it may hinder the others too."""
+    if isinstance(fault.statement, Fault) and fault.statement.port is not None:
+        return None
+    if fault.kind in _REMOVING and all(node in members for node in fault.nodes):
+        return [node for node in members if node in fault.nodes]
+    if fault.kind != "partition":
+        return None
+    sides = [[node for node in members if node in side] for side in fault.sides]
+    if not all(sides) or sum(map(len, sides)) != len(members):
+        return None
+    return [node for node in members if node not in max(sides, key=len)]
+
+
+def _is_change(operation: Operation) -> bool:
+    if operation.f == "txn" and operation.workload:
+        return any(step[0] != "r" for step in operation.args[0])
+    return operation.f not in READING_VERBS
+
+
+def _needed_consent(change: Operation) -> bool:
+    """Return whether an answer is one that a node without a majority could not give.
+
+    A refused lock counts too, because a client that is away may hold every lock.
+    """
+    if change.f == "acquire":
+        return change.served
+    is_empty = change.value is False or (change.f == "dequeue" and change.value is None)
+    return change.succeeded and not is_empty

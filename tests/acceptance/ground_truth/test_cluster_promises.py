@@ -1,0 +1,104 @@
+"""The promises of a replicated system: its majority serves, and each replica has the data."""
+
+import pytest
+
+from .test_partition_laws import DURABLE, ROUTES, summary_of
+
+pytestmark = pytest.mark.process
+
+MAJORITY = "always majority_serves(store, 8s)"
+FOLLOWER_ALONE = "run traffic { follower_alone(store) }"
+LEADER_ALONE = "run traffic { leader_alone(store) }"
+
+
+def failures(summary):
+    return [each for each in summary.expectations if each.result == "failed"]
+
+
+@pytest.mark.parametrize("route", ROUTES)
+@pytest.mark.parametrize(
+    ("defect", "run"), [("has_no_failover", LEADER_ALONE), ("needs_all_nodes", FOLLOWER_ALONE)]
+)
+def test_only_a_majority_that_stops_fails(tmp_path, route, defect, run):
+    parts = {"settings": MAJORITY, "run": run, "route": route}
+    [failed] = failures(summary_of(tmp_path, defect, **parts))
+    healthy = summary_of(tmp_path, "healthy", **parts)
+
+    assert "no change was acknowledged for 8." in failed.evidence[0]
+    assert (healthy.verdict, healthy.remarks) == ("passed", []), healthy.because
+
+
+@pytest.mark.parametrize("fault", ["pause n1, n2", "partition n1 | n2 | n3"])
+def test_nothing_is_promised_without_a_majority(tmp_path, fault):
+    run = f"run traffic for 16s {{ at 1s {fault} for 10s }}"
+    summary = summary_of(tmp_path, "healthy", settings=MAJORITY, run=run)
+    assert summary.verdict == "passed", summary.because
+
+
+def test_a_majority_that_the_load_does_not_ask_is_inconclusive(tmp_path):
+    load = "clients 3\nthink 100ms\nnodes n1"
+    summary = summary_of(tmp_path, "healthy", settings=MAJORITY, run=LEADER_ALONE, load=load)
+
+    assert not any("majority" in each.text for each in failures(summary))
+    assert any("sent no change" in each.text for each in summary.reasons)
+
+
+def test_a_fault_that_is_shorter_than_the_bound_gets_a_remark(tmp_path):
+    run = "run traffic for 8s { at 1s partition n2 | others for 4s }"
+    summary = summary_of(tmp_path, "needs_all_nodes", settings=MAJORITY, run=run)
+    assert any("only a fault of more than 8 s" in each for each in summary.remarks)
+
+
+def test_the_function_cannot_pass_without_having_watched(tmp_path):
+    check = "majority_serves(store, 8s)"
+    summary = summary_of(tmp_path, "has_no_failover", run=LEADER_ALONE, check=check)
+    assert summary.verdict != "passed"
+
+
+def test_a_plan_without_the_promise_is_told_of_the_missing_failover(tmp_path):
+    summary = summary_of(tmp_path, "has_no_failover", run=LEADER_ALONE)
+
+    assert summary.verdict == "passed", summary.because
+    assert any("no new leader served" in each for each in summary.remarks)
+
+
+@pytest.mark.parametrize(
+    ("behaviour", "settings", "verdict", "is_unread"),
+    [
+        ("has_an_empty_follower", "tags every-replica", "failed", False),
+        ("has_an_empty_follower", "", "passed", False),
+        ("has_stale_followers", "tags every-replica", "passed", False),
+        ("healthy", "tags every-replica", "passed", True),
+    ],
+)
+def test_the_tag_reads_every_replica(tmp_path, behaviour, settings, verdict, is_unread):
+    run = "run traffic for 2s"
+    summary = summary_of(tmp_path, behaviour, settings=settings, run=run, check=DURABLE)
+
+    assert summary.verdict == verdict, summary.because
+    assert any("data of n2, n3 was not checked" in each for each in summary.remarks) == is_unread
+
+
+def test_unreadable_keys_share_one_deadline(tmp_path):
+    parts = {"run": "run traffic for 4s", "check": DURABLE}
+    load = "clients 2\nthink 20ms\nmix write 100%\nkeys 40 sequential"
+    summary = summary_of(tmp_path, "cannot_read_odd_keys", load=load, **parts)
+
+    assert summary.verdict != "passed"
+    assert summary.added["final read"] < 500, "15 s for each key would make 3,000"
+
+
+@pytest.mark.parametrize(("tags", "verdict"), [("tags interrupted-actions", "passed"), ("", "failed")])
+def test_the_tag_gives_up_only_the_action_that_a_fault_interrupts(tmp_path, tags, verdict):
+    run = """run traffic {
+      at 1s pause n2 for 3s
+      at 2s {
+        http POST "{url(n2, http)}/status/all" timeout 100ms
+        expect false
+      }
+      at 0s wait 6s
+    }"""
+    summary = summary_of(tmp_path, "healthy", settings=tags, run=run)
+
+    assert summary.verdict == verdict, summary.because
+    assert any("an action was given up" in each for each in summary.remarks) == bool(tags)
