@@ -102,7 +102,8 @@ def _halves(
     """Split the other nodes of the bridge's clusters into two random halves."""
     clusters = {node.cluster for node in bridge_nodes}
     rest = [p for p in topology.nodes() if p.cluster in clusters and p not in bridge_nodes]
-    chosen = hosts_of(rest)
+    # A half that has only an idle spare node would cut no link.
+    chosen = hosts_of([each for each in rest if each.running or not each.spare])
     rng.shuffle(chosen)
     return chosen[: len(chosen) // 2], chosen[len(chosen) // 2 :]
 

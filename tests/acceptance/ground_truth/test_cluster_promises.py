@@ -88,7 +88,9 @@ def test_unreadable_keys_share_one_deadline(tmp_path):
     assert summary.added["final read"] < 500, "15 s for each key would make 3,000"
 
 
-@pytest.mark.parametrize(("tags", "verdict"), [("tags interrupted-actions", "passed"), ("", "failed")])
+@pytest.mark.parametrize(
+    ("tags", "verdict"), [("tags interrupted-actions", "passed"), ("", "failed")]
+)
 def test_the_tag_gives_up_only_the_action_that_a_fault_interrupts(tmp_path, tags, verdict):
     run = """run traffic {
       at 1s pause n2 for 3s

@@ -7,10 +7,10 @@ from pathlib import Path
 
 import pytest
 from tests.benchmarks.replication.run import HERE
+from tests.support.launch import planc
 
 from planc.cli.main import main
 from planc.vocabulary.data_kinds import DATA_KINDS
-from tests.support.launch import planc
 
 PLAN = Path("plans/cluster.plan")
 RESOURCES = {
@@ -108,3 +108,14 @@ def test_the_commented_lines_compile():
 
     assert main(["compile"]) == 0
     assert "def test_operators_compact_the_log" in Path("generated/test_cluster.py").read_text()
+
+
+@pytest.mark.process
+def test_followers_that_refuse_are_not_stuck_after_a_load_without_faults():
+    write_plan("default")
+    edited = PLAN.read_text().replace("leader_alone(store)", "at 0s wait 5s")
+    PLAN.write_text(edited)
+
+    assert verdict("-k", "leader_is_cut_off") == "passed"
+    [summary] = Path("reports/cluster/scenarios").glob("*/summary.json")
+    assert "recovery of" not in summary.read_text()

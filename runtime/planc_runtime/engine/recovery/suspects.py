@@ -25,7 +25,8 @@ from planc_runtime.engine.recovery.tolerance import (
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import REQUEST, kind_of
-from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
 from planc_runtime.plan.entities import Workload
 
 _LAST_MOMENT = 1.0
@@ -162,7 +163,16 @@ class LoadEnding:
             has_broken = len(failed) == STREAK and has_served
             if (has_broken or (failed and is_busy)) and not may_block(self.workload.client, name):
                 node = nodes[str(failed[-1].node)]
-                yield Suspect(self.workload, name, [node], failed[-1:], ONE_SUCCESS, is_of_key=True)
+                # A follower may refuse every request, as long as its leader serves them.
+                others = [each for each in self.nodes if each is not node]
+                asked = [node, *others] if self._may_follow(node, requests) else [node]
+                yield Suspect(self.workload, name, asked, failed[-1:], ONE_SUCCESS, is_of_key=True)
+
+    def _may_follow(self, node: ClusterNode, requests: Sequence[Operation]) -> bool:
+        own = [each for each in requests if node.received(each)]
+        if node.service.roles:
+            return node.role != "leader" and own[-1].reply_class not in UNANSWERED
+        return all(each.outcome is Outcome.FAIL and not each.served for each in own)
 
     def is_untried(self, suspect: Suspect) -> bool:
         """Return whether an operation has never worked, and was never sent without a fault."""

@@ -12,6 +12,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from planc import model as m
+from planc.analysis import constant_folding
 from planc.errors import UsageError, suggestion
 from planc.model.scenario_facts import suites_of
 from planc_host.bundled_libraries import BUNDLED_FOLDER
@@ -203,7 +204,7 @@ def build_fault_models(
             tolerated &= other
         tolerated = _apply_config(tolerated, _kinds(config, "faults"), _kinds(config, "without"))
         declared = [each.tolerates for each in services if each.tolerates]
-        limits = [each.down for each in declared if each.down is not None]
+        limits = [_with_spares(each.down, cluster) for each in declared if each.down is not None]
         down = config.get("down")
         tag = ClusterTag(cluster.name, is_displayed=True)
         model = FaultModel(
@@ -294,11 +295,18 @@ def _tolerated_by(
 ) -> FaultKinds:
     if declared := service.tolerates:
         kinds = frozenset(declared.kinds)
-        all_may_be_down = (declared.down or 0) >= len(cluster.node_names)
+        all_may_be_down = _with_spares(declared.down or 0, cluster) >= len(cluster.node_names)
         return FaultKinds(kinds, kinds.intersection(DOWN_KINDS if all_may_be_down else ()))
     inferred = infer_tolerated(tested.get(service.key, FaultKinds()))
     # Every deployment restarts a service.
     return inferred | FaultKinds(frozenset({"restart"})) if in_stack else inferred
+
+
+def _with_spares(down: int, cluster: m.Cluster) -> int:
+    """If all regular nodes may be down, so may the spare ones."""
+    counts = (constant_folding.number_of(each.count) for each in cluster.members if each.spare)
+    size = len(cluster.node_names)
+    return max(down, size) if down and down >= size - sum(filter(None, counts)) else down
 
 
 def _unclaimed(model: FaultModel, without: Collection[str]) -> frozenset[str]:
