@@ -8,7 +8,6 @@ from typing import Any
 
 from planc_runtime.backend_support.fault_handles import CallbackHandle
 from planc_runtime.errors import CannotRun, NotSupported
-from planc_runtime.faults.file_damage import DAMAGES
 from planc_runtime.faults.interfaces import FaultTarget, FaultTopology
 from planc_runtime.interfaces.backend import (
     DamagesFiles,
@@ -48,6 +47,8 @@ async def apply_host_fault(
     if kind == "flip_bits" and isinstance(world, HasDisks):
         pattern, count = str(amounts["pattern"]), int(amounts["count"])
         return CallbackHandle(await world.flip_bits(name, pattern, count))
+    from planc_runtime.faults.file_damage import DAMAGES
+
     if kind in DAMAGES and isinstance(world, DamagesFiles):
         damage = DAMAGES[kind]
         return CallbackHandle(await world.damage_files(name, str(amounts["pattern"]), damage, rng))

@@ -18,6 +18,7 @@ from planc_runtime.engine.nodes.cluster_links import lone_nodes
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.replay_command import simulator_version
 from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.client_sessions import session_links
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state.time_limit import TimeLimit
@@ -186,8 +187,6 @@ class HistoryChecks:
         history = self._operations(wanted)
         if wanted.prop not in OF_SESSIONS:
             return history
-        from planc_runtime.engine.state.client_sessions import session_links
-
         return in_sessions(history, session_links(self.oplog.history, self.phases.workloads))
 
     def _operations(self, wanted: HistoryIs) -> History:
