@@ -44,7 +44,7 @@ def write_plan(kind, bug="", nodes=3):
         r"absent when TODO": "absent when code == 404",
         r"\{ steps: steps \}": "steps",
         r"timeout +1s": "timeout 1s\nfail on 503",
-        r"20ms": "100ms",
+        r"40ms": "100ms",
     }
     text = PLAN.read_text()
     for old, new in edits.items():

@@ -30,9 +30,12 @@ from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.location import SourceLocation
+from planc_vocabulary.faults import FREEZING, PARTITIONS
 
 _REAL_WATCH, _SIMULATED_WATCH = 3.0, 5.0
 """The seconds from the start of a fault in which it may still be felt for the first time."""
+_SILENT, _SILENT_WATCH = PARTITIONS | FREEZING | {"cut_silently"}, 10.0
+"""The same while a fault is active that a peer notices only by a timeout."""
 _GAP = 0.1
 _AWAITED_ROUNDS = 3
 """The rounds of a loop that wait for their watch, so that a long loop stays fast."""
@@ -110,6 +113,8 @@ class LateEffects:
 
     @property
     def _seconds(self) -> float:
+        if any(each.kind in _SILENT and each.record.end is None for each in self.faults.all):
+            return _SILENT_WATCH
         return _REAL_WATCH if self.conditions.topology.world.real_time else _SIMULATED_WATCH
 
     def _unfelt(self) -> list[_BeforeFault]:

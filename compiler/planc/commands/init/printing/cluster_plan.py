@@ -66,7 +66,7 @@ $clients
 workload traffic on store {
   client kv
   clients $processes
-  think 20ms
+  think 40ms
   $workload
 }
 $scenarios
