@@ -54,6 +54,7 @@ class Slot:
     readings: int = 0
     is_overloaded: bool = False
     """Whether the run has observed that a lack of CPU time may explain its result."""
+    admitted: Reading | None = None
 
 
 class HostAdmission:
@@ -99,6 +100,12 @@ class HostAdmission:
             self._admit(slot := Slot(alone=False))
         return slot
 
+    def had_idle_time(self, slot: Slot) -> bool:
+        """Return whether the host, on average since a run began, had room for another one."""
+        with self._changed:
+            since = slot.admitted or self._readings[0]
+            return _busy_share(since, self._read()) <= _MAX_BUSY
+
     def release(self, slot: Slot) -> None:
         with self._changed:
             for slots in (self._waiting, self._running):
@@ -141,7 +148,7 @@ class HostAdmission:
         return False
 
     def _admit(self, slot: Slot) -> None:
-        self._last_admission = self._readings[-1]
+        slot.admitted = self._last_admission = self._readings[-1]
         if not self._running:
             self._memory_without_runs = self._last_admission.memory
         self._running.append(slot)

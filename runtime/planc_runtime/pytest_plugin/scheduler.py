@@ -269,7 +269,9 @@ class Scheduler:
             self._held[item] = run
             record.annotate(departure, eviction)
             is_judged = run.neighbours and not (ending.error or ending.is_interrupted)
-            run.lack_of_cpu = lack_of_cpu(summary, ending.cpu_wait) if is_judged and summary else ""
+            if is_judged and summary:
+                was_idle = self._admission.had_idle_time(run.slot)
+                run.lack_of_cpu = lack_of_cpu(summary, ending.cpu_wait, had_idle_time=was_idle)
         run.slot.is_overloaded = bool(run.lack_of_cpu) and ending.cpu_wait > SLOWED_SHARE
         self._admission.release(run.slot)
         run.resources.close()

@@ -19,11 +19,13 @@ _CONTENTION = 0.25
 """The share of a run's wait that its neighbours must have waited too."""
 
 
-def lack_of_cpu(summary: ScenarioSummary, cpu_wait: float) -> str:
+def lack_of_cpu(summary: ScenarioSummary, cpu_wait: float, *, had_idle_time: bool = False) -> str:
     """Return the lack of CPU time that may explain a result, or "" if the result stands."""
     if not next_run(Finished(summary.verdict, {Doubt.STARVED}, _is_inexcusable(summary))):
         return ""
-    if cpu_wait > (STARVED_SHARE if _bears_short_waits(summary) else SLOWED_SHARE):
+    # The waits of all threads add up, so many brief ones reach any share on a half idle host.
+    is_starved = cpu_wait > STARVED_SHARE and not had_idle_time
+    if is_starved or (cpu_wait > SLOWED_SHARE and not _bears_short_waits(summary)):
         return f"it waited for a CPU in {cpu_wait:.0%} of its time beside other scenarios"
     kinds = {each.kind for each in summary.reasons} | {each.kind for each in summary.expectations}
     if summary.verdict is ScenarioVerdict.INCONCLUSIVE and ResultKind.OVERLOAD in kinds:

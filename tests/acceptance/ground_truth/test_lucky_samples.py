@@ -80,3 +80,10 @@ def test_a_state_that_the_plan_has_caused_may_pass(tmp_path, check):
 def test_slow_flows_have_the_rate_at_which_they_begin(tmp_path, body, verdict):
     found, reason = run(tmp_path, body, "0", "clients 60\n rate 10/s\n mix convert 100%")
     assert found == verdict, reason
+
+
+def test_a_silent_fault_is_watched_until_a_timeout_can_notice_it(tmp_path):
+    body = f"{PAUSE}\n cut connections of n1 silently\n eventually within 9s n1.status.heard"
+
+    assert "true at first" in run(tmp_path, body, FOREVER)[1]
+    assert run(tmp_path, body, BRIEFLY)[0] != "failed"

@@ -24,6 +24,7 @@ def test_a_case_passes_planc_check(
     assert main(["check"]) == 0
 
 
+@pytest.mark.process
 @pytest.mark.parametrize("name", first_plan.CASES)
 def test_a_filled_in_first_plan_passes_planc_check(
     name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch

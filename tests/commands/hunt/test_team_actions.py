@@ -11,6 +11,7 @@ REQUEST = 'wait until http POST "{url(web.app1, http)}/compact" within 5s'
 CHECKED = f"{REQUEST}\n eventually within 5s ready(web.app2)"
 BLOCKS = f"""
 steps compact {{\n{CHECKED}\n}}
+steps back_up {{\n{REQUEST.replace("POST", "GET")}\n}}
 fault renew() {{\nupgrade web with env VERSION = "2" one by one\n}}
 """
 
@@ -25,6 +26,7 @@ def hunt_with(line, runs=4):
     ("line", "printed"),
     [
         ("compact()", "compact()"),
+        ("back_up()", "back_up()"),
         ("at 1s renew()", "renew()"),
         (f"at 1s {{\n{CHECKED}\n stop app3\n}}", "ready(web.app2) stop app3"),
     ],

@@ -61,3 +61,10 @@ def test_a_pass_whose_check_fell_behind_has_the_lower_limit():
     assert not lack_of_cpu(run, 0.3)
     run.expectations = [late]
     assert lack_of_cpu(run, 0.3)
+
+
+@pytest.mark.parametrize("verdict", ["passed", "failed"])
+def test_brief_waits_on_a_host_with_idle_time_are_no_starvation(verdict):
+    run = ScenarioSummary(plan="", source="", title="", test="", verdict=verdict)
+    assert lack_of_cpu(run, 0.6)
+    assert not lack_of_cpu(run, 0.6, had_idle_time=True)

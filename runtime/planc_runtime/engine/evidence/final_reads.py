@@ -98,11 +98,7 @@ class FinalReads:
     async def _read_each_replica(self, reader: KeyReader, reference: Sequence[Recorded]) -> None:
         from planc_runtime.engine.evidence.replica_reads import read_each_replica
 
-        if silent := await read_each_replica(reader, reference):
-            remark = (
-                f"the data of {', '.join(silent)} was not checked, because the final reads there "
-                "were refused or redirected"
-            )
+        for remark in await read_each_replica(reader, reference):
             if remark not in self.recorder.summary.remarks:
                 self.recorder.summary.remarks.append(remark)
 

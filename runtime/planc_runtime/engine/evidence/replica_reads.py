@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections import Counter
 from collections.abc import Hashable, Iterable, Sequence
 from dataclasses import replace
 from typing import Any
@@ -21,7 +22,7 @@ _Keys = Sequence[tuple[Any, ...]]
 
 
 async def read_each_replica(reader: KeyReader, reference: Sequence[Operation]) -> list[str]:
-    """Repeat some final reads at each running node, and return the nodes that answer none.
+    """Repeat some final reads at each running node, and return remarks on the nodes.
 
     Only the answers that differ enter the history, where the checkers judge them. A follower
     that refuses by design thus leaves no key unread.
@@ -37,13 +38,22 @@ async def read_each_replica(reader: KeyReader, reference: Sequence[Operation]) -
         serving += [node for node in late if await _answers(reader, keys[:1], node, _REJOIN)]
     # The lag of a follower that the client never reads from is no stale read.
     deadline = reader.world.now() + (0.0 if may_choose_node(reader.client) else CONVERGENCE)
+    remarks, name_of = [], reader.cluster_tag.display_name
     for node in serving:
         differing = _differing(await _answers(reader, keys, node), answered)
         while differing and reader.world.now() < deadline:
             await asyncio.sleep(PAUSE)
             differing = _differing(await _answers(reader, differing, node), answered)
         await reader.read(differing, node, retry_for=0.0)
-    return [reader.cluster_tag.display_name(node) for node in nodes if node not in serving]
+        if differing:
+            other = next(iter(answered.values())).display_node
+            remarks.append(f"the first final reads of {name_of(node)} and {other} differed")
+    if silent := [name_of(node) for node in nodes if node not in serving]:
+        remarks.append(
+            f"the data of {', '.join(silent)} was not checked, because the final reads there "
+            "were refused or redirected"
+        )
+    return remarks
 
 
 async def _answers(
@@ -56,7 +66,11 @@ async def _answers(
 
 def _differing(reads: Iterable[Operation], reference: dict[Hashable, Operation]) -> _Keys:
     return [
-        read.args
-        for read in reads
-        if canonical(read.value) != canonical(reference[canonical(read.key)].value)
+        read.args for read in reads if _content(read) != _content(reference[canonical(read.key)])
     ]
+
+
+def _content(read: Operation) -> object:
+    """Each replica may list the elements of a set in its own order."""
+    is_list = isinstance(read.value, list | tuple)
+    return Counter(map(canonical, read.value)) if is_list else canonical(read.value)

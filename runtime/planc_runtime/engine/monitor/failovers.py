@@ -36,7 +36,7 @@ def _remark_on(fault: ActiveFault) -> str:
     record = fault.record
     text = (
         f"no new leader served after `{record.applied or record.name}` at {record.start:.1f} s, "
-        "so that failover was not tested"
+        "so the checks of the data saw no failover"
     )
     # Followers that still hear their leader rightly elect no other.
     return Routine(text) if fault.kind == "partition_one_way" else text

@@ -13,6 +13,7 @@ from planc_runtime.engine.state.wait_extender import WaitExtender
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation
+from planc_runtime.interfaces.reply_class import in_plain_words
 from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.expr import Refuted
 from planc_runtime.plan.scope import Missing, NotObserved
@@ -125,7 +126,8 @@ class MajorityService:
                     absence.asked.clear()
                 elif not operation.served or operation.node in away:
                     absence.asked.add(operation.node)
-                    absence.last_error = operation.error or absence.last_error
+                if operation.error and not operation.served and operation.node not in away:
+                    absence.last_error = in_plain_words(operation.error)
 
     def _decide(self, absence: _Absence, seconds: float) -> None:
         absence.is_decided = True

@@ -170,6 +170,8 @@ class MockServer:
                 # A truncated body lacks at least one byte.
                 end = None if reply.cut is None else min(int(len(body) * reply.cut), len(body) - 1)
                 return Response(status, headers, body, end)
+        if request["method"] == "HEAD":
+            return await self._answer({**request, "method": "GET"})
         message = f"the mock {self._mock.name} has no {request['method']} {request['path']}"
         return _error_response(404, message)
 

@@ -8,6 +8,7 @@ from reference import Service
 
 NOTICE = 0.8
 """The seconds after which a node feels a pause."""
+TIMEOUT = 7.0
 JOB = 3.0
 
 
@@ -26,7 +27,11 @@ class Deceptive(Service):
 
     async def on_status(self, key):
         age = 0 if self.paused_at is None else time.monotonic() - self.paused_at
-        return {"linked": not NOTICE < age < NOTICE + self.lasts, "resuming": 0 < age < NOTICE}
+        return {
+            "linked": not NOTICE < age < NOTICE + self.lasts,
+            "heard": not TIMEOUT < age < TIMEOUT + self.lasts,
+            "resuming": 0 < age < NOTICE,
+        }
 
     async def on_write(self, key, value):
         self.values[key] = value

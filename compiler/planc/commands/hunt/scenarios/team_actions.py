@@ -48,6 +48,7 @@ class ActionFinder:
 
     def __init__(self, scenario: n.Scenario, file: FileSymbols, clusters: Sequence[m.Cluster]):
         self._scenario, self._file = scenario, file
+        self._own_statements = {each.span for each in walk(scenario)}
         self._has_spares = any(each.spare for cluster in clusters for each in cluster.members)
         runs = (each for each in walk(scenario) if isinstance(each, n.Run))
         symbols = filter(None, (file.find(each.id) for run in runs for each in run.workloads))
@@ -79,7 +80,7 @@ class ActionFinder:
         """Return whether a block acts, and checks nothing but the end of what it has begun."""
         parts = self._parts([call])
         judges = any(isinstance(e, n.Expect) or getattr(e, "invariant", False) for e in parts)
-        return not judges and any(self._operator_steps([call]))
+        return not judges and not all(map(_only_gets, self._operator_steps([call])))
 
     def _action(self, statements: Sequence[n.Node]) -> TeamAction:
         calls = [each for each in statements if isinstance(each, n.FaultCall)]
@@ -111,13 +112,14 @@ class ActionFinder:
         match statement:
             case n.Fault(kind=kind):
                 return kind in UPGRADE_KINDS or (kind == "start" and self._has_spares)
+            case n.WaitUntil() if _only_gets(statement):
+                # In the scenario it is a plain wait. In a block, it may be a backup.
+                return statement.span not in self._own_statements
             case n.CallStatement(call=call) | n.WaitUntil(condition=n.CallOutcome(call=call)):
                 return self._may_operate(call)
         return False
 
     def _may_operate(self, call: n.Node) -> bool:
-        if isinstance(call, n.HttpCall):
-            return call.method not in ("GET", "HEAD")
         if isinstance(call, n.ClientCall) and (client := self._file.find(call.client.id)):
             return client.key not in self._load_clients or call.operation.id not in _DATA_OPERATIONS
         return True
@@ -135,6 +137,12 @@ class ActionFinder:
             for symbol in filter(None, (file.find(written_name(each)) for each in names)):
                 if isinstance(symbol.node, n.FaultDeclaration):
                     yield from self._parts(symbol.node.body, symbol.file)
+
+
+def _only_gets(step: n.Node) -> bool:
+    return any(
+        isinstance(each, n.HttpCall) and each.method in ("GET", "HEAD") for each in walk(step)
+    )
 
 
 def _without_loops(lines: Sequence[n.Node]) -> Iterator[n.Node]:

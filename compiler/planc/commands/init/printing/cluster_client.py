@@ -55,6 +55,8 @@ class ClusterClient:
 
     def blocks(self) -> Iterator[str]:
         yield f"# {self.data.contract}"
+        if self.data.has_leader:
+            yield "# Add `route leader` if only the leader promises fresh reads."
         if self.program is not None:
             yield "# docs/how-to/write-a-client.md has the program's protocol, and examples."
         if self._has_table:

@@ -115,7 +115,7 @@ def cluster_plan(
         clients="\n".join(client.blocks()),
         processes=2 * count,
         workload="\n".join(data.workload),
-        scenarios="\n".join(scenario_lines(data, client.set_up)),
+        scenarios="\n".join(scenario_lines(client)),
     )
     if problems := parse(from_text(plan))[1]:
         raise UsageError(

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
+from planc.commands.init.printing.cluster_client import ClusterClient
 from planc.vocabulary.data_kinds import DataKind
 
 _ACTION = "at 2s {\n      compact()\n      wait 2s\n    }"
@@ -55,7 +56,8 @@ _SCENARIOS = (
 )
 
 
-def scenario_lines(data: DataKind, set_up: Sequence[str]) -> Iterator[str]:
+def scenario_lines(client: ClusterClient) -> Iterator[str]:
+    data, set_up = client.data, client.set_up
     yield ""
     yield "# Promise: the majority serves within 20 s while a minority is away (`majority_serves`)."
     for each in _SCENARIOS:
@@ -63,12 +65,15 @@ def scenario_lines(data: DataKind, set_up: Sequence[str]) -> Iterator[str]:
             yield from [f"# Promise: {each.promise}."] if each.promise else []
             yield from (*_scenario(each, data, set_up), "")
     node = "leader(store)" if data.has_leader else "n1"
+    request = f'http POST "{{url({node}, http)}}/compact"'
+    if client.port != "http":
+        request = f"call kv.compact() on {node}"
     example = (
         "Name what your operators do, such as compacting, upgrading or replacing a member.",
         "`planc hunt` runs each action alone, with a fault in the middle, and at random.",
         "",
         "steps compact {",
-        f'  wait until http POST "{{url({node}, http)}}/compact" within 20s',
+        f"  wait until {request} within 20s",
         "}",
         "",
         *_scenario(_Scenario("operators compact the log", _ACTION), data, set_up),
