@@ -52,6 +52,8 @@ class IncidentFault:
     at: int = 0
     delay: int = 0
     bits: int = 0
+    follows_lag: bool = False
+    """Whether damage hits a follower while a minority lacks its last writes."""
     hits_callers: bool = False
     """Whether it hits all replicas of the services that depend on the victim instead."""
     hits_rivals: bool = False
@@ -264,8 +266,10 @@ ALL_LOSE_POWER = _among_peers(
 """A hunt has this as "loses power"."""
 
 
-def _of_successor(what: str, kind: str, length: int = 0, bits: int = 0) -> Incident:
-    fault = IncidentFault((kind,), length, bits=bits, peer=Peer.SUCCESSOR)
+def _of_successor(
+    what: str, kind: str, length: int = 0, bits: int = 0, *, follows_lag: bool = False
+) -> Incident:
+    fault = IncidentFault((kind,), length, bits=bits, follows_lag=follows_lag, peer=Peer.SUCCESSOR)
     return _among_peers(f"is led by a node {what}", fault)
 
 
@@ -329,6 +333,9 @@ LONG_INCIDENTS = (
     _of_successor("with 8 flipped bits", "flip_bits", bits=8),
     _of_successor("with truncated files", "truncate"),
     _of_successor("that lost its files", "delete"),
+    # A node that votes although it has forgotten its log makes the others drop committed writes.
+    _of_successor("that was ahead and truncated", "truncate", follows_lag=True),
+    _of_successor("that was ahead and wiped", "delete", follows_lag=True),
     # By then, the leader may have compacted its log, and has to send a snapshot.
     _of_successor("that lagged for 15 s", "partition", 15_000),
     # One bit may leave a file readable, and many reach the small files beside a large one.

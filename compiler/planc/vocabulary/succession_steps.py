@@ -6,7 +6,8 @@ off all nodes that are up to date, except the victim. Of the rest, only it can w
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
 
 from planc.vocabulary.faults import FAULTS
 from planc.vocabulary.incident_steps import REJOIN, until_failover
@@ -17,7 +18,21 @@ _VICTIM = "next_leader"
 _LAGS = f"one_member.index > {_VICTIM}.index and one_member.index != last_leader.index"
 _IS_CURRENT = f"one_member.index < {_VICTIM}.index or one_member.index == last_leader.index"
 _CUT_OFF = "partition one_member | others"
+_UNSEEN_FAILOVER = "wait 10s"
 _WAIT = f"wait {duration_text(REJOIN)}"
+
+
+class _Parts(NamedTuple):
+    """The parts of a cluster, and the statements that wait for them."""
+
+    cluster: str
+    victim: str
+    lagging: str
+    """The condition under which `one_member` belongs to the minority that lags."""
+    current: str
+    """The same for the other nodes that are up to date."""
+    lag: str
+    failover: Sequence[str]
 
 
 def succession_steps(fault: IncidentFault, kind: str, cluster: str) -> Iterator[str]:
@@ -27,48 +42,48 @@ def succession_steps(fault: IncidentFault, kind: str, cluster: str) -> Iterator[
     yield f"wait until {has_roles} within 30s"
     yield f"for last_leader in leader({cluster}) {{"
     yield f"for {_VICTIM} in followers({cluster})[{half} - 1] {{"
-    if kind in DOWN_KINDS:
-        # It is the only follower with the newest writes when it goes down.
-        yield from _succession(cluster, _statement(fault, kind, _VICTIM))
-    else:
-        # The others are up to date, since no system can restore the only copy of a write.
-        yield from _then(fault, kind, _VICTIM, _succession(cluster))
+    failover = [*until_failover(cluster, FAILOVER_LIMIT)]
+    yield from _steps(fault, kind, _Parts(cluster, _VICTIM, _LAGS, _IS_CURRENT, _WAIT, failover))
     yield from ("}", "}", _WAIT)
 
 
 def leaderless_steps(fault: IncidentFault, kind: str, cluster: str, victim: str) -> Iterator[str]:
-    """Yield the statements for a cluster without roles, whose other nodes are cut off in turn."""
-    is_other = f"one_member.index != {victim}.index"
-    in_turn = _for_members(cluster, is_other, _CUT_OFF, "wait 5s", "heal one_member", _WAIT)
-    yield from _then(fault, kind, victim, in_turn)
-    yield _WAIT
+    """Yield the statements for a cluster without roles, whose middle node is the victim."""
+    lagging, current = (f"one_member.index {sign} {victim}.index" for sign in "<>")
+    parts = _Parts(cluster, victim, lagging, current, _UNSEEN_FAILOVER, [_UNSEEN_FAILOVER])
+    yield from (*_steps(fault, kind, parts), _WAIT)
 
 
-def _then(fault: IncidentFault, kind: str, victim: str, rest: Iterator[str]) -> Iterator[str]:
-    """Yield a fault and its end, and the statements that follow if the victim comes back."""
-    statement = _statement(fault, kind, victim)
+def _steps(fault: IncidentFault, kind: str, parts: _Parts) -> Iterator[str]:
+    victim, statement = parts.victim, _statement(fault, kind, parts.victim)
+    if kind in DOWN_KINDS:
+        yield from _succession(parts, statement)
+        return
     if kind not in DAMAGING:
         yield from (statement, f"wait {duration_text(fault.length)}", f"heal {victim}", _WAIT)
-        yield from rest
+        yield from _succession(parts)
         return
-    yield f'when count(files({victim}, "*")) > 0 {{'
-    yield from (f"stop {victim}", statement, f"start {victim}", "repeat 40 times {")
-    yield from (f"when {victim}.running and not ready({victim}) {{", "wait 250ms", "}", "}", _WAIT)
-    yield from (f"when ready({victim}) {{", *rest, "}")
+    is_unready = f"when {victim}.running and not ready({victim}) {{"
+    yield f'when count(files({victim}, "**/*")) > 0 {{'
+    if fault.follows_lag:
+        yield from _succession(parts, f"stop {victim}", statement)
+    else:
+        yield from (f"stop {victim}", statement, f"start {victim}")
+        yield from ("repeat 40 times {", is_unready, "wait 250ms", "}", "}", _WAIT)
+        yield from (f"when ready({victim}) {{", *_succession(parts), "}")
     # A node may refuse damaged files without an exit.
-    yield from (f"when {victim}.running and not ready({victim}) {{", f"stop {victim} for good", "}")
-    yield "}"
+    yield from (_WAIT, is_unready, f"stop {victim} for good", "}", "}")
 
 
-def _succession(cluster: str, *outage: str) -> Iterator[str]:
-    yield from _for_members(cluster, _LAGS, _CUT_OFF)
-    yield from (_WAIT, *outage)
-    yield from _for_members(cluster, _IS_CURRENT, _CUT_OFF)
-    yield from _for_members(cluster, _LAGS, "heal one_member")
+def _succession(parts: _Parts, *outage: str) -> Iterator[str]:
+    """During the outage, the victim is the only node of the next majority with the last writes."""
+    yield from _for_members(parts.cluster, parts.lagging, _CUT_OFF)
+    yield from (parts.lag, *outage)
+    yield from _for_members(parts.cluster, parts.current, _CUT_OFF)
+    yield from _for_members(parts.cluster, parts.lagging, "heal one_member")
     if outage:
-        yield f"start {_VICTIM}"
-    yield from until_failover(cluster, FAILOVER_LIMIT)
-    yield f"heal {cluster}"
+        yield f"start {parts.victim}"
+    yield from (*parts.failover, f"heal {parts.cluster}")
 
 
 def _for_members(cluster: str, condition: str, *body: str) -> Iterator[str]:

@@ -138,7 +138,8 @@ class RoutedConnection:
         if not self.sticky:
             self._choose()
         endpoint = self._endpoints[self.at]
-        connection = None if self._avoids(endpoint) else self._fast_path.ready(endpoint)
+        is_slow = self._avoids(endpoint) or self._spec.leaves_followers
+        connection = None if is_slow else self._fast_path.ready(endpoint)
         if connection is None:
             self._chosen = True
             return None
@@ -263,8 +264,13 @@ class RoutedConnection:
             self._spec.resends
             and self._spec.route != "each"
             and reply.outcome is Outcome.FAIL
-            and reply.fields.get("status") in MISDIRECTED
+            and (reply.fields.get("status") in MISDIRECTED or self._is_left(reply))
         )
+
+    def _is_left(self, reply: Reply) -> bool:
+        if not self._spec.leaves_followers or reply.reply_class is not ReplyClass.ERROR:
+            return False
+        return any(e.node == reply.node and e.leads and not e.leads() for e in self._endpoints)
 
     def _avoids(self, endpoint: Endpoint) -> bool:
         """Return whether a node is a replica that would serve a read instead of redirecting it."""

@@ -272,6 +272,8 @@ class ClientSpec:
     transport: Callable[[ClientSpec], Any] | None = None
     """A transport factory that overrides the default for `over`."""
     ok_on: frozenset[str] = frozenset()
+    leaves_followers: bool = field(default=False, kw_only=True)
+    """Whether an error without effect counts as misdirected at a node that does not lead."""
     resends: bool = True
     """False to return the reply of a node that is not responsible, instead of trying again."""
     intercept: Callable[[Any], Any] | None = None

@@ -55,7 +55,7 @@ def test_the_function_cannot_pass_without_having_watched(tmp_path):
     assert summary.verdict != "passed"
 
 
-def test_a_plan_without_the_promise_is_told_of_the_missing_failover(tmp_path):
+def test_a_plan_without_the_promise_gets_a_remark_on_the_missing_failover(tmp_path):
     summary = summary_of(tmp_path, "has_no_failover", run=LEADER_ALONE)
 
     assert summary.verdict == "passed", summary.because

@@ -71,11 +71,20 @@ class Case:
         if aimed:
             plan.write_text(self._aimed_plan())
         else:
-            plan.write_text(with_actions(filled_in(plan.read_text(), self.blocks()), self.blocks()))
+            text = self._without_other_promises(plan.read_text())
+            plan.write_text(with_actions(filled_in(text, self.blocks()), self.blocks()))
         if "store" in self.parts:
             shutil.copytree(HERE / "store", root / "store")
         if "nats" in self.parts:
             shutil.copy(PARTS / "nats.conf", root)
+
+    def _without_other_promises(self, plan: str) -> str:
+        """Delete the power cuts that a declared fault model excludes, as a team would."""
+        if self.tolerates and "with 3 down" not in self.tolerates:
+            plan = re.sub(BLOCK.format('scenario "all nodes lose power'), "", plan)
+        if self.tolerates and "lose unsynced" not in self.tolerates:
+            plan = re.sub(BLOCK.format('scenario "the next leader loses power'), "", plan)
+        return plan
 
     def _aimed_plan(self) -> str:
         edits = {

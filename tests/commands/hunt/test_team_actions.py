@@ -67,3 +67,14 @@ def test_lost_files_break_a_promise_only_if_it_is_declared(roles, tolerates, sta
 
     assert (len(stats.findings), exit_status(stats)) == (1, status)
     assert f'delete "*" of {"next_leader" if roles else "app2"}' in compiled(wiped)
+
+
+@pytest.mark.parametrize("roles", [LEADER, ""])
+def test_a_minority_lags_before_the_power_cut_of_the_next_leader(roles):
+    _, trials, _ = hunt(
+        lambda _: PASSED, 8, f"{roles}\ntolerates delays, lose unsynced", plan=PEERS
+    )
+    [text] = (compiled(e) for e in trials if place(e) == "web is led by a node that lost power")
+
+    before, _, after = text.partition("lose unsynced writes of")
+    assert before.count("partition one_member") == after.count("partition one_member") == 1

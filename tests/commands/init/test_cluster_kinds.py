@@ -13,6 +13,11 @@ from planc.cli.main import main
 from planc.vocabulary.data_kinds import DATA_KINDS
 
 PLAN = Path("plans/cluster.plan")
+IN_A_FOLDER = """
+    def __post_init__(self):
+        object.__setattr__(self, "data", self.data / "raft")
+        self.data.mkdir(exist_ok=True)
+"""
 RESOURCES = {
     "default": "kv",
     "registers": "kv",
@@ -119,3 +124,39 @@ def test_followers_that_refuse_are_not_stuck_after_a_load_without_faults():
     assert verdict("-k", "leader_is_cut_off") == "passed"
     [summary] = Path("reports/cluster/scenarios").glob("*/summary.json")
     assert "recovery of" not in summary.read_text()
+
+
+@pytest.mark.process
+@pytest.mark.parametrize(("bug", "status"), [("", 0), ("wiped_node_votes", 1)])
+def test_a_hunt_wipes_a_node_whose_files_are_in_a_folder(bug, status):
+    write_plan("log", bug)
+    PLAN.write_text(re.sub("# tolerates.*", "tolerates partition, crash, delete", PLAN.read_text()))
+    settings = Path("plans/store/settings.py")
+    settings.write_text(settings.read_text() + IN_A_FOLDER)
+
+    done = planc("hunt", "--on", "sim", "--runs", "3", "--seed", "1")
+
+    assert done.returncode == status, done.stdout
+    assert "is led by a node that was ahead and wiped" in done.stdout
+
+
+@pytest.mark.process
+def test_the_only_client_of_a_failure_point_leaves_a_follower_that_refuses():
+    write_plan("default")
+    head = PLAN.read_text().partition("\nscenario")[0].replace("clients 6", "operations 20")
+    scenario = """
+scenario "s" {
+  tags serves-again
+  wait 1s
+  crash n1 for 5s
+  wait 2s
+  wait until count(leaders(store)) == 1 and n1.role != "leader" within 30s
+  run traffic
+  expect availability == 100%
+}
+"""
+    PLAN.write_text(head + scenario)
+
+    assert verdict() == "passed"
+    PLAN.write_text(head + scenario.replace("tags serves-again", ""))
+    assert verdict() != "passed"

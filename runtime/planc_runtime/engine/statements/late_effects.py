@@ -2,7 +2,7 @@
 
 Peers that ping each other every 200 ms still count as linked 50 ms after a reset. A condition that
 has not been false since a recent fault is therefore watched. If it turns false, it gets its bound
-anew, and must become true again.
+once more, and must become true again.
 """
 
 from __future__ import annotations

@@ -67,7 +67,7 @@ def test_a_client_keeps_its_connection():
     assert [request["json"] for request in requests] == [[1, 2], [1, 2]]
 
 
-def test_a_client_that_waits_is_told_to_continue():
+def test_a_client_that_waits_gets_100_continue():
     def client(link):
         link.sendall(b"PUT /200 HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\n")
         return link.recv(4096) + sending(b"x")(link)

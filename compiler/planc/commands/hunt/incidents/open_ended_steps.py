@@ -31,7 +31,8 @@ def open_ended_steps(trial: Trial, episode: Episode, text: Callable[[n.Node], st
         [model] = (each for each in trial.base.fault_models if each.cluster == cluster)
         if model.has_leader:
             return [*succession_steps(first, statements[0].kind, cluster)]
-        return [*leaderless_steps(first, statements[0].kind, cluster, model.nodes[1])]
+        middle = model.nodes[(len(model.nodes) - 1) // 2]
+        return [*leaderless_steps(first, statements[0].kind, cluster, middle)]
     # Only a `heal`, unlike the end of a duration, waits until the majority has served.
     awaits_majority = MAJORITY_SERVES in names_in(trial.invariants)
     awaits_majority &= first.peer not in (None, Peer.ALL)
