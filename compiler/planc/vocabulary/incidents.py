@@ -96,6 +96,8 @@ class Incident:
     """Whether the victim's callers start while it is away. Those that exit are started again."""
     is_variation: bool = False
     """Whether it only repeats an earlier incident, with another length or more often."""
+    client_factor: int = 1
+    """How many times the planned number of clients it needs."""
     has_action: bool = False
     """Whether it happens during an action of the team, from whose start its times count."""
 
@@ -330,6 +332,8 @@ _LEAK_ROUNDS = 7
 LONG_INCIDENTS = (
     _among_peers("has a node cut off for 45 s", _LONG_PARTITION),
     NEXT_LEADER_LOSES_POWER,
+    # Only a node that applies writes in batches can be killed in the middle of one.
+    replace(_of_successor("that crashed under load", "crash", 500), client_factor=6),
     _of_successor("with 8 flipped bits", "flip_bits", bits=8),
     _of_successor("with truncated files", "truncate"),
     _of_successor("that lost its files", "delete"),

@@ -78,3 +78,9 @@ def test_a_minority_lags_before_the_power_cut_of_the_next_leader(roles):
 
     before, _, after = text.partition("lose unsynced writes of")
     assert before.count("partition one_member") == after.count("partition one_member") == 1
+
+
+def test_only_the_crash_under_load_has_more_clients():
+    _, trials, _ = hunt(lambda _: PASSED, 6, f"{LEADER}\ntolerates delays, crash", plan=PEERS)
+    heavy = [place(each) for each in trials if each.episode and "clients 24" in compiled(each)]
+    assert heavy == ["web is led by a node that crashed under load"]

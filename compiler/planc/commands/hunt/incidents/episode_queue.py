@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import threading
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from random import Random
 
@@ -54,13 +54,13 @@ class EpisodeQueue:
         self._clusters = 1
         self._spent = self._planned = 0.0
         self._lock = threading.Lock()
-        unsupported = generator.unsupported
+        bases, unsupported = [*map(_without_idle_waits, bases)], generator.unsupported
         # The team's actions are few, and no other test interleaves them with faults.
-        groups = [(e, action_episodes(e, unsupported)) for e in _prepared(_with_own_actions(bases))]
-        groups += [(e, episodes(e, unsupported, backend)) for e in _prepared(distinct_loads(bases))]
+        groups = [(e, action_episodes(e, unsupported)) for e in _with_own_actions(bases)]
+        groups += [(e, episodes(e, unsupported, backend)) for e in distinct_loads(bases)]
         for base, trials in groups:
             random = Random(f"{seed}/opening/{base.location}")
-            fixed = map(without_accepted_checks, trials)
+            fixed = (without_accepted_checks(_using_its_plan(each)) for each in trials)
             self._add(
                 [Cell(generator.opening_trial(e, random), e.episode) for e in fixed if e.episode]
             )
@@ -265,10 +265,6 @@ def _with_own_actions(bases: Sequence[BaseScenario]) -> Iterator[BaseScenario]:
             yield replace(base, actions=actions)
 
 
-def _prepared(bases: Iterable[BaseScenario]) -> list[BaseScenario]:
-    return [_using_its_plan(_without_idle_waits(each)) for each in bases]
-
-
 def _untried(cells: Batch) -> Batch:
     return [each for each in cells if each.result.outcome is Outcome.NOT_TRIED]
 
@@ -298,12 +294,14 @@ def _joined(cells: Batch) -> Trial:
     )
 
 
-def _using_its_plan(base: BaseScenario) -> BaseScenario:
+def _using_its_plan(trial: Trial) -> Trial:
     """Name a plan's services instead of copying them, so that a fix there reaches its findings."""
-    if not any(isinstance(each, n.Service) for each in base.declarations):
-        return base
+    base, episode = trial.base, trial.episode
+    has_own_load = episode is not None and episode.incident.client_factor > 1
+    if has_own_load or not any(isinstance(each, n.Service) for each in base.declarations):
+        return trial
     own = LibraryUse(base.plan, None, frozenset(), is_required=True)
-    return replace(base, uses=(*base.uses, own), declarations=())
+    return replace(trial, base=replace(base, uses=(*base.uses, own), declarations=()))
 
 
 def _without_idle_waits(base: BaseScenario) -> BaseScenario:

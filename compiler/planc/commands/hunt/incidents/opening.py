@@ -20,6 +20,7 @@ from planc.commands.hunt.plans.syntax_node_helpers import (
 )
 from planc.commands.hunt.scenarios.base_scenario import BaseScenario, Load
 from planc.commands.hunt.scenarios.fault_model import FaultModel
+from planc.commands.hunt.scenarios.parameter_variation import scale_workloads
 from planc.commands.hunt.schedules.fault_schedule import Schedule, ScheduledFault, expected_end
 from planc.commands.hunt.schedules.shared_clusters import is_repeatable
 from planc.commands.hunt.trials.trial import Episode, Trial
@@ -45,6 +46,7 @@ _MAX_PEERS = 5
 _WITH_DESCRIPTORS = ("local", "docker")
 """The backends on which planc can count the open files of any node."""
 _FOR_GOOD = name("good")
+_MAX_CLIENTS = 64
 _LONGEST_STALL = 31_000
 _MAX_NODES, _MAX_CHILDREN = 3, 8
 """The number of nodes of one cluster, and of children of one node, that go down in turn."""
@@ -327,10 +329,17 @@ class EpisodeBuilder:
         is_extra = len(kinds) == 1 and kinds[0] in victim.unclaimed | victim.unclaimed_in_incidents
         is_extra |= incident.victim is Victim.PEERS and schedule[0].nodes_down > victim.max_down
         base = _without_checks_of_nodes(self.base) if incident.damages_files else self.base
+        if incident.client_factor > 1:
+            base = scale_workloads(base, "clients", self._more_clients)
         trial = Trial(base, schedule, expected_end(schedule) + tail, 0, episode=episode)
         trial = replace(trial, extra_kind=kinds[0] if is_extra else "")
         is_loop = incident.repeats > 1 or incident.repeats_for_children
         return hurried(trial) if is_loop else trial
+
+    def _more_clients(self, planned: int) -> int:
+        """A plan with a single client may rely on the order of its operations."""
+        more = min(planned * self.incident.client_factor, _MAX_CLIENTS)
+        return max(planned, more) if planned > 1 else 1
 
     def _is_late(self) -> bool:
         incident, victim = self.incident, self.victim
