@@ -52,6 +52,8 @@ class IncidentFault:
     at: int = 0
     delay: int = 0
     bits: int = 0
+    spares_metadata: bool = False
+    """Whether damage leaves the small files intact, whose loss a node would notice at once."""
     follows_lag: bool = False
     """Whether damage hits a follower while a minority lacks its last writes."""
     hits_callers: bool = False
@@ -336,6 +338,10 @@ LONG_INCIDENTS = (
     replace(_of_successor("that crashed under load", "crash", 500), client_factor=6),
     _of_successor("with 8 flipped bits", "flip_bits", bits=8),
     _of_successor("with truncated files", "truncate"),
+    _among_peers(
+        "is led by a node with truncated large files",
+        IncidentFault(("truncate",), spares_metadata=True, peer=Peer.SUCCESSOR),
+    ),
     _of_successor("that lost its files", "delete"),
     # A node that votes although it has forgotten its log makes the others drop committed writes.
     _of_successor("that was ahead and truncated", "truncate", follows_lag=True),

@@ -17,6 +17,7 @@ from planc_vocabulary.faults import DAMAGING, DOWN_KINDS
 _VICTIM = "next_leader"
 _LAGS = f"one_member.index > {_VICTIM}.index and one_member.index != last_leader.index"
 _IS_CURRENT = f"one_member.index < {_VICTIM}.index or one_member.index == last_leader.index"
+_LARGEST_METADATA = 1000
 _CUT_OFF = "partition one_member | others"
 _UNSEEN_FAILOVER = "wait 10s"
 _WAIT = f"wait {duration_text(REJOIN)}"
@@ -92,5 +93,10 @@ def _for_members(cluster: str, condition: str, *body: str) -> Iterator[str]:
 
 def _statement(fault: IncidentFault, kind: str, victim: str) -> str:
     sides = iter((victim, "others"))
-    slots = {"pattern": '"*"' if kind in DAMAGING else "", "count": str(fault.bits)}
-    return FAULTS[kind].render(lambda slot: next(sides) if slot == "nodes" else slots.get(slot, ""))
+    pattern = '"{one_file}"' if fault.spares_metadata else '"*"'
+    slots = {"pattern": pattern if kind in DAMAGING else "", "count": str(fault.bits)}
+    text = FAULTS[kind].render(lambda slot: next(sides) if slot == "nodes" else slots.get(slot, ""))
+    if not fault.spares_metadata:
+        return text
+    is_large = f"len(file({victim}, one_file)) > {_LARGEST_METADATA}"
+    return f'for one_file in files({victim}, "**/*") {{\nwhen {is_large} {{\n{text}\n}}\n}}'

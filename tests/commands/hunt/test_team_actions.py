@@ -84,3 +84,12 @@ def test_only_the_crash_under_load_has_more_clients():
     _, trials, _ = hunt(lambda _: PASSED, 6, f"{LEADER}\ntolerates delays, crash", plan=PEERS)
     heavy = [place(each) for each in trials if each.episode and "clients 24" in compiled(each)]
     assert heavy == ["web is led by a node that crashed under load"]
+
+
+def test_each_declared_damage_is_in_the_opening():
+    tolerates = f"{LEADER}\ntolerates delays, crash, flip bits, truncate"
+    stats, trials, _ = hunt(lambda _: PASSED, 5, tolerates, plan=PEERS)
+    texts = " ".join(map(compiled, trials[1:]))
+
+    assert not stats.opening.missing()
+    assert all(e in texts for e in ('flip 8 bits in "*"', 'truncate "*"', 'truncate "{one_file}"'))
