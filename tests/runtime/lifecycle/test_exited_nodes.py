@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from planc_runtime.engine.evidence import final_reads
+from planc_runtime.engine.evidence import key_reader
 from planc_runtime.engine.recovery import commands
 from planc_runtime.engine.startup import start_waiter
 from support.running import ran
@@ -130,7 +130,7 @@ cluster web {{
 
 
 def test_a_failed_scenario_waits_only_once_for_its_final_reads(run, monkeypatch):
-    monkeypatch.setattr(final_reads._Reader.probe, "__defaults__", (1.5,))
+    monkeypatch.setattr(key_reader.KeyReader.probe, "__defaults__", (1.5,))
     durable = "expect no acknowledged write is lost"
     broken = 'run traffic for 300ms\n expect call site.send("break")'
 

@@ -52,7 +52,7 @@ from planc_runtime.plan.requests import NOTHING
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_runtime.results.summary import ExpectationSummary
 from planc_vocabulary import limits
-from planc_vocabulary.hunt_faults import INTERRUPTED_ACTIONS
+from planc_vocabulary.hunt_faults import IN_ROUNDS, INTERRUPTED_ACTIONS
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
 
@@ -225,10 +225,12 @@ class StepRunner:
                 verdict = replace(verdict, measured=f"after {incident}: {verdict.measured}")
             self._recorder.record_expectation(location, statement_text, verdict, Concern.LIVENESS)
 
+        # A round measures its recovery, and the next round checks the condition again.
+        may_wait = not in_block and IN_ROUNDS not in self._recorder.summary.tags
         with self._controls.check(location, condition):
             async with self._symptoms.limiting(location, condition, seconds):
                 check = self.late_effects.eventually(
-                    location, condition, seconds, record, may_wait=not in_block
+                    location, condition, seconds, record, may_wait=may_wait
                 )
                 verdict = await self._checked(location, check)
             record(verdict)
