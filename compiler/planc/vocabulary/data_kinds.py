@@ -179,7 +179,7 @@ DATA_KINDS = {
     ),
     "lock": DataKind(
         (_ACQUIRE, _RELEASE),
-        ("keys 20 uniform",),
+        (_KEYS,),
         ("history is mutually-exclusive",),
         "`acquire` fails while the lock is held. If locks expire, give it a parameter `ttl`.",
         _TEXTS,

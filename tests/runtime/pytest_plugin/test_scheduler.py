@@ -103,7 +103,7 @@ def stage(tmp_path, monkeypatch):
     declaration = Mock(only_on=(), skip_on=(), xfail="", clusters=(), builds=(), facts=Facts())
     fakes = {
         "ForkedRun": lambda item, options, *_: ScriptedRun(stage, item, options.seat),
-        "HostAdmission": Mock(),
+        "HostAdmission": Mock(return_value=Mock(had_idle_time=lambda _: False)),
         "LoadDemand": Mock(),
         "PERIOD": 0,
         "declaration_of": lambda _: declaration,

@@ -30,6 +30,7 @@ from planc_host import host_admission, host_load
 SESSION, MARKS = os.getpid(), Path(__file__).with_name("marks")
 host_admission.SPACING, host_admission.PERIOD = 0, 0.01
 host_load.HostLoad.read = lambda _: host_load.Reading(time.monotonic(), 0, 1e12)
+host_admission.HostAdmission.had_idle_time = lambda *_: False
 simulate = run.run_scenario
 
 def await_mark(name):

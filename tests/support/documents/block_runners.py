@@ -18,7 +18,7 @@ from support.example_plans import CONTEXTS
 
 _DECLARATIONS = (
     "allow", "client", "cluster", "fault", "let", "machine", "mock", "scenario", "service", "use",
-    "workload",
+    "steps", "workload",
 )  # fmt: skip
 _SERVICE = ("command", "cwd", "env", "file", "hook", "needs", "param", "plant", "ports", "python",
             "ready", "role", "setup", "status", "stop")  # fmt: skip

@@ -25,11 +25,11 @@ from planc.syntax.fault_loops import is_fault_loop, passes
 from planc.syntax.traversal import walk
 from planc.vocabulary import incident_library
 from planc_host import bundled_libraries
-from planc_vocabulary.faults import DOWN_KINDS, POWER_CUTS
+from planc_vocabulary.faults import DOWN_KINDS, HEALING_FAULTS, POWER_CUTS
 from planc_vocabulary.operation_verbs import VERBS
 
 _TAKING_DOWN = (DOWN_KINDS - POWER_CUTS) | UPGRADE_KINDS
-_OF_OPERATORS = _TAKING_DOWN | {"start", "delete", "signal"}
+_OF_OPERATORS = _TAKING_DOWN | HEALING_FAULTS | {"delete", "signal"}
 _DATA_OPERATIONS = frozenset(name for verb in VERBS.values() for name in verb.names)
 _START = 2000
 """Milliseconds of load before an action, so that it has data to lose."""
