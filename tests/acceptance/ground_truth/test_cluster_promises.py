@@ -24,7 +24,7 @@ def test_only_a_majority_that_stops_fails(tmp_path, route, defect, run):
     [failed] = failures(summary_of(tmp_path, defect, **parts))
     healthy = summary_of(tmp_path, "healthy", **parts)
 
-    assert "no change was acknowledged for 8." in failed.evidence[0]
+    assert "no change was acknowledged for " in failed.evidence[0]
     assert (healthy.verdict, healthy.remarks) == ("passed", []), healthy.because
 
 
@@ -104,3 +104,10 @@ def test_the_tag_gives_up_only_the_action_that_a_fault_interrupts(tmp_path, tags
 
     assert summary.verdict == verdict, summary.because
     assert any("an action was given up" in each for each in summary.remarks) == bool(tags)
+
+
+def test_requests_that_hang_from_before_the_failover_show_no_outage(tmp_path):
+    load = "clients 3\nthink 100ms\ntimeout 10s"
+    settings = f"stress off\n{MAJORITY}"
+    summary = summary_of(tmp_path, "healthy", settings=settings, run=LEADER_ALONE, load=load)
+    assert summary.verdict == "passed", summary.because

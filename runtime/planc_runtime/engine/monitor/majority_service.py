@@ -27,6 +27,9 @@ _RECENT = 1.0
 """Seconds for which an acknowledged change shows that the majority still serves."""
 _NOTABLE = 2.0
 """Seconds from which an outage gets a remark, if its fault ends before the bound does."""
+_LATE_SHARE, _LONGEST_WAIT = 0.75, 3.0
+"""Only a change that was sent after this share of the bound shows an outage, because earlier ones
+may hang until their timeout. planc waits for one until this multiple of the bound."""
 _POLL = 0.1
 
 
@@ -38,7 +41,7 @@ class _Absence:
     began: float
     served_at: float = -inf
     asked: set[str | None] = field(default_factory=set)
-    """The nodes that have got a change since then."""
+    """The nodes that have not served a change that was sent late in the bound."""
     last_error: str = ""
     is_decided: bool = False
 
@@ -121,22 +124,26 @@ class MajorityService:
             if operation.completed is None and operation.error is None:
                 self._in_flight.append(operation)
             elif _is_change(normalized := normalize_operation(operation)):
+                is_late = operation.invoked >= absence.silent_since + _LATE_SHARE * self._bound
                 if operation.node not in away and _needed_consent(normalized):
                     absence.served_at = self._phases.now()
                     absence.asked.clear()
-                elif not operation.served or operation.node in away:
+                elif is_late and (not operation.served or operation.node in away):
                     absence.asked.add(operation.node)
                 if operation.error and not operation.served and operation.node not in away:
                     absence.last_error = in_plain_words(operation.error)
 
     def _decide(self, absence: _Absence, seconds: float) -> None:
-        absence.is_decided = True
         majority = [node for node in self._nodes if node.starts and node not in absence.away]
         has_roles = any("leader" in node.service.roles for node in majority)
         able = [node for node in majority if node.role == "leader"] if has_roles else majority
         outage = f"no change was acknowledged for {seconds:.1f} s without {absence.names}"
         was_asked = None in absence.asked or absence.asked >= {node.name for node in able}
-        if absence.asked and was_asked:
+        was_asked &= bool(absence.asked)
+        absence.is_decided = was_asked or seconds >= _LONGEST_WAIT * self._bound
+        if not absence.is_decided:
+            return
+        if was_asked:
             details = [outage, "" if able else "none of the other nodes leads"]
             details.append(absence.last_error and f"the last error: {absence.last_error}")
             self._violation = Refuted("; ".join(filter(None, details)))
