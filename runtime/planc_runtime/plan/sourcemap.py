@@ -213,8 +213,12 @@ def _marks_above(
     unresolved: dict[tuple[str, int], str] = {}
     cursor = source_marks.PlanCursor(_read_plan(module, source))
     previous = ("", 0)
-    for token in filter(_is_comment_line, tokens):
+    comments = list(filter(_is_comment_line, tokens))
+    facts = {token.start[0] for token in comments if token.string.startswith(FACTS_COMMENT)}
+    for token in comments:
         comment, below = token.string.rstrip(), token.start[0] + 1
+        while below in facts:
+            below += 1
         if source_marks.is_mark(comment):
             if (text := source_marks.quoted_text(comment)) is not None:
                 line = cursor.line_of(comment)
@@ -224,8 +228,6 @@ def _marks_above(
             marks[below] = previous
         elif match := _COMMENT.match(comment):
             marks[below] = match["file"] or "", int(match["line"])
-        elif comment.startswith(FACTS_COMMENT) and below - 1 in marks:
-            marks[below] = marks.pop(below - 1)
     return marks, unresolved
 
 

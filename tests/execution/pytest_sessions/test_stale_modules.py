@@ -87,8 +87,7 @@ def test_a_module_runs_without_plans_and_quotes_them(
 
     assert "1 failed, 1 passed" in done.stdout
     lines = (repository.root / "generated/test_down.py").read_text().splitlines()
-    last = max(number for number, line in enumerate(lines, 1) if "s.expect(" in line)
-    assert f"test_down.py:{last}: expect wanted == 2" in done.stdout
+    assert f"test_down.py:{len(lines)}: expect wanted == 2" in done.stdout
     assert (repository.root / "reports/up/junit.xml").exists()
 
 
