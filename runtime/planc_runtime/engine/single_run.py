@@ -208,8 +208,9 @@ def _coverage_of(
 def _without_opt_in(backend: str) -> NotSupported:
     return NotSupported(
         backend,
-        "run under a bare `pytest`, because its faults reach real servers",
-        help=f"allow that with `--planc-backend {backend}`, or use `planc run`",
+        f"run under `pytest` without `--planc-backend {backend}`, because its faults reach real "
+        "servers",
+        help="add that option, or use `planc run`",
     )
 
 

@@ -95,7 +95,7 @@ def test_the_recipes_of_the_guide_pass_every_status_on(tmp_path: Path) -> None:
     assert not any("continue-on-error" in step for step in steps)
     lines = [step.get("run", "") for step in steps] + GUIDE[".gitlab-ci.yml"]["run"]["script"]
     runs = [line for line in lines if line.startswith("planc run")]
-    assert len(runs) == 3
+    assert len(runs) == 2
     for line in runs:
         for ending, status in ENDINGS.items():
             given = environment(**stub(tmp_path, ending))

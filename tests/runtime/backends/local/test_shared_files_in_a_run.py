@@ -22,7 +22,7 @@ from planc_host import host_admission, host_load
 SESSION, STARTS = os.getpid(), Path(__file__).with_name("starts")
 host_admission.SPACING, host_admission.PERIOD = 0, 0.01
 host_load.HostLoad.read = lambda _: host_load.Reading(time.monotonic(), 0, 1e12)
-starved_runs.lack_of_cpu = lambda *_: ""
+starved_runs.lack_of_cpu = lambda *_, **__: ""
 drive = Lifecycle._drive
 
 async def meet_first(self, parameters):
