@@ -5,7 +5,9 @@ from __future__ import annotations
 from enum import StrEnum
 
 DEFAULT_SECONDS = 45.0
-"""The time for trials, which leaves a usual stack enough of a minute to start and to stop."""
+"""The usual time of a block without `for`, whose trials are counted instead of timed."""
+UNTESTED, ADVISORY = "untested", "advisory"
+"""What `allow` names besides a harm, and what `expect no` names."""
 
 
 class Harm(StrEnum):
@@ -23,3 +25,11 @@ class Harm(StrEnum):
     """A write loses an answer of its database and is acknowledged, but a part is missing."""
     DOUBLE_WRITE = "double-write"
     """A write loses an answer of its database and is acknowledged, but it is stored twice."""
+    BOTH_SUCCEED = "both-succeed"
+    """Two calls that exclude each other in series both succeed, and the tables show it."""
+    NOT_SERIAL = "not-serial"
+    """Two calls succeed, and the tables and a structured read match neither serial order."""
+    DOUBLE_EFFECT = "double-effect"
+    """Two calls overlap, and a mock gets more requests than in either serial order."""
+    LOST_AMOUNT = "lost-amount"
+    """A write stops half-way and destroys an amount, or its retry takes the amount again."""

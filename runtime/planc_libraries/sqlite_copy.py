@@ -64,7 +64,8 @@ class Connection:
         self._copy = sqlite3.connect(file, isolation_level=None, check_same_thread=False)
         self._copy.text_factory = lambda data: data.decode(errors="replace")
         with closing(self._copy.cursor()) as cursor:
-            for setting in ("synchronous = off", "trusted_schema = off", "query_only = on"):
+            # Generated columns need the JSON functions. This connection defines none of its own.
+            for setting in ("synchronous = off", "trusted_schema = on", "query_only = on"):
                 cursor.execute(f"pragma {setting}")
 
 

@@ -253,8 +253,11 @@ from planc_runtime.plan.node_targets import others as others
 from planc_runtime.plan.node_targets import running as running
 from planc_runtime.plan.node_targets import spares as spares
 from planc_runtime.plan.node_targets import zone as zone
+from planc_runtime.plan.overlaps import allowed_harm as allowed_harm
 from planc_runtime.plan.overlaps import explored as explored
+from planc_runtime.plan.overlaps import explored_expect as explored_expect
 from planc_runtime.plan.overlaps import known_harm as known_harm
+from planc_runtime.plan.overlaps import no_advisory as no_advisory
 from planc_runtime.plan.project_root import project as project
 from planc_runtime.plan.quantity_and_sql_helpers import param as param
 from planc_runtime.plan.quantity_and_sql_helpers import quantity as quantity

@@ -9,9 +9,9 @@ from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.known_bug_resolver import reason_of
 from planc.analysis.scope import Scope
 from planc.syntax import nodes as n
-from planc_vocabulary.overlaps import Harm
+from planc_vocabulary.overlaps import UNTESTED, Harm
 
-_STEPS = (n.Let, n.CallStatement, n.Broken)
+_STEPS = (n.Let, n.CallStatement, n.Expect, n.Broken)
 
 
 def explore_together(
@@ -28,11 +28,14 @@ def explore_together(
     for each in steps:
         _check_step(resolver, each)
     resolved = resolve_block(tuple(e for e in steps if isinstance(e, _STEPS)))
-    body = tuple(each for each in resolved if isinstance(each, m.Bind | m.Invoke))
+    body = tuple(each for each in resolved if isinstance(each, m.Bind | m.Invoke | m.Expect))
+    for step in body:
+        if isinstance(step, m.Expect):
+            _check_invariant(resolver, step)
     block = m.ExploreTogether(span=node.span, seconds=seconds, body=body)
     if len(body) < len(steps):
         return block  # A step with an error may be the call that the checks below would miss.
-    if not any(each.call for each in body):
+    if not any(each.call for each in block.steps):
         message = "`explore together` has no call to explore"
         help = "add the writes that may overlap: call CLIENT.OPERATION(...)"
         resolver.problems.report("nothing-to-explore", node.span, message, help=help)
@@ -47,19 +50,32 @@ def _check_step(resolver: ExpressionResolver, step: n.Statement) -> None:
             if not isinstance(call, n.HttpCall | n.ExecCall | n.PythonCall):
                 return
             help = "declare it as an operation of a client, or put it before the block"
-        case n.Broken():
+        case n.Broken() | n.Expect():
             return
         case _:
             help = "put it before or after the block"
-    message = "only `call`, `let` and `xfail` are allowed inside `explore together`"
+    message = (
+        "only `call`, `let`, `expect`, `allow` and `xfail` are allowed inside `explore together`"
+    )
     resolver.problems.report("misplaced-step", step.span, message, help=help)
+
+
+def _check_invariant(resolver: ExpressionResolver, step: m.Expect) -> None:
+    is_of_state = isinstance(step.expectation, m.ExpectCondition | m.ExpectSchema | m.ExpectPython)
+    if not is_of_state or any(isinstance(each, m.Measure | m.Window) for each in m.walk(step)):
+        message = "inside `explore together`, an `expect` can only check the state after a trial"
+        resolver.problems.report(
+            "misplaced-step", step.span, message, help="put it after the block"
+        )
 
 
 def _known_harm(
     resolver: ExpressionResolver, node: n.KnownHarm, block: m.ExploreTogether, scope: Scope
 ) -> m.KnownHarm | None:
     harm, operation, harms = node.harm.id, node.operation.id, [each.value for each in Harm]
-    if harm not in harms:
+    if node.verb == "allow":
+        harms.append(UNTESTED)
+    if harm not in harms and node.verb != "expect":
         message, help = f"there is no harm `{harm}`", f"the harms are {', '.join(harms)}"
         resolver.problems.unknown("unknown-harm", node.harm.span, message, harm, harms, help=help)
     client = resolver.names.declared(node.client, scope, "client")
@@ -75,11 +91,12 @@ def _known_harm(
             called,
             help="name a call of the block, or remove the line",
         )
+    reason = reason_of(resolver, node.reason) if node.reason else ""
     return m.KnownHarm(
         span=node.span,
         harm=harm,
         client=client,
         operation=operation,
         table=resolver.plain(node.table, "the table") if node.table else None,
-        xfail=reason_of(resolver, node.reason),
+        xfail=reason if node.verb == "xfail" else "",
     )

@@ -6,11 +6,13 @@ The engine runs a step many times, so each one is a function of the block's name
 from __future__ import annotations
 
 from planc import model as m
+from planc.emit.action_lowering import expectation
 from planc.emit.call_lowering import in_action, marked
 from planc.emit.expression_lowering import Expressions
 from planc.emit.python_names import Names, identifier
 from planc.emit.python_tree import Argument, Call, Constant, Lambda, call, keyword, planc
 from planc.emit.source_line_comments import SourceMarks
+from planc_vocabulary.overlaps import ADVISORY
 
 
 def explore_together(
@@ -22,6 +24,11 @@ def explore_together(
     for step in node.body:
         used = {each.name for each in m.walk(step) if isinstance(each, m.Reference)}
         parameters = ", ".join(python for name, python in bound.items() if name in used)
+        if isinstance(step, m.Expect):
+            check = Lambda(parameters, expectation(exprs, step.expectation))
+            code = marked(planc("explored_expect", check), step)
+            arguments.append(Argument(code, comment=marks.comment(step)))
+            continue
         value = step.value if isinstance(step, m.Bind) else None
         body = in_action(exprs, step.call) if step.call else exprs.maybe(value)
         options = []
@@ -39,4 +46,7 @@ def explore_together(
 def _known_harm(exprs: Expressions, node: m.KnownHarm) -> Call:
     table = [] if node.table is None else [keyword("table", Constant(node.table))]
     client, operation = exprs.lower(node.client), Constant(node.operation)
-    return marked(planc("known_harm", Constant(node.harm), client, operation, *table), node)
+    if node.harm == ADVISORY:
+        return planc("no_advisory", client, operation, *table)
+    function = "known_harm" if node.xfail else "allowed_harm"
+    return marked(planc(function, Constant(node.harm), client, operation, *table), node)

@@ -155,7 +155,10 @@ class Explore(Markable):
 
 
 class KnownHarm(Markable):
-    """A finding that an `explore together` accepts. `harm` is a value of `Harm`."""
+    """A line of `explore together` about one call. Without `xfail`, it is an `allow`.
+
+    `harm` is a value of `Harm`, `UNTESTED`, or `ADVISORY` for `expect no advisory`.
+    """
 
     kind: Literal["known_harm"] = "known_harm"
     harm: str
@@ -167,17 +170,21 @@ class KnownHarm(Markable):
 class ExploreTogether(Item):
     kind: Literal["explore_together"] = "explore_together"
     seconds: float | None
-    body: tuple[Bind | Invoke, ...]
+    body: tuple[Bind | Invoke | Expect, ...]
     known: tuple[KnownHarm, ...] = ()
 
     @property
     def limit(self) -> float:
-        """The seconds that its trials take at most."""
+        """The seconds that its trials take at most, or usually if it has no `for`."""
         return DEFAULT_SECONDS if self.seconds is None else self.seconds
 
     @property
+    def steps(self) -> list[Bind | Invoke]:
+        return [each for each in self.body if not isinstance(each, Expect)]
+
+    @property
     def calls(self) -> list[ClientCall]:
-        return [each.call for each in self.body if isinstance(each.call, ClientCall)]
+        return [each.call for each in self.steps if isinstance(each.call, ClientCall)]
 
 
 class Play(Markable):

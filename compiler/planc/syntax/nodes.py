@@ -393,13 +393,15 @@ class Explore(Node):
 
 
 class KnownHarm(Node):
-    """`xfail lost-update by shop.edit in "jars" "the reason"`."""
+    """`xfail lost-update by shop.edit in "jars" "the reason"`, or such a line with another verb."""
 
     harm: Name
     client: Name
     operation: Name
     table: Text | None
-    reason: Text
+    reason: Text | None
+    verb: str = "xfail"
+    """It is "xfail", "allow" or "expect"."""
 
 
 class ExploreTogether(Node):

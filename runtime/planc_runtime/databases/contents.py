@@ -43,6 +43,22 @@ class Databases(Protocol):
         """A sentence for each store or table that is not compared, with the reason and the fix."""
 
     @property
+    def unread_tables(self) -> Sequence[str]:
+        """The tables that a call can write, and that are not compared."""
+
+    @property
+    def has_unread_database(self) -> bool:
+        """Whether a whole database of a supported product could not be read."""
+
+    @property
+    def has_other_store(self) -> bool:
+        """Whether there is a cache or a broker, whose data planc cannot compare."""
+
+    @property
+    def is_disposable(self) -> bool:
+        """Whether all data ends with the scenario, even if it cannot be restored."""
+
+    @property
     def restore_obstacle(self) -> str | None:
         """Why `restore` is refused, as for a database that planc has not created."""
 

@@ -106,12 +106,16 @@ class Database(ABC):
         return False
 
     @property
+    def is_disposable(self) -> bool:
+        return self._doubt is None or self.restore_obstacle is None
+
+    @property
     def restore_obstacle(self) -> str | None:
         if self._doubt is not None:
             return f"planc may not have created {self}: {self._doubt}"
         for table, omission in self.omitted.items():
             # Its rows would refer to rows that a restore has removed.
-            if omission in (Omission.LARGE, Omission.FORBIDDEN):
+            if omission in (Omission.LARGE, Omission.FORBIDDEN, Omission.OBJECTS):
                 return f"{table.name} in {self} is not read, because {omission.value[0]}"
         return None
 

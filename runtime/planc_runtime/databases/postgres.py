@@ -35,7 +35,8 @@ set local statement_timeout = '{TIMEOUT}s'; set local max_parallel_workers_per_g
 set local extra_float_digits = 3; set local bytea_output = hex; set local datestyle = iso;
 set local timezone = utc"""
 """They are local to a transaction, because a pooler may give the session to the service."""
-_VERSION = """select count(*), sum(hashtext(xmin::text)) from (
+_HAS_OBJECTS = "exists (select from pg_largeobject_metadata)"
+_VERSION = f"""select {_HAS_OBJECTS}, count(*), sum(hashtext(xmin::text)) from (
 select xmin from pg_class where oid >= 16384 and relpersistence <> 't' union all
 select xmin from pg_attribute where attrelid >= 16384 and attnum > 0) entries"""
 _CATALOG = """select s.nspname, t.relname, t.relkind = 'p',
@@ -122,6 +123,8 @@ class PostgresDatabase(ServerDatabase):
             self._sources[table] = _name(table) if has_parts else f"only {_name(table)}"
             if is_writable and not omission:
                 self._writable.append(table)
+        if self._fetch(f"select 1 where {_HAS_OBJECTS}"):
+            return [*self._sources, Table("pg_catalog", "pg_largeobject", (), (), Omission.OBJECTS)]
         return self._sources
 
     def _size(self, table: Table) -> tuple[int, int]:

@@ -48,6 +48,10 @@ class Overview(NamedTuple):
     nodes: Sequence[str] = ()
     unread: Sequence[str] = ()
     restore_obstacle: str | None = None
+    unread_tables: Sequence[str] = ()
+    has_unread_database: bool = False
+    has_other_store: bool = False
+    is_disposable: bool = False
 
 
 class ScenarioDatabases(Discovery[Database]):
@@ -89,6 +93,7 @@ class ScenarioDatabases(Discovery[Database]):
             for name, each in self._failed.items()
             if each in self._databases or not isinstance(each, SqliteDatabase)
         )
+        other_stores = {each for each in self._products if not _has_module(each[1])}
         return Overview(
             [*dict.fromkeys(host.node.machine for host, each in self._products if each.is_sql)],
             [*dict.fromkeys(host.node.machine for host, _ in self._products)],
@@ -97,6 +102,16 @@ class ScenarioDatabases(Discovery[Database]):
                 filter(None, (*obstacles, *missing)),
                 None if self._databases else "no database was read",
             ),
+            unread_tables=[
+                table.name
+                for each in self._databases
+                for table, omission in each.omitted.items()
+                if omission is not Omission.MANAGED
+            ],
+            has_unread_database=bool(self._notes.keys() - other_stores),
+            has_other_store=bool(other_stores),
+            is_disposable=not self._ownership.veto
+            and all(e.is_disposable for e in self._databases),
         )
 
     def follow(self, nodes: Sequence[Any]) -> None:

@@ -24,6 +24,7 @@ Handle = Any
 class Omission(Enum):
     LARGE = f"the database exceeds {MAX_ROWS:,} rows or {MAX_BYTES >> 20} MiB", "seed fewer rows"
     FORBIDDEN = "the login may not read all rows", LOGIN_FIX
+    OBJECTS = "large objects are stored outside the tables", "check them with `expect`"
     FOREIGN = "the rows are stored elsewhere", "check them with `expect`"
     MANAGED = "the server or an extension maintains the rows", "check them with `expect`"
 

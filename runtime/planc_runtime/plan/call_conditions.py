@@ -57,7 +57,7 @@ class CallCondition(AsyncExpr):
 
     def value(self, scope: Scope) -> bool:
         outcome = self._outcome(scope)
-        holds = self._holds(outcome, scope)
+        holds = self.holds_for(outcome, scope)
         if outcome.unsent and (holds or self.wanted == "late") and not self._inspects_error():
             raise NotObserved(f"the call was never sent: {outcome.unsent}; {UNSENT_HELP}")
         return holds
@@ -72,7 +72,7 @@ class CallCondition(AsyncExpr):
         """Return whether the condition inspects the cause of a failure, and so expects one."""
         return any(_uses(self.has, name) for name in ("error", "errors"))
 
-    def _holds(self, outcome: CallOutcome, scope: Scope) -> bool:
+    def holds_for(self, outcome: CallOutcome, scope: Scope) -> bool:
         match self.wanted:
             case "ok":
                 return outcome.ok

@@ -8,10 +8,11 @@ from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.plan.actions import Step
+from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.expr import Expr, var
 from planc_runtime.plan.location import SourceLocation, caller_location, marked
-from planc_vocabulary.overlaps import Harm
+from planc_vocabulary.overlaps import ADVISORY, Harm
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -47,23 +48,55 @@ class KnownHarm:
     """It carries the mark, so a result that is recorded here counts as a known bug."""
 
 
+@dataclass(frozen=True, slots=True)
+class CallRule:
+    """An `allow` line or an `expect no advisory` line of a block."""
+
+    subject: str
+    """A `Harm`, `UNTESTED` or `ADVISORY`."""
+    call: str
+    table: str | None
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class Invariant:
+    """An `expect` of a block. Its step yields the condition."""
+
+    step: ExploredStep
+    position: int = 0
+    """The number of steps before it."""
+
+    @property
+    def has_call(self) -> bool:
+        condition = self.step.bound({name: var(name) for name in self.step.uses})
+        return isinstance(condition, Step | CallCondition)
+
+
+BlockEntry = ExploredStep | KnownHarm | CallRule | Invariant
+
+
 @dataclass(frozen=True, eq=False, slots=True)
 class ExploreTogether:
     steps: tuple[ExploredStep, ...]
     seconds: float | None
     known: tuple[KnownHarm, ...]
     location: SourceLocation
+    rules: tuple[CallRule, ...] = ()
+    invariants: tuple[Invariant, ...] = ()
 
     @classmethod
     def of(
-        cls,
-        entries: Sequence[ExploredStep | KnownHarm],
-        seconds: float | None,
-        location: SourceLocation,
+        cls, entries: Sequence[BlockEntry], seconds: float | None, location: SourceLocation
     ) -> ExploreTogether:
-        steps = tuple(each for each in entries if isinstance(each, ExploredStep))
+        steps, invariants = [], []
+        for each in entries:
+            if isinstance(each, ExploredStep):
+                steps.append(each)
+            elif isinstance(each, Invariant):
+                invariants.append(Invariant(each.step, len(steps)))
         known = tuple(each for each in entries if isinstance(each, KnownHarm))
-        return cls(steps, seconds, known, location)
+        rules = tuple(each for each in entries if isinstance(each, CallRule))
+        return cls(tuple(steps), seconds, known, location, rules, tuple(invariants))
 
 
 def explored(build: Callable[..., Any], *, name: str | None = None) -> ExploredStep:
@@ -80,6 +113,24 @@ def known_harm(
     """Accept one finding of `explore together` as a known bug."""
     location = marked(caller_location(), xfail)
     return KnownHarm(Harm(harm), _call_name(client, operation), table, xfail, location)
+
+
+def explored_expect(build: Callable[..., Any], *, xfail: str = "") -> Invariant:
+    """Describe a condition that must hold after each run of `explore together`."""
+    uses = tuple(inspect.signature(build).parameters)
+    return Invariant(ExploredStep(build, uses, None, marked(caller_location(), xfail)))
+
+
+def allowed_harm(
+    harm: str, client: Client, operation: str, *, table: str | None = None
+) -> CallRule:
+    """Accept a finding of `explore together` as harmless, or accept an "untested" write."""
+    return CallRule(harm, _call_name(client, operation), table)
+
+
+def no_advisory(client: Client, operation: str, *, table: str | None = None) -> CallRule:
+    """Make the advisories of `explore together` about one call fail the scenario."""
+    return CallRule(ADVISORY, _call_name(client, operation), table)
 
 
 def _call_name(client: Client, operation: str) -> str:

@@ -36,7 +36,7 @@ from planc_runtime.plan.entities import (
 from planc_runtime.plan.expr import Expr, NamedValue, let
 from planc_runtime.plan.lifecycle_settings import Dependency
 from planc_runtime.plan.location import SourceLocation, caller_location
-from planc_runtime.plan.overlaps import ExploredStep, KnownHarm
+from planc_runtime.plan.overlaps import BlockEntry
 from planc_runtime.plan.scenario_requirements import declare_requirements, needs_of
 from planc_vocabulary.module_header import generated_from
 from planc_vocabulary.scenario_facts import Facts, Feature, facts_in
@@ -261,9 +261,7 @@ class Scenario(Protocol):
     async def explore(self, machine: StateMachine, steps: Any, *, xfail: str = "") -> None:
         """Explore a state machine with a random walk of legal and illegal events."""
 
-    async def explore_together(
-        self, *entries: ExploredStep | KnownHarm, seconds: float | None = None
-    ) -> None:
+    async def explore_together(self, *entries: BlockEntry, seconds: float | None = None) -> None:
         """Make the calls overlap and stop half-way, and expect no harm in the database."""
 
     async def play(

@@ -17,7 +17,7 @@ class KnownSecrets:
     def __init__(self) -> None:
         self._public = ""
         self._of_scenario: set[str] = set()
-        self._of_logins: deque[str] = deque(maxlen=MAX_LOGINS)
+        self.logins: deque[str] = deque(maxlen=MAX_LOGINS)
         self.variables: set[str] = set()
         """The variables that the plans of this process read."""
 
@@ -43,13 +43,13 @@ class KnownSecrets:
         if isinstance(given, Mapping | list):
             for each in given.values() if isinstance(given, Mapping) else given:
                 self.add_login(each)
-        elif (token := secret_variables.session_token(given)) and token not in self._of_logins:
-            self._of_logins.append(token)
+        elif (token := secret_variables.session_token(given)) and token not in self.logins:
+            self.logins.append(token)
             LEDGER.write(Entry.LOGIN, [token])
 
     def redactor(self) -> Redactor:
         """Return a redactor for the secrets that are known by now. Do not add to it."""
-        return _redactor(frozenset((*self._of_scenario, *self._of_logins, *self._of_environment())))
+        return _redactor(frozenset((*self._of_scenario, *self.logins, *self._of_environment())))
 
     def _of_environment(self) -> set[str]:
         inherited = secret_variables.inherited_secrets(tuple(os.environ.items()))

@@ -339,6 +339,8 @@ class StatementChecker:
     def _explore_together(self, block: m.ExploreTogether, names: Names) -> float:
         for step in block.body:
             self._check_and_count(step, names)
+            if isinstance(step, m.Expect):
+                continue
             on = step.call.on if isinstance(step.call, m.ClientCall) else None
             # The client's `route` chooses one node of a cluster.
             if on is not None and on.type == "nodes":

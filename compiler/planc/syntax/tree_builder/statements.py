@@ -10,6 +10,7 @@ from planc.syntax.traversal import with_fields
 from planc.syntax.tree_builder.base import Children
 from planc.syntax.tree_builder.expectations import Expectations
 from planc.syntax.tree_builder.plain_rules import node, node_with_items, sequence
+from planc_vocabulary.overlaps import ADVISORY
 
 
 class Statements(Expectations):
@@ -116,6 +117,18 @@ class Statements(Expectations):
     def known_harm(self, span: Span, children: Children) -> n.KnownHarm:
         harm, path, table, reason = children
         return n.KnownHarm(span, harm, *self.client_and_operation(path, "by "), table, reason)
+
+    def allowed_harm(self, span: Span, children: Children) -> n.KnownHarm:
+        harm, path, table, reason = children
+        call = self.client_and_operation(path, "by ")
+        return n.KnownHarm(span, harm, *call, table, reason, "allow")
+
+    def no_advisory(self, span: Span, children: Children) -> n.KnownHarm:
+        path, table = children
+        start = self.source.text.index(ADVISORY, span.start)
+        subject = n.Name(self.span(start, start + len(ADVISORY)), ADVISORY)
+        call = self.client_and_operation(path, "by ")
+        return n.KnownHarm(span, subject, *call, table, None, "expect")
 
     def heal(self, span: Span, children: Children) -> n.Heal:
         return n.Heal(span, children[0] if children else None)

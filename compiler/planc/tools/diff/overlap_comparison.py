@@ -12,6 +12,7 @@ from planc.tools.diff.change import NEUTRAL, STRONGER, WEAKER, by_size
 from planc.tools.diff.change_collector import Differ, PendingChange, Scope
 from planc.tools.diff.known_bug_comparison import compare_known_bugs
 from planc.tools.diff.revision_snapshot import Revision
+from planc_vocabulary.overlaps import ADVISORY
 
 
 def compare_overlaps(
@@ -25,12 +26,14 @@ def compare_overlaps(
         other = before if key in after else after
         # A mark without a table includes those with one.
         is_included = (key[0], None) in other
+        added, removed = (STRONGER, WEAKER) if mark.harm == ADVISORY else (WEAKER, STRONGER)
+        subject = "a known bug" if mark.xfail else "a rule for one call"
         if key in other:
             compare_known_bugs(differ, before[key], after[key])
         elif key in after:
-            differ.add(NEUTRAL if is_included else WEAKER, "xfail", "a known bug", None, mark)
+            differ.add(NEUTRAL if is_included else added, "xfail", subject, None, mark)
         else:
-            differ.add(NEUTRAL if is_included else STRONGER, "xfail", "a known bug", mark)
+            differ.add(NEUTRAL if is_included else removed, "xfail", subject, mark)
 
 
 def _compare_steps(
@@ -54,7 +57,7 @@ def _compare_steps(
 
 def _calls(side: Revision, block: m.ExploreTogether) -> dict[Form, list[m.Statement]]:
     found: dict[Form, list[m.Statement]] = defaultdict(list)
-    for step in block.body:
+    for step in block.steps:
         if isinstance(step.call, m.ClientCall):
             found[_operation(side, step.call)].append(step)
     return found
@@ -63,7 +66,10 @@ def _calls(side: Revision, block: m.ExploreTogether) -> dict[Form, list[m.Statem
 def _accepted(
     side: Revision, block: m.ExploreTogether
 ) -> dict[tuple[object, str | None], m.KnownHarm]:
-    return {((each.harm, _operation(side, each)), each.table): each for each in block.known}
+    return {
+        ((each.harm, bool(each.xfail), _operation(side, each)), each.table): each
+        for each in block.known
+    }
 
 
 def _operation(side: Revision, part: m.ClientCall | m.KnownHarm) -> Form:

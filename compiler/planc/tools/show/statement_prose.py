@@ -184,7 +184,10 @@ class StatementDescriber:
         )
 
     def explore_together(self, part: m.ExploreTogether) -> str:
-        known = "".join(f" (a known bug is accepted: {self.code(each)})" for each in part.known)
+        known = "".join(
+            f" ({'a known bug is accepted: ' if each.xfail else ''}{self.code(each)})"
+            for each in part.known
+        )
         return (
             f"{self.block(part.body)}; for up to {part.limit:g}s, make these calls overlap and "
             f"stop half-way, which must do no harm{known}"

@@ -58,18 +58,20 @@ async def ending_of(
                     first, operation, arguments, step.options["on"], origin, step.location
                 )
                 if why := why_unsent(first, reply, faults):
-                    return replace(_of_client(reply), unsent=why)
+                    return replace(outcome_of_reply(reply), unsent=why)
                 if first.over == "sql":
                     from planc_runtime.clients.sql import is_syntax_error
 
                     if is_syntax_error(reply):
-                        return replace(_of_client(reply), invalid_request=True, help=_SYNTAX_HELP)
+                        return replace(
+                            outcome_of_reply(reply), invalid_request=True, help=_SYNTAX_HELP
+                        )
                 if is_not_found(first, operation, reply):
                     assume = partial(steps.assume_absent, first, operation, reply)
-                    return replace(_of_client(reply), assume_absent=assume)
+                    return replace(outcome_of_reply(reply), assume_absent=assume)
                 await settle(reply.reply_class)
                 doubt = evidence.doubt_of_reply(first, reply)
-                return replace(_of_client(reply), not_rejected=doubt)
+                return replace(outcome_of_reply(reply), not_rejected=doubt)
             case "http":
                 outcome = await _of_request(
                     steps, first, rest[0], {**step.options, "location": step.location}
@@ -98,7 +100,7 @@ async def ending_of(
         return CallOutcome(False, error.message, help=error.help, unsent=error.message)
 
 
-def _of_client(reply: Reply) -> CallOutcome:
+def outcome_of_reply(reply: Reply) -> CallOutcome:
     ok = reply.succeeded
     names = {**reply.fields, "outcome": reply.outcome.value, "error": reply.error}
     if reply.outcome is Outcome.OK or (ok and reply.value is not None):

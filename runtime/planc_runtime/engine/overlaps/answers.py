@@ -3,11 +3,22 @@
 from __future__ import annotations
 
 import re
+from collections import defaultdict
 from collections.abc import Hashable, Iterator, Mapping
+from functools import partial
+from typing import Any
 from urllib.parse import urlsplit
 
+from planc_runtime.clients.exchange_text import exchange_of
+from planc_runtime.engine.overlaps.cell_values import masked
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.reply_class import THROTTLED_STATUSES, UNANSWERED, ReplyClass
+from planc_runtime.plan.expr import CallResult, Expr
+
+Path = tuple[str, ...]
+_LENGTH = "<length>"
+_MAX_DEPTH = 16
+_STRUCTURED = (Mapping, list, tuple, int, float)
 
 
 class Acknowledgement:
@@ -69,3 +80,42 @@ def _traits(reply: Reply) -> Iterator[Hashable]:
         yield from ((name, value) for name, value in body.items() if isinstance(value, bool))
         # An error in a JSON-RPC or GraphQL response adds a field.
         yield frozenset(body)
+
+
+def result_of(reply: Reply, name: str | None = None) -> Expr:
+    fields = {**reply.fields, "outcome": reply.outcome.value, "error": reply.error}
+    return CallResult(reply.value, name, None, fields, quotes=(partial(exchange_of, reply),))
+
+
+def leaves_of(reply: Reply) -> dict[Path, list[str]]:
+    """Return the values of a structured response by their paths, without the order of lists."""
+    leaves = defaultdict(list)
+    for path, value in _leaves(_document(reply), ()) if is_served(reply) else ():
+        leaves[path].append(masked(value))
+    return {path: sorted(values) for path, values in leaves.items()}
+
+
+def values_in(reply: Reply) -> set[str]:
+    """Return what a response tells its client: the values in its body and in its redirect."""
+    values = {str(value) for path, value in _leaves(_document(reply), ()) if _LENGTH not in path}
+    return values.union(re.findall(r"[\w-]+", _headers(reply).get("location", "")))
+
+
+def _document(reply: Reply) -> Any:
+    fields = (reply.last_step or reply).fields
+    documents = (fields.get("json"), fields.get("rows"), None if is_page(reply) else reply.value)
+    return next((each for each in documents if isinstance(each, _STRUCTURED)), {})
+
+
+def _leaves(value: Any, path: Path) -> Iterator[tuple[Path, Any]]:
+    if len(path) > _MAX_DEPTH or not isinstance(value, Mapping | list | tuple):
+        yield path, value
+    elif isinstance(value, Mapping):
+        for key, item in value.items():
+            yield from _leaves(item, (*path, masked(key)))
+    else:
+        yield (*path, _LENGTH), len(value)
+        for item in value:
+            # A list inside a list is a row, whose columns have a meaning.
+            is_row = isinstance(item, list | tuple)
+            yield from _leaves(dict(enumerate(item)) if is_row else item, (*path, "*"))

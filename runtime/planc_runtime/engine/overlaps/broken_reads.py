@@ -8,9 +8,9 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from planc_runtime.engine.overlaps.answers import is_broken
-from planc_runtime.engine.overlaps.runs import Runner, Write
+from planc_runtime.engine.overlaps.runs import Runner
 from planc_runtime.engine.overlaps.services import Services
-from planc_runtime.engine.overlaps.session import Entry, Stage, Start
+from planc_runtime.engine.overlaps.stages import Entry, Stage, Start, Write
 from planc_runtime.interfaces.client import Reply
 
 _PAUSES = (0.0, 0.0, 0.05, 0.1)
@@ -60,9 +60,7 @@ class BrokenReads:
     async def _learn(self, start: Start, orders: Sequence[tuple[Write, ...]]) -> None:
         runner = self.runner
         for order in (each for each in orders if each not in self._exempt):
-            run = await runner.begin(start)
-            for write in order:
-                run = await runner.then(run, write)
+            run = await runner.in_order(start, order)
             self._exempt[order] = await self._failing(run.stage, runner.session.reads)
 
     async def _failing(self, stage: Stage, reads: Collection[Entry]) -> dict[Entry, Reply]:

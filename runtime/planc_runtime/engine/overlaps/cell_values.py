@@ -33,6 +33,10 @@ def without_ids(value: Any) -> Any:
     return _ID.sub("<id>", value) if isinstance(value, str) else value
 
 
+def masked(value: Any) -> str:
+    return str(without_ids(_text(value)))
+
+
 def is_generated(key: Any) -> bool:
     """Return whether a key is a serial number or a random id, which says nothing about its row."""
     return isinstance(key, int) or bool(_ID.fullmatch(str(key)))
@@ -55,9 +59,13 @@ def _cells(name: str, value: Any, depth: int) -> Iterator[tuple[str, Any]]:
     elif value is None or isinstance(value, bool):
         yield name, value
     else:
-        # Sums of floating-point numbers depend on their order.
-        text = _without_now(str(round(value, 9) if isinstance(value, float) else value))
+        text = _text(value)
         yield name, Decimal(text) if _DECIMAL.fullmatch(text) else text
+
+
+def _text(value: Any) -> str:
+    # Sums of floating-point numbers depend on their order.
+    return _without_now(str(round(value, 9) if isinstance(value, float) else value))
 
 
 def _without_now(text: str) -> str:

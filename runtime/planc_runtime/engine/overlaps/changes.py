@@ -17,7 +17,7 @@ from enum import IntEnum
 from typing import Any, NamedTuple
 
 from planc_runtime.databases.contents import Contents, Row, TableRows
-from planc_runtime.engine.overlaps.cell_values import cells_of, is_generated, without_ids
+from planc_runtime.engine.overlaps.cell_values import NOW, cells_of, is_generated, without_ids
 
 
 class Aspect(IntEnum):
@@ -30,6 +30,8 @@ class Aspect(IntEnum):
     """The number of new rows. They have no identity, because their ids depend on the order."""
     VALUES = 4
     """The values of one column in all new rows."""
+    SENT = 5
+    """The effects at one route of a mock. Its place has the mock as the table."""
 
 
 class Place(NamedTuple):
@@ -51,13 +53,25 @@ class Change:
     rows: dict[tuple[str, str], tuple[Row, Row | None]] = field(default_factory=dict)
     """The cells of each earlier row that has changed, before and after, by table and name."""
     added: dict[str, list[Row]] = field(default_factory=dict)
-    new_ids: set[Any] = field(default_factory=set)
+    new_ids: dict[str, set[str]] = field(default_factory=dict)
+    stamped: set[tuple[str, str]] = field(default_factory=set)
+    """The columns of earlier rows that have got the present time, each with its table."""
     shared: set[Place] = field(default_factory=set)
     """The places outside the fresh records, which begin each run with another value."""
+
+    @property
+    def tables(self) -> set[str]:
+        return {place.table for place in self.facts}
 
     def value_at(self, place: Place) -> Any:
         _, after = self.rows.get((place.table, place.row), (None, None))
         return after.get(place.column) if after else None
+
+
+def is_amount(place: Place, facts: Facts) -> bool:
+    """Return whether a number has changed as money does. A version or a serial number adds 1."""
+    fact = facts.get(place)
+    return isinstance(fact, Decimal) and fact != 1 and not place.column.endswith(".length")
 
 
 def change_between(before: Contents, after: Contents, fresh: RowNames | None = None) -> Change:
@@ -95,14 +109,25 @@ def _by_key(table: TableRows) -> dict[str, Row]:
     return found
 
 
+def _without(table: TableRows, other: TableRows) -> TableRows:
+    """Leave out the rows that are unchanged, which are the same objects in each read."""
+    if not table.key:
+        return table
+    unchanged = set(map(id, other.rows))
+    return TableRows(table.key, [row for row in table.rows if id(row) not in unchanged])
+
+
 def _compare(
     table: str, before: TableRows, after: TableRows, fresh: RowNames | None, change: Change
 ) -> None:
-    old, new = _by_key(before), _by_key(after)
+    old, new = _by_key(_without(before, after)), _by_key(_without(after, before))
     went = {key: _cells(row, before) for key, row in old.items() if new.get(key) != row}
     came = {key: _cells(row, after) for key, row in new.items() if old.get(key) != row}
     if len(after.key) == 1:
-        change.new_ids.update(str(new[key][after.key[0]]) for key in came if key not in old)
+        change.new_ids[table] = {str(new[key][after.key[0]]) for key in came if key not in old}
+    for key in went.keys() & came.keys():
+        stamps = (column for column, cell in came[key].items() if cell == NOW)
+        change.stamped.update((table, e) for e in stamps if old[key].get(e) != new[key].get(e))
     _drop_rewritten(went, came, old, new)
     if not after.key:
         _match_keyless(went, came)

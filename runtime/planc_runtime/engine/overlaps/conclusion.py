@@ -2,21 +2,23 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.engine import replay_command
 from planc_runtime.engine.overlaps import finding_text
+from planc_runtime.engine.overlaps.accounting import Gap, gaps_of
+from planc_runtime.engine.overlaps.invariants import Violation
 from planc_runtime.engine.overlaps.search import Search
 from planc_runtime.engine.overlaps.trials import Advisory, Alarm, Method, findings_among
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.history.verdict import Result, Verdict
+from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.overlaps import ExploreTogether, KnownHarm
-from planc_vocabulary.overlaps import Harm
-from planc_vocabulary.result_kinds import ResultKind, Routine
+from planc_vocabulary.overlaps import ADVISORY, UNTESTED, Harm
+from planc_vocabulary.result_kinds import DETAIL, ResultKind, Routine
 
 TEXT = "explore together"
 _METHODS = {
@@ -26,6 +28,7 @@ _METHODS = {
     Method.CRASH: "between two commits",
 }
 _LISTED = 6
+_TESTED = "tested"
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,39 +41,51 @@ class Conclusion:
     def announce_findings(self) -> None:
         # A later alarm may show that an `xfail` line covers an earlier one.
         for alarm, _ in () if self.block.known else self._findings():
-            self.recorder.announce(alarm.culprit.location, TEXT, finding_text.headline(alarm))
+            self.recorder.announce(_location_of(alarm), TEXT, finding_text.headline(alarm))
 
     def record_findings(self) -> None:
+        for location, measured in self.search.runner.invariants.in_series:
+            self.recorder.record_expectation(location, TEXT, Verdict(Result.FAILED, measured))
         findings = self._findings()
         for alarm, known in findings:
-            location = known.location if known else alarm.culprit.location
+            location = known.location if known else _location_of(alarm)
             self.recorder.record_expectation(location, TEXT, self._verdict(alarm, known))
         if len(new := [alarm for alarm, known in findings if known is None]) == 1:
             self.recorder.summary.replay = self._replay(new[0])
 
     def record(self, *, is_dry: bool) -> None:
         self.record_findings()
-        findings = self._findings()
-        has_failed = any(known is None for _, known in findings)
+        self._record_invariants()
+        findings, has_failed = self._findings(), self.recorder.has_failed
         tally, doubts = self.search.tally, list(self._doubts())
-        gaps = [*self._idle_parts(), *doubts]
-        remarks = [*self._advisories([alarm for alarm, _ in findings]), *self._omissions()]
+        untested = [] if is_dry else list(gaps_of(self.search))
+        unaccepted = [each for each in untested if not self._is_accepted(each)]
+        remarks = [
+            *_gap_texts([each for each in untested if each not in unaccepted], with_line=False),
+            *self._advisories([alarm for alarm, _ in findings]),
+            *self._omissions(),
+        ]
         for known in self.block.known:
             if self.search.selection or any(known is each for _, each in findings):
                 continue
-            if gaps or tally.left_out or tally.void or not tally.done[Method.HOLD]:
+            if untested or doubts or tally.left_out or tally.void or not tally.done[Method.HOLD]:
                 remarks.append(f"the known {known.harm} by {known.call} did not show in this run")
             else:
                 verdict = Verdict(Result.PASSED, "no trial has shown it")
                 self.recorder.record_expectation(known.location, TEXT, verdict)
         kinds = (f"{tally.done[e]:,} {text}" for e, text in _METHODS.items() if tally.done[e])
         measured = f"{plural(tally.done.total(), 'trial')}: {', '.join(kinds)}".removesuffix(": ")
-        is_allowed = self.config.declaration.idle_faults and (is_dry or (tally.done and not doubts))
-        data = {"trials": tally.done.total(), "trials_left": tally.left_out}
-        if gaps and not (is_allowed or has_failed):
-            verdict = Verdict(Result.INCONCLUSIVE, "; ".join(gaps), data=data, remarks=remarks)
+        writes = (each.call.name for each in self.search.runner.session.writes)
+        account = dict.fromkeys(writes, _TESTED) | {e.entry.call.name: e.reason for e in untested}
+        data = {"trials": tally.done.total(), "trials_left": tally.left_out, "writes": account}
+        tested = [name for name, state in account.items() if state is _TESTED]
+        if tested and tally.done and not self.search.selection:
+            remarks.insert(0, Routine(f"tested: {', '.join(tested)}"))
+        reasons = [*_gap_texts(unaccepted, with_line=True), *doubts]
+        if reasons and not (has_failed or (is_dry and self.config.declaration.idle_faults)):
+            verdict = Verdict(Result.INCONCLUSIVE, "; ".join(reasons), data=data, remarks=remarks)
         else:
-            remarks = [Routine(f"`{TEXT}` ran {measured}"), *gaps, *remarks]
+            remarks = [Routine(f"`{TEXT}` ran {measured}"), *reasons, *remarks]
             verdict = Verdict(Result.PASSED, measured, data=data, remarks=remarks)
         self.recorder.record_expectation(self.block.location, TEXT, verdict)
 
@@ -84,7 +99,8 @@ class Conclusion:
     def _verdict(self, alarm: Alarm, known: KnownHarm | None) -> Verdict:
         telling = finding_text.side_by_side(alarm, is_whole=False)
         rows = list(finding_text.rows(alarm))
-        xfails = [] if known else list(self._xfails(alarm))
+        is_harm = isinstance(alarm.kind, Harm)
+        xfails = list(self._xfails(alarm)) if is_harm and not known else []
         data = {
             "calls": alarm.calls,
             "tables": alarm.tables,
@@ -97,10 +113,10 @@ class Conclusion:
         return Verdict(
             Result.FAILED,
             finding_text.headline(alarm),
-            evidence=[*finding_text.in_order(telling), *rows, *xfails],
+            evidence=[*finding_text.evidence(alarm), *xfails],
             data=data,
             kind=ResultKind.RACE,
-            symptom=str(alarm.kind),
+            symptom=_symptom(alarm),
         )
 
     def _harms(self) -> list[Alarm]:
@@ -110,36 +126,43 @@ class Conclusion:
         """Yield the lines that accept a finding. One cause can do several kinds of harm."""
         alike = (e for e in self._harms() if e.has_cause_of(finding) and e.kind is not finding.kind)
         others = {each.kind: each for each in alike if not each.acceptance(self.block.known)}
+        others.pop(Harm.NOT_SERIAL, None)
         for each in (*others.values(), finding):
-            table = f" in {json.dumps(each.tables[0], ensure_ascii=False)}" if each.tables else ""
-            yield f'xfail {each.kind} by {each.culprit.call.name}{table} "REASON"'
+            yield f'xfail {each.kind} {finding_text.target(each)} "REASON"'
 
     def _advisories(self, findings: Sequence[Alarm]) -> Iterator[str]:
         reported = list(findings)
         for alarm in sorted(self.search.alarms, key=lambda each: each.kind is Advisory.REMAINDER):
             if isinstance(alarm.kind, Advisory) and not any(map(alarm.has_cause_of, reported)):
                 reported.append(alarm)
-                text = finding_text.headline(alarm)
-                yield text if alarm.kind is Advisory.REMAINDER else f"advisory: {text}"
+                lines = [f"advisory: {finding_text.headline(alarm)}", *finding_text.evidence(alarm)]
+                line = f"expect no {ADVISORY} {finding_text.target(alarm)}"
+                yield DETAIL.join([*lines, f"to fail on it, add to the block: {line}"])
         if calls := self.search.tally.server_errors:
             yield (
                 "got a server error or no response only in an overlap, without harm to the "
                 f"tables: {_listed(calls)}"
             )
 
-    def _idle_parts(self) -> Iterator[str]:
-        """Yield what this service lets no run try. `allow idle-faults` makes these remarks."""
-        tally = self.search.tally
-        for cluster in sorted(tally.single_workers):
-            yield (
-                f"requests to {cluster} could not overlap, because it answered nothing while one "
-                "was held, so no race is ruled out: start it with several workers or threads"
-            )
-        if names := [each.call.name for each in tally.unrepeatable]:
-            yield (
-                f"not tried, because they work neither after a restore nor on fresh records: "
-                f"{_listed(names)}; create their records with `unique_number()` in the scenario"
-            )
+    def _is_accepted(self, gap: Gap) -> bool:
+        if gap.is_idle and self.config.declaration.idle_faults:
+            return True
+        own = (each for each in self.block.rules if each.call == gap.entry.call.name)
+        return any(each.subject == UNTESTED and each.table in (None, gap.table) for each in own)
+
+    def _record_invariants(self) -> None:
+        invariants = self.search.runner.invariants
+        for location in (each.step.location for each in invariants.checks):
+            held, undecided = invariants.held[location], invariants.undecided[location]
+            measured = f"true after {plural(held, 'run')}"
+            unchecked = f"not checked after {plural(undecided, 'run')}, because its read failed"
+            if undecided >= held:
+                verdict = Verdict(Result.INCONCLUSIVE, f"{measured}, and {unchecked}")
+            else:
+                remark = f"the invariant at {self.recorder.line_of(location)} was {unchecked}"
+                verdict = Verdict(Result.PASSED, measured, remarks=[remark] if undecided else [])
+            if location not in invariants.broken:
+                self.recorder.record_expectation(location, TEXT, verdict)
 
     def _doubts(self) -> Iterator[str]:
         """Yield the reasons why a pass would claim more than the trials have shown."""
@@ -148,17 +171,15 @@ class Conclusion:
             alike = (each for each in self._harms() if each.kind is alarm.kind)
             if known is None and not any(map(alarm.has_cause_of, alike)):
                 yield (
-                    f"a trial went wrong once and could not be repeated: {alarm.kind} by "
+                    f"a trial went wrong once and could not be repeated: {_symptom(alarm)} by "
                     f"{alarm.culprit.call.name}; try `{self._replay(alarm)}`"
                 )
-        if not tally.has_first_round:
-            yield f"the time ended before each write had overlapped once: write `{TEXT} for 5min`"
         if not session.writes:
             yield (
                 "no call of the block has changed a table that planc can read: "
                 "add a write, or an SQL client that connects to the service's database"
             )
-        elif not tally.done and not (tally.unrepeatable or tally.single_workers):
+        elif not tally.done:
             selected = " and ".join(self.search.selection)
             yield f"no trial has run for {selected}" if selected else "no trial has run"
         elif tally.void > tally.done.total():
@@ -170,7 +191,7 @@ class Conclusion:
         # A hunt counts them itself.
         if tally.left_out and self.config.options.overlap_seconds is None:
             total = plural(tally.left_out + tally.done.total() + tally.void, "trial")
-            yield f"left out for lack of time: {tally.left_out} of {total}; `planc hunt` runs them"
+            yield f"left out: the last {tally.left_out} of {total}; `planc hunt` runs them"
         if tally.void:
             yield f"{plural(tally.void, 'trial')} tested nothing: no call was held or accepted"
         if tally.behind_mutex:
@@ -178,21 +199,44 @@ class Conclusion:
                 f"in {plural(tally.behind_mutex, 'trial')}, the service made the second call wait; "
                 "a lock of one process or one session does not stop other replicas or users"
             )
-        if unseen := [each.call.name for each in session.writes if not each.statements]:
-            yield f"not held or stopped half-way, because planc saw no SQL: {_listed(unseen)}"
+        for place, entry in tally.without_limit.items():
+            yield (
+                f"{entry.call.name} kept lowering {place.table}.{place.column} and reached no "
+                "limit, so overdrawing is not tested: begin with a smaller amount"
+            )
+        for alarm in tally.allowed:
+            yield Routine(f"the plan allows {alarm.kind} {finding_text.target(alarm)}")
         if fresh := [each.call.name for each in session.writes if each.needs_fresh_records]:
-            cause = observer.databases.restore_obstacle or "they behave differently after a restore"
+            cause = session.restore_obstacle or "they behave differently after a restore"
             yield f"tried on fresh records ({cause}): {_listed(fresh)}"
         if idle := [each.call.name for each in session.reads if not each.call.is_declared_read]:
-            yield f"taken for reads, because they changed no table: {_listed(idle)}"
+            yield f"taken for reads, because they changed no record: {_listed(idle)}"
         if tally.apart:
             yield f"not paired, because they work in no common state: {_listed(tally.apart)}"
         if omitted := sorted(observer.relevance.omitted):
-            yield f"not compared, as logs, sessions or counters of reads: {_listed(omitted)}"
+            yield f"taken for logs or sessions, unless a read shows harm: {_listed(omitted)}"
         if random := observer.relevance.random_columns:
             yield f"not compared, because they differ between equal runs: {_listed(random)}"
         yield from observer.databases.unread
         yield from observer.watch.blind_spots if observer.watch else ()
+
+
+def _location_of(alarm: Alarm) -> SourceLocation:
+    return alarm.kind.location if isinstance(alarm.kind, Violation) else alarm.culprit.location
+
+
+def _symptom(alarm: Alarm) -> str:
+    if isinstance(alarm.kind, Violation):
+        return "invariant"
+    return ADVISORY if isinstance(alarm.kind, Advisory) else str(alarm.kind)
+
+
+def _gap_texts(gaps: Sequence[Gap], *, with_line: bool) -> Iterator[str]:
+    for reason in dict.fromkeys(each.reason for each in gaps):
+        names = list(dict.fromkeys(e.entry.call.name for e in gaps if e.reason == reason))
+        text = f"not tested: {', '.join(names)}, because {reason}"
+        line = f'`allow {UNTESTED} by {names[0]} "REASON"` in the block accepts that'
+        yield f"{text} ({line})" if with_line else text
 
 
 def _listed(names: Sequence[str]) -> str:

@@ -95,6 +95,22 @@ class _WorkerDatabases:
         return self._overview.unread
 
     @property
+    def unread_tables(self) -> Sequence[str]:
+        return self._overview.unread_tables
+
+    @property
+    def has_unread_database(self) -> bool:
+        return self._overview.has_unread_database
+
+    @property
+    def has_other_store(self) -> bool:
+        return self._overview.has_other_store
+
+    @property
+    def is_disposable(self) -> bool:
+        return self._overview.is_disposable
+
+    @property
     def restore_obstacle(self) -> str | None:
         return self._overview.restore_obstacle
 

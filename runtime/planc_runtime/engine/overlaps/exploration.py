@@ -5,6 +5,7 @@ from __future__ import annotations
 from planc_runtime.clients.exchange_text import error_text, exchange_of
 from planc_runtime.databases.contents import DatabaseError
 from planc_runtime.engine.overlaps.conclusion import TEXT, Conclusion
+from planc_runtime.engine.overlaps.runs import Runner
 from planc_runtime.engine.overlaps.search import Search
 from planc_runtime.engine.overlaps.session import NeverWorks
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -12,7 +13,6 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.errors import StepFailed
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.plan.overlaps import ExploreTogether
-from planc_vocabulary.overlaps import DEFAULT_SECONDS
 from planc_vocabulary.result_kinds import ResultKind
 
 
@@ -20,14 +20,15 @@ async def explore(
     config: ScenarioConfig, recorder: Recorder, block: ExploreTogether, search: Search
 ) -> None:
     session, now = search.runner.session, search.runner.observer.now
-    limits = (config.options.overlap_seconds, block.seconds, DEFAULT_SECONDS)
-    began, seconds = now(), next(each for each in limits if each is not None)
+    limits = (config.options.overlap_seconds, block.seconds)
+    began, seconds = now(), next((each for each in limits if each is not None), None)
     conclusion = Conclusion(config, recorder, block, search)
     search.on_alarm = conclusion.announce_findings
     try:
         await session.run()
-        if seconds:
-            await search.run(began, seconds, 2 * seconds if limits[:2] == (None, None) else 0.0)
+        await _check_run_in_order(search.runner)
+        if seconds != 0:
+            await search.run(began, seconds)
         await session.finish()
     except NeverWorks as failure:
         for entry in failure.entries:
@@ -40,6 +41,13 @@ async def explore(
         conclusion.record_findings()
         raise
     else:
-        conclusion.record(is_dry=not seconds)
+        conclusion.record(is_dry=seconds == 0)
     finally:
         recorder.notes.explorations.append((began, now()))
+
+
+async def _check_run_in_order(runner: Runner) -> None:
+    if runner.session.stages:
+        await runner.session.finish()
+    violations = await runner.invariants.violations(runner.session.last_stage(), ())
+    runner.invariants.note_in_series(violations, "the calls in order")

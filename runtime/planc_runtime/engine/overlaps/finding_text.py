@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Iterator, Sequence
 from decimal import Decimal
@@ -10,8 +11,9 @@ from typing import Any
 from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.clients.exchange_text import exchange_of
 from planc_runtime.engine.overlaps.changes import Aspect, Place
-from planc_runtime.engine.overlaps.points import mentions
+from planc_runtime.engine.overlaps.invariants import Violation
 from planc_runtime.engine.overlaps.runs import Run
+from planc_runtime.engine.overlaps.sql_traces import mentions
 from planc_runtime.engine.overlaps.trials import Advisory, Alarm, Method
 from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.plan.excerpts import EXAMINED, excerpt
@@ -28,13 +30,17 @@ _QUOTING = re.compile(r"""('[^']*')|["`]\w+["`]\.|["`]""")
 """The quotes and table prefixes of an ORM, outside the literals."""
 _UUID = re.compile(r"([0-9a-f]{8})(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 _REMEDIES = {
-    Harm.LOST_UPDATE: "read the row with FOR UPDATE, or change only its own columns in one UPDATE",
-    Harm.DUPLICATE: "add a unique index, or lock the row that the check reads with FOR UPDATE",
-    Harm.BROKEN_READ: "add a unique index or a foreign key, or lock the parent with FOR UPDATE",
+    Harm.LOST_UPDATE: "read the row {lock}, or change only its own columns in one UPDATE",
+    Harm.DUPLICATE: "add a unique index, or lock the row that the check reads {lock}",
+    Harm.BROKEN_READ: "add a unique index or a foreign key, or lock the parent {lock}",
     Harm.BROKEN_REMAINDER: "make the whole write one transaction",
     Harm.LOST_DATA: "make the whole write one transaction",
     Harm.PARTIAL_WRITE: "make the write one transaction, and answer with an error if that fails",
     Harm.DOUBLE_WRITE: "retry only with a unique key, because a lost COMMIT may have succeeded",
+    Harm.BOTH_SUCCEED: "read the rows that the check depends on {lock}",
+    Harm.NOT_SERIAL: "add a unique index, or read the rows that the write depends on {lock}",
+    Harm.DOUBLE_EFFECT: "read the row {lock}, and send an idempotency key",
+    Harm.LOST_AMOUNT: "make the whole write one transaction",
 }
 _EVENTS = {
     Method.HOLD: "(held here, so that the other request overtakes it)",
@@ -58,12 +64,36 @@ def _occasion(alarm: Alarm) -> str:
         return f"when {name} loses an answer of its database"
     other = next((each for each in alarm.calls if each != name), None)
     calls = f"{name} overlaps {other}" if other else f"two calls of {name} overlap"
+    if repeated := alarm.run.stage.start.repeated:
+        calls += f" after {plural(len(repeated), 'call')} of {repeated[0].call.name}"
     return f"when {calls}" if alarm.held else f"when {calls} (without a hold)"
 
 
 def _consequence(alarm: Alarm) -> str:
     place = _name_of(alarm.places[0]) if alarm.places else "a read"
     match alarm.kind:
+        case Violation(measured=measured):
+            return f"the invariant is false: {measured}"
+        case Harm.LOST_UPDATE if alarm.places[0].aspect is Aspect.SENT:
+            return f"both succeed, but a request to {place} is missing"
+        case Harm.DOUBLE_EFFECT:
+            return f"{place} gets more requests than in either serial order"
+        case Harm.BOTH_SUCCEED:
+            return f"both succeed and change {place}, although in series the second is refused"
+        case Harm.NOT_SERIAL:
+            assert alarm.telltale is not None
+            read = alarm.telltale.read.call.name
+            return f"{place} and the response of {read} are as after neither serial order"
+        case Harm.LOST_AMOUNT:
+            return (
+                f"it changes {place} without the rest of the write, and a retry does not undo that"
+            )
+        case Advisory.STALE_READ:
+            return "it keeps returning the old data for 5 s"
+        case Advisory.EFFECT_AGAIN:
+            return f"a retry sends its request to {place} again"
+        case Advisory.REPAIRED:
+            return f"{place} is incomplete until the service repairs it"
         case Harm.LOST_UPDATE if _outlives_deletion(alarm):
             return f"a row of {alarm.tables[0]} outlives its deletion"
         case Harm.LOST_UPDATE:
@@ -95,6 +125,8 @@ def _consequence(alarm: Alarm) -> str:
 
 
 def _name_of(place: Place) -> str:
+    if place.aspect is Aspect.SENT:
+        return f"{place.column} of the mock {place.table}"
     return f"{place.table}.{place.column}" if place.column else f"the table {place.table}"
 
 
@@ -149,7 +181,7 @@ def _sql(statement: SqlStatement, *, is_whole: bool) -> str:
     return text if text.upper().startswith("UPDATE") else _cut(text, _LINE)
 
 
-def in_order(lines: Sequence[Line]) -> list[str]:
+def _in_order(lines: Sequence[Line]) -> list[str]:
     """Return the texts of all calls in one column."""
     requests, *rest = lines
     letters = ("A: ", "B: ") if len(requests) > 1 else ("",)
@@ -163,7 +195,8 @@ def rows(alarm: Alarm) -> Iterator[str]:
         runs = {**alarm.references, "now": alarm.run}
         # The damaged columns come first, and then the others that the calls change.
         changed = (*alarm.places, *(e for run in runs.values() for e in run.change.facts))
-        own = (e.column for e in changed if e.column and (e.table, e.row) == place[1:3])
+        in_row = (each for each in changed if (each.table, each.row) == (place.table, place.row))
+        own = (each.column for each in in_row if each.column)
         names = list(dict.fromkeys(own))[:_SHOWN_COLUMNS]
         yield excerpt(f"{place.table} where {place.row}" if place.row else place.table)
         previous = ""
@@ -174,20 +207,38 @@ def rows(alarm: Alarm) -> Iterator[str]:
     for reply in list(alarm.broken.values())[:1]:
         exchange = exchange_of(reply)
         yield f"from then on, {exchange.request} gets {_cut(exchange.response, _WIDTH)}"
-    yield f"usual remedy: {_remedy(alarm)}"
+    if alarm.telltale is not None:
+        now, in_series = exchange_of(alarm.telltale.reply), exchange_of(alarm.telltale.in_series)
+        yield now.request
+        yield f"  in series: {in_series.response}"
+        yield f"  now:       {now.response}"
+    if isinstance(alarm.kind, Harm):
+        yield f"usual remedy: {_remedy(alarm, alarm.kind)}"
 
 
-def _remedy(alarm: Alarm) -> str:
-    assert isinstance(alarm.kind, Harm)
-    remedy = _REMEDIES[alarm.kind]
-    if alarm.kind is Harm.LOST_UPDATE and _outlives_deletion(alarm):
-        remedy = "add a foreign key, or read the record with FOR UPDATE before the write"
-    if any(each.is_embedded for each in alarm.culprit.statements):
-        return remedy.replace("with FOR UPDATE", "after BEGIN IMMEDIATE")
-    return remedy
+def _remedy(alarm: Alarm, harm: Harm) -> str:
+    remedy = _REMEDIES[harm]
+    if harm is Harm.LOST_UPDATE and _outlives_deletion(alarm):
+        remedy = "add a foreign key, or read the record {lock} before the write"
+    elif harm is Harm.LOST_UPDATE and alarm.places[0].aspect is Aspect.SENT:
+        remedy = "hand the job to its worker only after the commit"
+    is_sqlite = any(each.is_embedded for each in alarm.culprit.statements)
+    return remedy.format(lock="after BEGIN IMMEDIATE" if is_sqlite else "with FOR UPDATE")
+
+
+def evidence(alarm: Alarm) -> list[str]:
+    return [*_in_order(side_by_side(alarm, is_whole=False)), *rows(alarm)]
+
+
+def target(alarm: Alarm) -> str:
+    """Return the words by which a line of the plan names the call and the table of an alarm."""
+    table = f" in {json.dumps(alarm.tables[0], ensure_ascii=False)}" if alarm.tables else ""
+    return f"by {alarm.culprit.call.name}{table}"
 
 
 def _row_after(run: Run, place: Place, names: Sequence[str], alarm: Alarm) -> str:
+    if place.aspect is Aspect.SENT:
+        return f"{plural(run.sent[place], 'request')} to {place.column}"
     if not place.row:
         added = run.change.added.get(place.table, [])
         shown = "; ".join(dict.fromkeys(_cells(each, names) for each in added[:2]))

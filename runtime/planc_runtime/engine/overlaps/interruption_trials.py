@@ -7,31 +7,35 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.overlaps.amounts import is_unbalanced, taken_again, taken_amounts
 from planc_runtime.engine.overlaps.answers import is_broken, is_page
 from planc_runtime.engine.overlaps.broken_reads import BrokenReads
-from planc_runtime.engine.overlaps.changes import Facts, change_between
-from planc_runtime.engine.overlaps.observer import LateWork
+from planc_runtime.engine.overlaps.changes import Change, Facts, change_between, is_amount
 from planc_runtime.engine.overlaps.oracle import Difference, differing, judge_interruption
-from planc_runtime.engine.overlaps.points import gaps_between_commits, mentions, points_of
+from planc_runtime.engine.overlaps.points import Tier, gaps_between_commits, points_of
 from planc_runtime.engine.overlaps.repeatability import repeatable_run
-from planc_runtime.engine.overlaps.runs import Run, Runner, Write
+from planc_runtime.engine.overlaps.runs import Run, Runner
 from planc_runtime.engine.overlaps.services import Services
-from planc_runtime.engine.overlaps.session import Start
+from planc_runtime.engine.overlaps.sql_traces import mentions
+from planc_runtime.engine.overlaps.stages import Start, Write
 from planc_runtime.engine.overlaps.trials import (
     Advisory,
     Alarm,
     Method,
+    Rank,
+    Round,
     Tally,
     Trial,
     Void,
     await_hold,
 )
+from planc_runtime.engine.overlaps.views import Views
 from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_vocabulary.overlaps import Harm
 
 _RECONNECTION_PAUSES = (0.0, 0.02, 0.1, 0.4, 1.0, 1.5)
-_RETRY_WAIT = 5.0
-"""Seconds in which a service may finish an acknowledged write in the background."""
+_SURE_COMMITS = 4
+"""The commits of one write whose answers are lost before the round `FURTHER`."""
 
 
 class Interruptions:
@@ -41,6 +45,7 @@ class Interruptions:
         self._runner = runner
         self._services = services
         self._reads = BrokenReads(runner, services)
+        self._views = Views(runner)
         self._tally = tally
         self._whole = whole
         self._remainders: list[Facts] = []
@@ -49,20 +54,20 @@ class Interruptions:
         self._entry = self._write.entry
         self._orders: Sequence[tuple[Write, ...]] = [(), (self._write,)]
         # A job may be delivered again minutes later, so a worker's statements are left alone.
-        own = [
-            e for e in whole.statements if e.time <= whole.answered or not self._entry.late.tables
-        ]
+        own = [e for e in whole.trace if e.time <= whole.answered or not self._entry.late.tables]
         losable = [each for each in points_of(own) if not each.statement.is_embedded]
         commits = [each for each in losable if each.statement.commits]
         changes = [e for e in losable if e.statement.changes and not e.statement.commits]
+        self.entries = [self._entry]
         self.pending = [
-            Trial(method, (tier, turn + 1), point)
-            for method, tier, points in (
-                (Method.LOST_ANSWER, 0, commits),
-                (Method.LOST_ANSWER, 1, changes),
-                (Method.CRASH, 3, gaps_between_commits(own)),
+            Trial(method, rank._replace(turn=turn), point)
+            for method, rank, points in (
+                (Method.LOST_ANSWER, Rank(Round.SECOND), commits[:_SURE_COMMITS]),
+                (Method.LOST_ANSWER, Rank(Round.FURTHER), commits[_SURE_COMMITS:]),
+                (Method.LOST_ANSWER, Rank(Round.FURTHER, Tier.AFTER_CONFLICT), changes),
+                (Method.CRASH, Rank(Round.CRASHES), gaps_between_commits(own)),
             )
-            for turn, point in enumerate(points)
+            for turn, point in enumerate(points, start=1)
         ]
 
     @property
@@ -77,7 +82,7 @@ class Interruptions:
         await self._reads.prepare(self._start, self._orders)
         return True
 
-    async def attempt(self, trial: Trial) -> Alarm | None:
+    async def attempt(self, trial: Trial) -> list[Alarm]:
         runner, watch = self._runner, self._runner.observer.watch
         assert watch is not None
         assert trial.point is not None
@@ -93,8 +98,8 @@ class Interruptions:
             if trial.method is Method.CRASH:
                 contents = await runner.observer.databases.read()
                 part = change_between(stage.contents, contents, stage.fresh)
-                if not self._is_new_remainder(runner.observer.relevance.of(part)):
-                    return None
+                if not self._is_new_remainder(part):
+                    return []
                 await node.kill()
             await hold.release(lose=trial.method is Method.LOST_ANSWER)
         finally:
@@ -103,15 +108,23 @@ class Interruptions:
         order = [(0, each) for each in watch.statements if each.sender == held.sender]
         await self._start_if_down(node)
         run = await runner.conclude(stage, [self._write], [reply], [held.connection])
-        alarm = await self._judge(trial, run)
+        alarm = Alarm(
+            Advisory.REMAINDER, self._entry, trial, run, (), {"whole": self._whole}, order, held
+        )
+        alarms = alarm.of_violations(await runner.violations(run)) + await self._judge(alarm)
         if trial.method is Method.LOST_ANSWER and not await self._has_reconnected(node):
             await self._restart(node)
-            alarm = alarm or Alarm(Advisory.NEEDS_RESTART, self._entry, trial, run, (), {})
-        return alarm and replace(alarm, order=order, held=held)
+            return alarms or [replace(alarm, kind=Advisory.NEEDS_RESTART)]
+        return alarms
 
-    def _is_new_remainder(self, facts: Facts) -> bool:
+    def _is_new_remainder(self, part: Change) -> bool:
         """Return whether a crash is worth its restart. Many commits change nothing that matters."""
-        known = [{}, self._runner.outcome(self._whole).facts, *self._remainders]
+        relevance, whole = self._runner.observer.relevance, self._runner.outcome(self._whole)
+        facts, of_whole = relevance.of(part), whole.facts
+        # What looks like a log may be the purchase that an amount pays for.
+        if self._runner.invariants.checks or any(is_amount(place, facts) for place in facts):
+            facts, of_whole = relevance.with_bookkeeping(part), whole.all_facts
+        known = [{}, of_whole, *self._remainders]
         self._remainders.append(facts)
         return self._runner.is_patient or facts not in known
 
@@ -135,30 +148,54 @@ class Interruptions:
     def _difference(self, run: Run) -> Difference | None:
         return judge_interruption(self._runner.outcome(run), self._runner.outcome(self._whole))
 
-    async def _judge(self, trial: Trial, run: Run) -> Alarm | None:
-        runner, stage = self._runner, run.stage
-        difference = self._difference(run)
-        if runner.is_patient and difference is not None:
-            seconds = _RETRY_WAIT if difference.harm is Harm.PARTIAL_WRITE else 0.0
-            tables = frozenset(each.table for each in difference.places)
-            run = await runner.later(run, LateWork(tables, seconds))
-            difference = self._difference(run)
-        if difference is None:
-            return None
-        references = {"whole": self._whole}
-        alarm = Alarm(Advisory.REMAINDER, self._entry, trial, run, difference.places, references)
-        stages = runner.session.stages
-        broken, is_in_memory = await self._reads.after(stage, self._start, self._orders)
+    async def _judge(self, alarm: Alarm) -> list[Alarm]:
+        runner, run = self._runner, alarm.run
+        if runner.is_patient and (first := self._difference(run)) is not None:
+            run = await self._after_repairs(run, first)
+            if self._difference(run) is None:
+                return [replace(alarm, kind=Advisory.REPAIRED, places=first.places)]
+        alarm = replace(alarm, run=run)
+        if (difference := self._difference(run)) is None:
+            return await self._effects_again(alarm)
+        alarm = replace(alarm, places=difference.places)
+        view, stages = await self._views.read(run.stage), runner.session.stages
+        broken, is_in_memory = await self._reads.after(run.stage, self._start, self._orders)
         if broken and not is_in_memory:
-            return replace(alarm, kind=difference.harm or Harm.BROKEN_REMAINDER, broken=broken)
+            return [replace(alarm, kind=difference.harm or Harm.BROKEN_REMAINDER, broken=broken)]
         if difference.harm is not None:
             is_doubtful = self._is_doubtful(run, difference)
-            return replace(
-                alarm, kind=Advisory.DOUBTFUL_ACKNOWLEDGEMENT if is_doubtful else difference.harm
-            )
-        if runner.session.stages != stages:
-            return alarm  # The check of the reads has replaced the remainder.
-        return alarm if runner.outcome(run).acknowledged[0] else await self._retried(alarm)
+            kind = Advisory.DOUBTFUL_ACKNOWLEDGEMENT if is_doubtful else difference.harm
+            return [replace(alarm, kind=kind)]
+        # The check of the reads may have replaced the remainder.
+        if runner.session.stages == stages and not runner.outcome(run).acknowledged[0]:
+            alarm = await self._judge_retry(alarm)
+        if not difference.is_bookkeeping:
+            return [alarm]
+        if alarm.kind is not Harm.LOST_AMOUNT:
+            return []
+        if telltale := await self._views.telltale(view, self._start, self._orders):
+            return [replace(alarm, telltale=telltale)]
+        return [replace(alarm, kind=Advisory.REMAINDER, places=difference.places)]
+
+    async def _after_repairs(self, run: Run, difference: Difference) -> Run:
+        runner = self._runner
+        takes_amount = taken_amounts(runner.outcome(run), runner.outcome(self._whole))
+        if difference.harm is Harm.PARTIAL_WRITE or takes_amount:
+            async for _ in runner.observer.while_repairable(run.change.tables):
+                if self._difference(await runner.reread(run)) is None:
+                    break
+        return await runner.later(run)
+
+    async def _effects_again(self, alarm: Alarm) -> list[Alarm]:
+        """Return an advisory if one stored write has reached a mock twice."""
+        run = alarm.run
+        outcome = self._runner.outcome(run)
+        if run.sent and not (outcome.acknowledged[0] or outcome.facts):
+            run = await self._retried(run)
+        if not (extra := sorted(run.sent - self._whole.sent)):
+            return []
+        run = replace(alarm.run, sent=run.sent)
+        return [replace(alarm, kind=Advisory.EFFECT_AGAIN, places=extra, run=run)]
 
     def _is_doubtful(self, run: Run, difference: Difference) -> bool:
         if difference.harm is not Harm.PARTIAL_WRITE:
@@ -169,17 +206,30 @@ class Interruptions:
         session, tables = self._runner.session, {each.table for each in difference.places}
         statements: list[SqlStatement] = [s for e in session.entries.values() for s in e.statements]
         is_read = any(mentions(each, tables) for each in statements if not each.changes)
-        return bool(session.reads) and not is_read
+        is_log = self._runner.observer.relevance.bookkeeping.logs.issuperset(tables)
+        return (is_log or bool(session.reads)) and not is_read
 
-    async def _retried(self, alarm: Alarm) -> Alarm:
-        """Send the write again, as its user would, and see whether that completes it."""
-        runner, retried = self._runner, alarm.run
+    async def _retried(self, run: Run) -> Run:
+        """Send the write again, as its user would."""
         for _ in range(3):
-            retried = await runner.then(retried, self._write)
-            if not is_broken(retried.replies[-1]):
+            run = await self._runner.extended(run, self._write)
+            if not is_broken(run.replies[-1]):
                 break
-        outcome, whole = runner.outcome(retried), runner.outcome(self._whole)
-        is_complete = outcome.acknowledged[-1] and whole.facts.keys() <= outcome.facts.keys()
-        if is_complete or not differing(outcome.facts, whole.facts):
+        return run
+
+    async def _judge_retry(self, alarm: Alarm) -> Alarm:
+        retried = await self._retried(alarm.run)
+        part, outcome, whole = map(self._runner.outcome, (alarm.run, retried, self._whole))
+        if not differing(outcome.facts, whole.facts):
+            return alarm
+        is_destroyed = is_unbalanced(part, whole)
+        if (
+            lost := taken_amounts(part, whole)
+            if is_destroyed
+            else taken_again(part, outcome, whole)
+        ):
+            references = {**alarm.references, "retried": retried}
+            return replace(alarm, kind=Harm.LOST_AMOUNT, places=lost, references=references)
+        if outcome.acknowledged[-1] and whole.facts.keys() <= outcome.facts.keys():
             return alarm
         return replace(alarm, kind=Advisory.UNFINISHED_BY_RETRY, retry=retried.replies[-1])

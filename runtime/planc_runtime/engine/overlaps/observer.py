@@ -3,18 +3,24 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import AsyncIterator, Callable, Collection, Sequence
 from dataclasses import dataclass
 
 from planc_runtime.databases.contents import Contents, Databases
 from planc_runtime.engine.overlaps.changes import change_between
+from planc_runtime.engine.overlaps.mock_effects import MockEffects
 from planc_runtime.engine.overlaps.relevance import Relevance
+from planc_runtime.engine.overlaps.sql_traces import named_in
 from planc_runtime.interfaces.sql_statements import SqlStatement, StatementWatch
 
 TICK = 0.003
+LATE_WAIT = 1.5
+"""The least number of seconds for which a worker's known work is awaited."""
 _POLL = 0.04
 _COMMIT_WAIT = 0.15
 """Some frameworks commit after they have answered."""
+_REPAIR_WAIT, _SWEEPER_WAIT, _REPAIR_POLL = 5.0, 20.0, 0.25
+"""Seconds in which a service may repair harm, and the same if it is seen to look for work."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,7 +28,11 @@ class LateWork:
     """What a write changes after its response, as a worker does."""
 
     tables: frozenset[str] = frozenset()
+    """The names of tables and mocks."""
     seconds: float = 0.0
+
+    def with_margin(self) -> LateWork:
+        return LateWork(self.tables, max(LATE_WAIT, 2 * self.seconds))
 
 
 @dataclass(slots=True)
@@ -30,6 +40,7 @@ class Observer:
     databases: Databases
     watch: StatementWatch | None
     relevance: Relevance
+    effects: MockEffects
     now: Callable[[], float]
 
     @property
@@ -41,12 +52,15 @@ class Observer:
             self.watch.clear()
 
     async def read(self, ended: Collection[str] = ()) -> Contents:
-        """Read the tables once no transaction is open, except on the connections `ended`."""
+        await self.await_commits(ended)
+        return await self.databases.read()
+
+    async def await_commits(self, ended: Collection[str] = ()) -> None:
+        """Wait until no transaction is open, except on the connections `ended`."""
         deadline = self.now() + _COMMIT_WAIT
         await asyncio.sleep(TICK)
         while self._open_transactions().difference(ended) and self.now() < deadline:  # noqa: ASYNC110
             await asyncio.sleep(TICK)
-        return await self.databases.read()
 
     async def settle(
         self, contents: Contents, quiet: float, awaited: LateWork | None = None
@@ -60,11 +74,24 @@ class Observer:
             # A table that never rests must not keep the trial from ending.
             if not is_due and self.now() >= min(last, began + awaited.seconds + 2 * quiet) + quiet:
                 return contents, LateWork(frozenset(changed), last - began)
+            sent = self.effects.count()
             await asyncio.sleep(_POLL)
             earlier, contents = contents, await self.databases.read()
-            if facts := self.relevance.of(change_between(earlier, contents)):
-                changed.update(place.table for place in facts)
+            facts = self.relevance.of(change_between(earlier, contents))
+            if places := [*facts, *(self.effects.count() - sent)]:
+                changed.update(place.table for place in places)
                 last = self.now()
+
+    async def while_repairable(self, tables: Collection[str]) -> AsyncIterator[None]:
+        """Yield after each pause, for longer if something queries some tables in the pauses."""
+        began, limit = self.now(), _REPAIR_WAIT
+        while self.now() < began + limit:
+            await asyncio.sleep(_POLL)  # The caller's own statements are still being reported.
+            count = len(self.statements)
+            await asyncio.sleep(_REPAIR_POLL)
+            if named_in(self.statements[count:], tables):
+                limit = _SWEEPER_WAIT
+            yield
 
     def _open_transactions(self) -> set[str]:
         connections: set[str] = set()

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, replace
+from collections import Counter
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass, field, replace
 from decimal import Decimal
 from typing import NamedTuple
 
 from planc_runtime.engine.overlaps.cell_values import NOW
-from planc_runtime.engine.overlaps.changes import Aspect, Change, Facts, Place
+from planc_runtime.engine.overlaps.changes import Aspect, Change, Facts, Place, is_amount
 from planc_vocabulary.overlaps import Harm
 
 _MIN_TEXT = 8
@@ -21,6 +22,12 @@ class Outcome:
     acknowledged: tuple[bool, ...]
     """Whether each call was acknowledged: A and then B, whichever was sent first."""
     change: Change
+    all_facts: Facts
+    """`facts` and the bookkeeping."""
+    sent: Counter[Place] = field(default_factory=Counter)
+
+    def is_like(self, other: Outcome) -> bool:
+        return (self.all_facts, self.sent) == (other.all_facts, other.sent)
 
 
 class Serial(NamedTuple):
@@ -28,6 +35,11 @@ class Serial(NamedTuple):
     b: Outcome
     ab: Outcome
     ba: Outcome
+
+    @property
+    def is_exclusive(self) -> bool:
+        """Whether each order refuses its second call."""
+        return not (self.ab.acknowledged[1] or self.ba.acknowledged[0])
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,14 +49,59 @@ class Difference:
     places: Sequence[Place]
     culprit: int | None = None
     """The call that has overwritten the other's effect, if the tables show that."""
+    is_bookkeeping: bool = False
 
 
-def judge_overlap(trial: Outcome, serial: Serial) -> Difference | None:
-    """Return how two overlapping calls differ from both serial orders, if they do."""
+def judge_overlap(
+    trial: Outcome, serial: Serial, is_key: Callable[[Decimal], bool]
+) -> Difference | None:
+    """Return how two overlapping calls differ from both serial orders, if they do.
+
+    `is_key` tells whether a number is the key of some row, and so may only be a reference.
+    """
+    of_records = _judge_facts(trial, serial)
+    if of_records is not None and of_records.harm is not None:
+        return of_records
+    whole_trial, *whole_serial = (replace(e, facts=e.all_facts) for e in (trial, *serial))
+    if (of_all := _judge_facts(whole_trial, Serial(*whole_serial))) is None:
+        return None
+    places = of_records.places if of_records else of_all.places
+    both_succeed = all(trial.acknowledged) and serial.is_exclusive
+    if both_succeed and (of_records or not _only_repeats_note(trial, serial, places, is_key)):
+        harm = Harm.DUPLICATE if of_all.harm is Harm.DUPLICATE else Harm.BOTH_SUCCEED
+        return Difference(harm, places)
+    return Difference(None, places, is_bookkeeping=of_records is None)
+
+
+def judge_effects(trial: Outcome, serial: Serial, *, were_apart: bool) -> Difference | None:
+    """Compare what the mocks have got. Unless the calls `were_apart`, one batch may serve both."""
+    a, b, ab, ba = (each.sent for each in serial)
+    if extra := trial.sent - (ab | ba):
+        return Difference(Harm.DOUBLE_EFFECT, sorted(extra))
+    missing = [each for each in (ab & ba) - trial.sent if ab[each] == a[each] + b[each]]
+    if missing and were_apart and all(trial.acknowledged):
+        return Difference(Harm.LOST_UPDATE, sorted(missing))
+    return None
+
+
+def _only_repeats_note(
+    trial: Outcome, serial: Serial, places: Sequence[Place], is_key: Callable[[Decimal], bool]
+) -> bool:
+    """Return whether two calls have made one change, and only noted it twice, with no amount."""
+    once = serial.a.facts
+    if once != serial.b.facts or any(is_amount(place, once) for place in once):
+        return False
+    tables = {place.table for place in places}
+    rows = (row for table in tables for row in trial.change.added.get(table, ()))
+    numbers = (cell for row in rows for cell in row.values() if isinstance(cell, Decimal))
+    return all(not number or is_key(number) for number in numbers)
+
+
+def _judge_facts(trial: Outcome, serial: Serial) -> Difference | None:
     trial, serial = _comparable(trial, serial)
     now, (a, b, ab, ba) = trial.facts, (each.facts for each in serial)
     stores_one = all(trial.acknowledged) and ab == a and ba == b
-    is_refused = stores_one and not (serial.ab.acknowledged[1] or serial.ba.acknowledged[0])
+    is_refused = stores_one and serial.is_exclusive
     if is_refused and (contested := _contested(a, b)) and now in (a, b):
         # Two users have claimed one seat, and both claims were acknowledged.
         return Difference(Harm.LOST_UPDATE, contested, (a, b).index(now))
@@ -68,12 +125,15 @@ def judge_interruption(trial: Outcome, whole: Outcome) -> Difference | None:
     now, wanted = trial.facts, whole.facts
     shared = trial.change.shared | whole.change.shared
     places = [each for each in differing(now, wanted) if each not in shared]
-    if not places or not (now or trial.acknowledged[0]):
+    if not (now or trial.acknowledged[0]):
         return None
+    if not places:
+        places = [e for e in differing(trial.all_facts, whole.all_facts) if e not in shared]
+        return Difference(None, places, is_bookkeeping=True) if places else None
     if gone := [each for each in sorted(now) if _is_gone(each, trial, whole)]:
         return Difference(Harm.LOST_DATA, gone)
     if trial.acknowledged[0]:
-        if twice := [each for each in places if each in wanted and _exceeds(each, now, wanted)]:
+        if twice := [each for each in places if each in wanted and exceeds(each, now, wanted)]:
             return Difference(Harm.DOUBLE_WRITE, twice)
         if missing := [each for each in places if _is_missing(each, now, wanted)]:
             return Difference(Harm.PARTIAL_WRITE, missing)
@@ -103,8 +163,8 @@ def _is_counter(place: Place, serial: Serial) -> bool:
 def _amount(place: Place, facts: Facts) -> Decimal:
     """Return the number of new rows or the difference of a number, and 0 for any other fact."""
     fact = facts.get(place)
-    is_amount = place.aspect is not Aspect.REMOVED
-    return Decimal(fact) if is_amount and isinstance(fact, int | Decimal) else Decimal(0)
+    is_counted = place.aspect is not Aspect.REMOVED
+    return Decimal(fact) if is_counted and isinstance(fact, int | Decimal) else Decimal(0)
 
 
 def _contested(a: Facts, b: Facts) -> list[Place]:
@@ -124,12 +184,12 @@ def _repeated(
     return [
         each
         for each in places
-        if each in a and each in b and _exceeds(each, now, a) and _exceeds(each, now, b)
+        if each in a and each in b and exceeds(each, now, a) and exceeds(each, now, b)
         if each.aspect is Aspect.CELL or not only_deletes
     ]
 
 
-def _exceeds(place: Place, now: Facts, once: Facts) -> bool:
+def exceeds(place: Place, now: Facts, once: Facts) -> bool:
     single = _amount(place, once)
     return bool(single) and _amount(place, now) / single > 1
 

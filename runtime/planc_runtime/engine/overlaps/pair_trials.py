@@ -9,21 +9,25 @@ from dataclasses import replace
 
 from planc_runtime.engine.overlaps.answers import is_broken, is_throttled
 from planc_runtime.engine.overlaps.broken_reads import BrokenReads
-from planc_runtime.engine.overlaps.observer import TICK
-from planc_runtime.engine.overlaps.oracle import Difference, Serial, judge_overlap
-from planc_runtime.engine.overlaps.points import holds
-from planc_runtime.engine.overlaps.runs import LATE_WAIT, Run, Runner, Write
+from planc_runtime.engine.overlaps.invariants import Violation, violation_in
+from planc_runtime.engine.overlaps.observer import LATE_WAIT, TICK
+from planc_runtime.engine.overlaps.oracle import Difference, Serial, judge_effects, judge_overlap
+from planc_runtime.engine.overlaps.points import Distance, Tier, holds
+from planc_runtime.engine.overlaps.runs import Run, Runner
 from planc_runtime.engine.overlaps.services import Services
-from planc_runtime.engine.overlaps.session import Stage, Start
+from planc_runtime.engine.overlaps.stages import Stage, Start, Write
 from planc_runtime.engine.overlaps.trials import (
     Advisory,
     Alarm,
     Method,
+    Rank,
+    Round,
     Tally,
     Trial,
     Void,
     await_hold,
 )
+from planc_runtime.engine.overlaps.views import Views
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_vocabulary.overlaps import Harm
@@ -31,62 +35,74 @@ from planc_vocabulary.overlaps import Harm
 _HEAD_STARTS = (0.0, 0.0, 0.25, 0.5, 0.1, 0.0)
 _MIN_STALL, _MAX_STALL = 0.3, 4.0
 """The bounds of the silence after which a call counts as waiting for the held one."""
+_WORKER_TIME = 0.2
+_SURE_HOLDS = {
+    Distance.SAME_ROWS: 3,
+    Distance.SAME_TABLE: 2,
+    Distance.READS_TABLE: 1,
+    Distance.OTHER_RECORD: 0,
+}
+"""How many holds of each call come before the round `FURTHER`."""
 
 Order = list[tuple[int, SqlStatement]]
+Choice = tuple[Write, Write, Start]
 
 
 class Pair:
-    """A `Subject`. `choices` are the calls and the positions of the states to try, in order."""
+    """A `Subject`. `choices` are the calls and the states to try, in order."""
 
     def __init__(
         self,
         runner: Runner,
         services: Services,
         tally: Tally,
-        choices: Sequence[tuple[Write, Write, int]],
-        distance: int,
+        choices: Sequence[Choice],
+        distance: Distance,
         rounds: int,
     ) -> None:
         self._runner = runner
         self._observer = runner.observer
         self._services = services
         self._reads = BrokenReads(runner, services)
+        self._views = Views(runner)
         self._tally = tally
         self._choices = choices
         self._distance = distance
         self._rounds = rounds
         self._writes = choices[0][:2]
-        self._start = Start(choices[0][2], is_fresh=False)
+        self._start = choices[0][2]
+        self.entries = [each.entry for each in self._writes]
         self._serial: Sequence[Run] = ()
-        self.pending = self._plan([each.entry.statements for each in self._writes])
+        self.pending = self._plan([each.entry.trace for each in self._writes])
 
     async def study(self) -> bool:
         earlier = self._serial
-        for a, b, position in self._choices:
-            start = Start(position, a.entry.needs_fresh_records or b.entry.needs_fresh_records)
+        for a, b, start in self._choices:
             if serial := await self._in_series(start, a, b):
-                self._choices = [(a, b, position)]
+                self._choices = [(a, b, start)]
                 self._writes, self._start, self._serial = (a, b), start, serial
                 for old, new in zip(earlier, serial, strict=False):
                     self._observer.relevance.learn_repetition(old.change, new.change)
                 if not earlier:
-                    self.pending = self._plan([each.statements for each in serial[:2]])
+                    self.pending = self._plan([each.trace for each in serial[:2]])
                 await self._reads.prepare(start, self._orders(has_refusal=True))
                 return True
         one, other = (each.entry for each in self._writes)
         # A call that needs the other's result is not expected to work beside it.
-        if not earlier and one.home >= other.earliest:
+        if not earlier and one.home >= other.earliest and not self._start.repeated:
             self._tally.apart.append(f"{one.call.name} with {other.call.name}")
         return False
 
     async def _in_series(self, start: Start, a: Write, b: Write) -> Sequence[Run]:
         runner = self._runner
-        if not runner.has_worked(only_b := await runner.alone(start, b)):
+        # A second study must show which values are random, so it repeats every run.
+        alone = runner.alone if self._serial else runner.shared
+        if not runner.has_worked(only_b := await alone(start, b)):
             return ()
         ab = ba = await runner.then(only_b, a)
         only_a = only_b
         if a != b:
-            if not runner.has_worked(only_a := await runner.alone(start, a)):
+            if not runner.has_worked(only_a := await alone(start, a)):
                 return ()
             ab = await runner.then(only_a, b)
         # A limiter's refusal says nothing about what the service may store.
@@ -99,17 +115,21 @@ class Pair:
         trials = []
         for first in self._directions():
             own, other = self._writes[first].entry, self._writes[1 - first].entry
-            turns = Counter[int]()
+            turns = Counter[Tier]()
             for tier, point in holds(traces[first], own, other):
-                rank = tier, self._distance + turns[tier]
+                is_needed = turns.total() < _SURE_HOLDS[self._distance]
+                turn = self._distance + turns[tier]
+                rank = Rank(Round.SECOND if is_needed else Round.FURTHER, tier, turn)
                 trials.append(Trial(Method.HOLD, rank, point, first))
                 turns[tier] += 1
+        trials.sort(key=lambda each: each.rank)
         if not all(traces):
             trials += self._without_hold(self._rounds)
-        elif all(each.rank[0] for each in trials):
+        elif all(each.rank.tier is not Tier.AFTER_READ for each in trials):
             # The calls may still race in the service's memory, or inside one statement.
             trials += self._without_hold(self._rounds // 4)
-        return sorted(trials, key=lambda each: each.rank)
+        best, *others = trials
+        return [best._replace(rank=Rank(Round.FIRST, turn=self._distance)), *others]
 
     def _directions(self) -> range:
         return range(1 if self._writes[0].entry is self._writes[1].entry else 2)
@@ -117,14 +137,15 @@ class Pair:
     def _without_hold(self, rounds: int) -> Iterator[Trial]:
         for turn in range(rounds):
             head_start = _HEAD_STARTS[turn // 2 % len(_HEAD_STARTS)]
-            yield Trial(Method.NO_HOLD, (0, self._distance + turn), None, turn % 2, head_start)
+            is_needed = self._distance is Distance.SAME_ROWS
+            rank = Rank(Round.SECOND if is_needed else Round.FURTHER, turn=self._distance + turn)
+            yield Trial(Method.NO_HOLD, rank, None, turn % 2, head_start)
 
     def _give_up_holds(self) -> None:
         if not any(each.method is Method.NO_HOLD for each in self.pending):
             self.pending += self._without_hold(self._rounds // 2)
-            self.pending.sort(key=lambda each: each.rank)
 
-    async def attempt(self, trial: Trial) -> Alarm | None:
+    async def attempt(self, trial: Trial) -> list[Alarm]:
         runner, order = self._runner, Order()
         stage = await runner.session.stage(self._start)
         calls: dict[int, asyncio.Task[Reply]] = {}
@@ -137,18 +158,19 @@ class Pair:
                 await asyncio.sleep(trial.head_start * self._duration(trial.first))
                 calls[1 - trial.first] = self._send(stage, 1 - trial.first)
         except Void:
+            if not self.pending:
+                self._give_up_holds()
             replies = await asyncio.gather(*calls.values())
             await runner.conclude(stage, [self._writes[each] for each in calls], replies)
             raise
         run = await runner.conclude(stage, self._writes, await asyncio.gather(calls[0], calls[1]))
-        # A call that has waited for the held one writes last.
-        alarm = await self._judge(trial, run, 1 - trial.first if has_waited else trial.first)
-        if alarm is None or held is None:
-            return alarm
+        alarms = await self._judge(trial, run, has_waited=has_waited)
+        if held is None:
+            return alarms
         for each in run.statements[len(order) :]:
             is_second = has_waited and each.connection != held.connection
             order.append((1 - trial.first if is_second else trial.first, each))
-        return replace(alarm, order=order, held=held)
+        return [replace(each, order=order, held=held) for each in alarms]
 
     def _send(self, stage: Stage, index: int) -> asyncio.Task[Reply]:
         return asyncio.create_task(self._runner.send(stage, self._writes[index], index))
@@ -188,6 +210,7 @@ class Pair:
                 self._give_up_holds()
                 raise Void
             self._tally.behind_mutex += is_stalled and is_unheard()
+            await self._await_workers()
             order += [(second, each) for each in watch.statements[len(order) :]]
             has_waited = not calls[second].done()
             if waits_for_lock and not held.is_embedded:
@@ -200,6 +223,14 @@ class Pair:
             await hold.release()
             if parked is not None:
                 await parked.release()
+
+    async def _await_workers(self) -> None:
+        """Keep the hold until a worker has had time to act on what is not committed yet."""
+        for entry in self.entries:
+            connections = {each.connection for each in entry.statements if not each.is_embedded}
+            if entry.late.tables or len(connections) > 1:
+                await asyncio.sleep(_WORKER_TIME + max(e.late.seconds for e in self.entries))
+                return
 
     async def _await_end_or_lock(
         self, call: asyncio.Task[Reply], index: int, parked_on: str | None = None
@@ -221,26 +252,53 @@ class Pair:
                 return True
         return False
 
-    async def _judge(self, trial: Trial, run: Run, suspect: int) -> Alarm | None:
+    async def _judge(self, trial: Trial, run: Run, *, has_waited: bool) -> list[Alarm]:
         runner = self._runner
-        if runner.is_patient and self._difference(run) is not None:
+        outcome, serial = runner.outcome(run), Serial(*map(runner.outcome, self._serial))
+        if runner.is_patient and not any(map(outcome.is_like, (serial.ab, serial.ba))):
             run = await runner.later(run)
-        outcome, difference = runner.outcome(run), self._difference(run)
-        has_error = any(map(is_broken, run.replies))
-        if difference is None and not has_error:
-            if any(map(is_throttled, run.replies)) or not any(outcome.acknowledged):
-                raise Void
-            return None
-        orders = self._orders(has_refusal=not all(outcome.acknowledged))
-        broken, _ = await self._reads.after(run.stage, self._start, orders)
-        if difference is None and not broken:
-            self._count_server_errors(run)
-            return None
-        difference = difference or Difference(None, ())
-        kind = difference.harm or (Harm.BROKEN_READ if broken else Advisory.NOT_SERIAL)
-        culprit = self._writes[suspect if difference.culprit is None else difference.culprit].entry
+            outcome = runner.outcome(run)
+        difference = judge_overlap(outcome, serial, run.stage.has_key)
+        # A call that has waited for the held one writes last.
+        suspect = self._writes[1 - trial.first if has_waited else trial.first].entry
         references = {"A, then B": self._serial[2], "B, then A": self._serial[3]}
-        return Alarm(kind, culprit, trial, run, difference.places, references, broken=broken)
+        places = difference.places if difference else ()
+        alarm = Alarm(Advisory.NOT_SERIAL, suspect, trial, run, places, references)
+        alarms = alarm.of_violations([*await runner.violations(run), *self._stopped_flows(run)])
+        were_apart = trial.method is Method.HOLD and not has_waited
+        if (effects := judge_effects(outcome, serial, were_apart=were_apart)) and effects.harm:
+            alarms.append(replace(alarm, kind=effects.harm, places=effects.places))
+        if difference is not None or any(map(is_broken, run.replies)):
+            return alarms + await self._judge_tables(alarm, difference)
+        if not alarms and (any(map(is_throttled, run.replies)) or not any(outcome.acknowledged)):
+            raise Void
+        return alarms
+
+    async def _judge_tables(self, alarm: Alarm, difference: Difference | None) -> list[Alarm]:
+        run = alarm.run
+        both_succeed = all(self._runner.outcome(run).acknowledged)
+        is_open = both_succeed and difference is not None and difference.harm is None
+        view = await self._views.read(run.stage) if is_open else {}
+        orders = self._orders(has_refusal=not both_succeed)
+        broken, _ = await self._reads.after(run.stage, self._start, orders)
+        if difference is not None and difference.culprit is not None:
+            alarm = replace(alarm, culprit=self._writes[difference.culprit].entry)
+        if difference is not None and difference.harm is not None:
+            return [replace(alarm, kind=difference.harm, broken=broken)]
+        if broken:
+            return [replace(alarm, kind=Harm.BROKEN_READ, broken=broken)]
+        if telltale := await self._views.telltale(view, self._start, orders):
+            return [replace(alarm, kind=Harm.NOT_SERIAL, telltale=telltale)]
+        if difference is None or (difference.is_bookkeeping and not both_succeed):
+            self._count_server_errors(run)
+            return []
+        return [alarm]
+
+    def _stopped_flows(self, run: Run) -> list[Violation]:
+        """Return the false expectations in the writes. In series, such a flow is a refusal."""
+        usual = {each.location for serial in self._serial for each in _violations_in(serial)}
+        usual |= self._runner.invariants.broken
+        return [each for each in _violations_in(run) if each.location not in usual][:1]
 
     def _count_server_errors(self, run: Run) -> None:
         """A failed call that leaves the tables intact is no harm, but its caller still sees it."""
@@ -251,10 +309,11 @@ class Pair:
             if is_broken(reply):
                 self._tally.server_errors.append(f"{name} beside {other}")
 
-    def _difference(self, run: Run) -> Difference | None:
-        outcome = self._runner.outcome
-        return judge_overlap(outcome(run), Serial(*map(outcome, self._serial)))
-
     def _orders(self, *, has_refusal: bool) -> list[tuple[Write, ...]]:
         a, b = self._writes
         return [(a, b), (b, a), (), (a,), (b,)] if has_refusal else [(a, b), (b, a)]
+
+
+def _violations_in(run: Run) -> list[Violation]:
+    calls = zip(run.writes, run.replies, strict=True)
+    return list(filter(None, (violation_in(write.entry, reply) for write, reply in calls)))

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-import re
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Sequence
+from enum import IntEnum
 from itertools import pairwise
 from typing import NamedTuple
 
-from planc_runtime.engine.overlaps.session import Entry
+from planc_runtime.engine.overlaps.sql_traces import mentions, queried_in
+from planc_runtime.engine.overlaps.stages import Entry
 from planc_runtime.interfaces.sql_statements import SqlStatement
 
 
@@ -36,53 +37,74 @@ def points_of(statements: Sequence[SqlStatement]) -> Iterator[Point]:
         yield Point(each, seen[each.label])
 
 
-def holds(statements: Sequence[SqlStatement], own: Entry, other: Entry) -> list[tuple[int, Point]]:
-    """Return the points at which another call can interfere, each with its tier.
+class Tier(IntEnum):
+    """How likely a hold shows a race. Nearly all show between a read and a change."""
 
-    Nearly every race shows between a read and a change, so those points have the tier 0.
-    """
-    changed, seen = tables_of(other), tables_seen(other, tables_of(own))
+    AFTER_READ = 0
+    AFTER_CONFLICT = 1
+    OTHER = 2
+
+
+def holds(statements: Sequence[SqlStatement], own: Entry, other: Entry) -> list[tuple[Tier, Point]]:
+    """Return the points at which another call can interfere, the most promising first."""
     found = []
     # A worker's polls are mixed with the statements of the request.
     for sender in dict.fromkeys(each.sender for each in statements):
         points = [each for each in points_of(statements) if each.statement.sender == sender]
-        is_opaque = not any(each.changes for each in statements)
-        last_change = max((e.statement.time for e in points if _stores(e.statement)), default=0.0)
-        has_conflict = has_read = False
-        for point, following in pairwise(points):
-            this, coming = point.statement, following.statement
-            has_conflict |= mentions(this, changed | seen if this.changes else changed)
-            has_read |= not (this.changes and this.sql) and mentions(this, changed)
-            if this.is_embedded and this.commits:
-                continue
-            if coming.changes or is_opaque:
-                if has_read and (is_opaque or mentions(coming, tables_of(own))):
-                    found.append((0, point))
-                elif has_conflict or mentions(coming, changed | seen):
-                    found.append((1 if has_conflict else 2, point))
-            elif has_conflict and coming.commits:
-                found.append((1, point))
-            elif has_conflict and mentions(coming, changed) and coming.time < last_change:
-                found.append((2, point))
+        found += _distinct_holds(points, own, other)
     return sorted(found, key=lambda each: each[0])
 
 
+def _distinct_holds(points: Sequence[Point], own: Entry, other: Entry) -> list[tuple[Tier, Point]]:
+    """Two holds are equivalent unless a conflicting statement or a commit lies between them."""
+    changed, seen = tables_of(other), tables_seen(other, tables_of(own))
+    last_change = max((e.statement.time for e in points if _stores(e.statement)), default=0.0)
+    best: dict[int, tuple[Tier, Point]] = {}
+    conflicts, has_read = 0, False
+    for point, following in pairwise(points):
+        this, coming = point.statement, following.statement
+        is_conflict = mentions(this, changed | seen if this.changes else changed)
+        conflicts += is_conflict or (this.commits and conflicts > 0)
+        has_read |= not (this.changes and this.sql) and mentions(this, changed)
+        if this.is_embedded and this.commits:
+            continue
+        reads_again = conflicts and mentions(coming, changed) and coming.time < last_change
+        if coming.changes and has_read and mentions(coming, tables_of(own)):
+            tier = Tier.AFTER_READ
+        elif conflicts and _stores(coming):
+            tier = Tier.AFTER_CONFLICT
+        elif reads_again or (coming.changes and mentions(coming, changed | seen)):
+            tier = Tier.OTHER
+        else:
+            continue
+        if conflicts not in best or tier <= best[conflicts][0]:
+            best[conflicts] = tier, point
+    return list(best.values())
+
+
 def gaps_between_commits(statements: Sequence[SqlStatement]) -> list[Point]:
-    """Return a point after each commit but the last."""
+    """Return a point after each commit but the last. A change without a text may be one."""
     points = list(points_of(statements))
-    commits = [at for at, each in enumerate(statements) if each.commits]
+    commits = [at for at, e in enumerate(statements) if e.commits or (e.changes and not e.sql)]
     # SQLite can be held only at the beginning of its next transaction.
     return [points[at + statements[at].is_embedded] for at in commits[:-1]]
 
 
-def distance(one: Entry, other: Entry) -> int | None:
-    """Return 0 for writes to the same rows, more for looser ties, and None if there are none."""
+class Distance(IntEnum):
+    SAME_ROWS = 0
+    SAME_TABLE = 1
+    READS_TABLE = 2
+    OTHER_RECORD = 3
+
+
+def distance(one: Entry, other: Entry) -> Distance | None:
+    """Return how closely two writes are tied, or None if they do not conflict."""
     if one is other or _rows_of(one) & _rows_of(other):
-        return 0
+        return Distance.SAME_ROWS
     if tables_of(one) & tables_of(other):
-        return 1
+        return Distance.SAME_TABLE
     is_tied = tables_seen(one, tables_of(other)) or tables_seen(other, tables_of(one))
-    return 2 if is_tied else None
+    return Distance.READS_TABLE if is_tied else None
 
 
 def _rows_of(entry: Entry) -> set[tuple[str, str]]:
@@ -95,16 +117,14 @@ def tables_of(entry: Entry) -> set[str]:
 
 def tables_seen(entry: Entry, tables: Collection[str]) -> set[str]:
     """Return those of some tables that a call may read or write."""
-    if not any(each.changes for each in entry.statements):
+    if not entry.trace:
         return set(tables)
-    return {name for name in tables if any(mentions(e, [name]) for e in entry.statements)}
+    return {name for name in tables if any(mentions(e, [name]) for e in entry.trace)}
 
 
-def mentions(statement: SqlStatement, tables: Collection[str]) -> bool:
-    """Return whether a statement names one of some tables. One without a text may name any."""
-    names = "|".join(re.escape(each.rpartition(".")[2]) for each in tables)
-    pattern = rf"(?<!\w)({names})(?!\w)"
-    return bool(names and (not statement.sql or re.search(pattern, statement.sql, re.IGNORECASE)))
+def cached_reads(reads: Sequence[Entry], write: Entry) -> list[Entry]:
+    """Return the reads that keep in a cache what a write changes."""
+    return [e for e in reads if e.is_cached and queried_in(e.statements, tables_of(write))]
 
 
 def _stores(statement: SqlStatement) -> bool:

@@ -6,13 +6,20 @@ from contextlib import suppress
 from decimal import Decimal
 
 from planc_runtime.engine.overlaps.changes import Aspect, Change, Facts
-from planc_runtime.engine.overlaps.runs import Run, Runner, Write
-from planc_runtime.engine.overlaps.session import Entry, NoFreshRecords, Start
+from planc_runtime.engine.overlaps.points import cached_reads
+from planc_runtime.engine.overlaps.runs import Run, Runner
+from planc_runtime.engine.overlaps.session import NoFreshRecords
+from planc_runtime.engine.overlaps.stages import Entry, Start, Write
 
 
 async def repeatable_run(runner: Runner, entry: Entry) -> Run | None:
     """Run a write again where it has worked, and decide whether it needs fresh records."""
     relevance, restored = runner.observer.relevance, None
+    # After a restore, an invariant would find the data of another run in the cache.
+    reads_cache = runner.invariants.checks and cached_reads(runner.session.reads, entry)
+    if reads_cache and (run := await _on_fresh_records(runner, entry)):
+        entry.needs_fresh_records = True
+        return run
     if runner.session.may_restore and not entry.needs_fresh_records:
         restored = await _after_restore(runner, entry)
     missing = _columns(relevance.of(entry.change))
@@ -47,9 +54,8 @@ def _remembers(first: Facts, second: Facts, third: Change) -> bool:
         a, b, c = first[place], second[place], third.facts[place]
         if isinstance(a, Decimal) and isinstance(b, Decimal) and isinstance(c, Decimal):
             # A reference to the newest row grows too, because sequences are not restored.
-            is_id = (
-                place.column.lower().endswith("id") and str(third.value_at(place)) in third.new_ids
-            )
+            is_key = any(str(third.value_at(place)) in ids for ids in third.new_ids.values())
+            is_id = is_key and place.column.lower().endswith("id")
             if a != b and c - b == a and not is_id:
                 return True
         elif isinstance(b, str) and isinstance(c, str) and b != c and b[1:-1] in c:

@@ -2,28 +2,24 @@
 
 from __future__ import annotations
 
+from collections import Counter, defaultdict
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass, replace
-from typing import NamedTuple
+from dataclasses import dataclass, field, replace
 
 from planc_runtime.databases.contents import Contents
-from planc_runtime.engine.overlaps.answers import is_served
-from planc_runtime.engine.overlaps.changes import Change, change_between
-from planc_runtime.engine.overlaps.observer import LateWork, Observer
+from planc_runtime.engine.overlaps.answers import is_served, values_in
+from planc_runtime.engine.overlaps.changes import Change, Place, change_between
+from planc_runtime.engine.overlaps.invariants import Invariants, Violation
+from planc_runtime.engine.overlaps.observer import LATE_WAIT, LateWork, Observer
 from planc_runtime.engine.overlaps.oracle import Outcome
 from planc_runtime.engine.overlaps.sender import Sender
-from planc_runtime.engine.overlaps.session import Entry, Session, Stage, Start
+from planc_runtime.engine.overlaps.session import Session
+from planc_runtime.engine.overlaps.sql_traces import interpreted
+from planc_runtime.engine.overlaps.stages import Stage, Start, State, Write
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.sql_statements import SqlStatement
-
-LATE_WAIT = 1.5
-"""The least number of seconds for which a worker's known work is awaited."""
-
-
-class Write(NamedTuple):
-    entry: Entry
-    is_variant: bool = False
+from planc_runtime.plan.location import SourceLocation
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,9 +30,16 @@ class Run:
     writes: Sequence[Write]
     replies: Sequence[Reply]
     change: Change
+    sent: Counter[Place]
+    end: State
     statements: Sequence[SqlStatement]
     began: float
     answered: float
+
+    @property
+    def trace(self) -> list[SqlStatement]:
+        """The statements of a single call, as the choice of points needs them."""
+        return interpreted(self.statements, self.end.contents, self.change.tables)
 
 
 @dataclass(slots=True)
@@ -44,7 +47,10 @@ class Runner:
     session: Session
     sender: Sender
     observer: Observer
+    invariants: Invariants
     is_patient: bool = False
+    _shared: dict[tuple[Start, Write], Run] = field(default_factory=dict)
+    _exempt: dict[Start, set[SourceLocation]] = field(default_factory=lambda: defaultdict(set))
 
     @contextmanager
     def patiently(self) -> Iterator[None]:
@@ -58,22 +64,53 @@ class Runner:
     def outcome(self, run: Run) -> Outcome:
         pairs = zip(run.writes, run.replies, strict=True)
         acknowledged = tuple(write.entry.acknowledgement.matches(reply) for write, reply in pairs)
-        return Outcome(self.observer.relevance.of(run.change), acknowledged, run.change)
+        relevance = self.observer.relevance
+        facts, all_facts = relevance.of(run.change), relevance.with_bookkeeping(run.change)
+        return Outcome(facts, acknowledged, run.change, all_facts, run.sent)
 
     def has_worked(self, run: Run) -> bool:
         outcome = self.outcome(run)
-        return all(outcome.acknowledged) and bool(outcome.facts)
+        return all(outcome.acknowledged) and bool(outcome.facts or run.sent)
 
     async def send(self, stage: Stage, write: Write, lane: int = 0) -> Reply:
         return await self.sender.send(stage.call_of(write.entry, is_variant=write.is_variant), lane)
 
     async def begin(self, start: Start) -> Run:
-        return Run(await self.session.stage(start), (), (), Change(), (), 0.0, 0.0)
+        stage = await self.session.stage(start)
+        return self._run(stage, (), (), stage.contents)
 
     async def alone(self, start: Start, write: Write) -> Run:
-        return await self.then(await self.begin(start), write)
+        run = await self.then(await self.begin(start), write)
+        if not start.is_fresh:
+            self._shared[start, write] = run
+        return run
+
+    async def shared(self, start: Start, write: Write) -> Run:
+        """Like `alone`, but restore the end of an earlier run instead of repeating it."""
+        if (run := self._shared.get((start, write))) is None or not self.has_worked(run):
+            return await self.alone(start, write)
+        await self.session.return_to(run.end)
+        return run
+
+    async def in_order(self, start: Start, writes: Sequence[Write]) -> Run:
+        run = await self.begin(start)
+        for write in writes:
+            run = await self.then(run, write)
+        return run
 
     async def then(self, earlier: Run, write: Write) -> Run:
+        """Continue the latest serial run with another call, and check the invariants."""
+        run = await self.extended(earlier, write)
+        violations = await self.violations(run)
+        if (start := run.stage.start).repeated:
+            # A bound for the calls of the block need not hold for all their repetitions.
+            self._exempt[start].update(each.location for each in violations)
+        else:
+            calls = " and then ".join(each.entry.call.name for each in run.writes)
+            self.invariants.note_in_series(violations, calls)
+        return run
+
+    async def extended(self, earlier: Run, write: Write) -> Run:
         """Continue the latest run with another call."""
         observer, stage = self.observer, earlier.stage
         observer.clear()
@@ -81,11 +118,20 @@ class Runner:
         reply = await self.send(stage, write)
         answered = observer.now()
         contents = await self._settled([write] if is_served(reply) else [], ())
-        change = change_between(stage.contents, contents, stage.fresh)
-        if observer.relevance.of(change) != observer.relevance.of(earlier.change):
+        run = self._run(stage, (*earlier.writes, write), (*earlier.replies, reply), contents)
+        if observer.relevance.of(run.change) != observer.relevance.of(earlier.change):
             write.entry.acknowledgement.learn(reply)
-        writes, replies = (*earlier.writes, write), (*earlier.replies, reply)
-        return Run(stage, writes, replies, change, tuple(observer.statements), began, answered)
+        if earlier.writes == (write,):
+            # What differs between two equal calls is no echo of the request.
+            revealed = values_in(reply) - values_in(earlier.replies[0])
+            observer.relevance.bookkeeping.learn_shown(run.change, revealed)
+        return replace(run, began=began, answered=answered)
+
+    async def violations(self, run: Run) -> list[Violation]:
+        """Check the invariants at the end of the latest run."""
+        calls = zip(run.writes, run.replies, self.outcome(run).acknowledged, strict=True)
+        answers = [(write.entry, reply) for write, reply, ok in calls if ok and write.entry.places]
+        return await self.invariants.violations(run.stage, answers, self._exempt[run.stage.start])
 
     async def conclude(
         self,
@@ -95,16 +141,32 @@ class Runner:
         ended: Collection[str] = (),
     ) -> Run:
         """Read what a trial has left. `ended` has the connections that it has broken."""
-        observer, now = self.observer, self.observer.now()
-        contents = await self._settled(writes, ended)
-        change = change_between(stage.contents, contents, stage.fresh)
-        return Run(stage, writes, replies, change, tuple(observer.statements), now, now)
+        return self._run(stage, writes, replies, await self._settled(writes, ended))
 
-    async def later(self, run: Run, awaited: LateWork | None = None) -> Run:
+    async def later(self, run: Run) -> Run:
         """Read the tables of the latest run again, when a worker has had time to repair them."""
-        observer, stage = self.observer, run.stage
-        contents, _ = await observer.settle(await observer.read(), self.session.quiet, awaited)
-        return replace(run, change=change_between(stage.contents, contents, stage.fresh))
+        await self.observer.settle(await self.observer.read(), self.session.quiet)
+        return await self.reread(run)
+
+    async def reread(self, run: Run) -> Run:
+        present = self._run(run.stage, (), (), await self.observer.databases.read())
+        return replace(run, change=present.change, sent=present.sent, end=present.end)
+
+    def _run(
+        self, stage: Stage, writes: Sequence[Write], replies: Sequence[Reply], contents: Contents
+    ) -> Run:
+        observer = self.observer
+        return Run(
+            stage,
+            writes,
+            replies,
+            change_between(stage.contents, contents, stage.fresh),
+            observer.effects.count() - stage.sent,
+            self.session.state_with(contents),
+            tuple(observer.statements),
+            began=observer.now(),
+            answered=observer.now(),
+        )
 
     async def _settled(self, writes: Sequence[Write], ended: Collection[str]) -> Contents:
         observer = self.observer

@@ -2,39 +2,37 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
-from itertools import combinations_with_replacement
 
 from planc_runtime.engine.overlaps.changes import Aspect
-from planc_runtime.engine.overlaps.interruption_trials import Interruptions
-from planc_runtime.engine.overlaps.pair_trials import Pair
-from planc_runtime.engine.overlaps.points import distance
-from planc_runtime.engine.overlaps.repeatability import repeatable_run
-from planc_runtime.engine.overlaps.runs import Run, Runner, Write
+from planc_runtime.engine.overlaps.invariants import Violation
+from planc_runtime.engine.overlaps.runs import Runner
 from planc_runtime.engine.overlaps.services import Services
-from planc_runtime.engine.overlaps.session import Entry, NoFreshRecords, Start
+from planc_runtime.engine.overlaps.session import NoFreshRecords, RestoreFailed
+from planc_runtime.engine.overlaps.stages import Entry
+from planc_runtime.engine.overlaps.subjects import Subjects
 from planc_runtime.engine.overlaps.trials import (
     Advisory,
     Alarm,
     Method,
+    Round,
     Subject,
     Tally,
     Trial,
     Void,
     findings_among,
 )
-from planc_runtime.plan.overlaps import KnownHarm
+from planc_runtime.plan.overlaps import ExploreTogether
 from planc_vocabulary.overlaps import Harm
 
-_ROUNDS, _REPLAY_ROUNDS = 12, 120
-"""The trials of a pair in which no call can be held, so that only chance makes them overlap."""
 _REPETITIONS, _REPETITIONS_WITHOUT_HOLD = 3, 40
-_FIRST_ROUND = (0, 0)
-"""The rank of the first trial of each pair that changes the same rows."""
-_CRASH_SHARE = 0.25
-"""The end of the time is for crashes. They come last, because they may end a login."""
+_FURTHER_TRIALS = 40
+"""The size of the round `FURTHER` without `for`. Unlike a time, it is the same on every host."""
+_LONGEST_SEARCH = 1200.0
+_SHARES = {Round.FIRST: 1.0, Round.SECOND: 0.7, Round.FURTHER: 0.7, Round.LIMITS: 0.85}
+"""The share of the time after which each round leaves the rest to the later ones."""
 
 
 @dataclass(slots=True)
@@ -43,142 +41,150 @@ class Search:
     services: Services
     selection: Sequence[str]
     """The names of the one or two calls of a replay."""
-    known: Sequence[KnownHarm]
+    block: ExploreTogether
     tally: Tally = field(default_factory=Tally)
     alarms: list[Alarm] = field(default_factory=list)
     on_alarm: Callable[[], None] = lambda: None
+    _subjects: list[Subject] = field(default_factory=list)
+    _studied: set[Subject] = field(default_factory=set)
 
-    async def run(self, began: float, seconds: float, overtime: float) -> None:
-        """Only the first round gets `overtime`, because a pass without it would mean little."""
-        now = self.runner.observer.now
-        subjects = await self._subjects()
-        studied: set[Subject] = set()
+    async def run(self, began: float, seconds: float | None) -> None:
+        try:
+            await self._run_rounds(began, seconds)
+        except RestoreFailed:
+            await self._run_rounds(began, seconds)
+
+    async def _run_rounds(self, began: float, seconds: float | None) -> None:
+        now, time = self.runner.observer.now, seconds or _LONGEST_SEARCH
+        subjects = Subjects(self.runner, self.services, self.tally, self.selection)
+        await subjects.find_writes_outside_tables()
+        runs = await subjects.repeatable_writes()
+        self._subjects = await subjects.of(runs)
         # The first runs of a slow service must not leave the trials without any time.
-        end = max(began + seconds, now() + seconds / 2)
-        while not self._has_replayed():
-            trials = [(subject, trial) for subject in subjects for trial in subject.pending]
-            first_round = [each for each in trials if each[1].rank == _FIRST_ROUND]
-            self.tally.has_first_round = not first_round
-            if now() > end:
-                trials = [] if self._has_failed() or now() > end + overtime else first_round
-            elif now() > end - seconds * _CRASH_SHARE and not first_round:
-                trials = [each for each in trials if each[1].method is Method.CRASH] or trials
+        end = max(began + time, now() + time / 2)
+        ends = {each: end - time * (1 - _SHARES.get(each, 1.0)) for each in Round}
+        is_counted = seconds is None and not self.selection
+        for each in (Round.FIRST, Round.SECOND):
+            await self._try_rounds([each], ends[each])
+        most = _FURTHER_TRIALS if is_counted else None
+        await self._try_rounds([Round.SECOND, Round.FURTHER], ends[Round.FURTHER], most)
+        unwalked = [entry for entry in runs if not self._loses_own_updates(entry)]
+        while unwalked and now() < ends[Round.LIMITS] and not self._has_replayed():
+            self._subjects += await subjects.at_limit(unwalked.pop(0), list(runs))
+            await self._try_rounds([Round.FIRST], end)
+            await self._try_rounds([Round.SECOND], ends[Round.LIMITS])
+        await self._try_rounds([Round.CRASHES], end)
+        if not is_counted:
+            await self._try_rounds(list(Round), end)
+        if not self._has_replayed():
+            self._count_left_out(unwalked, is_counted=is_counted)
+
+    def _count_left_out(self, unwalked: Sequence[Entry], *, is_counted: bool) -> None:
+        """A time in the plan accepts that trials are left out, except those of the first round."""
+        self.tally.left_out = len(unwalked) + sum(len(each.pending) for each in self._subjects)
+        needed = set(Round) - {Round.FURTHER} if is_counted else {Round.FIRST}
+        self.tally.out_of_time.update(unwalked if is_counted else ())
+        for subject in self._subjects:
+            if any(trial.rank.round in needed for trial in subject.pending):
+                self.tally.out_of_time.update(subject.entries)
+
+    async def _try_rounds(
+        self, rounds: Sequence[Round], end: float, most: int | None = None
+    ) -> None:
+        tried = 0
+        while tried != most and self.runner.observer.now() < end and not self._has_replayed():
+            trials = [
+                (subject, trial)
+                for subject in self._subjects
+                for trial in subject.pending
+                if trial.rank.round in rounds
+            ]
             if not trials:
-                break
+                return
             subject, trial = min(trials, key=lambda each: each[1].rank)
             try:
-                if subject in studied:
+                if subject in self._studied:
                     subject.pending.remove(trial)
+                    tried += trial.rank.round is Round.FURTHER
                     await self._try(subject, trial)
                 elif await subject.study():
-                    studied.add(subject)
+                    self._studied.add(subject)
                 else:
-                    subjects.remove(subject)
+                    self._subjects.remove(subject)
             except Void:
                 self.tally.void += 1
             except NoFreshRecords:
                 self.tally.void += len(subject.pending)
-                subjects.remove(subject)
-        if self._has_replayed():
-            self.tally.has_first_round = True
-        else:
-            self.tally.left_out = sum(len(each.pending) for each in subjects)
+                self._subjects.remove(subject)
+
+    def _loses_own_updates(self, entry: Entry) -> bool:
+        """Such a write would also exceed its limit, which is no second finding."""
+        return any(
+            alarm.kind is Harm.LOST_UPDATE
+            and alarm.places[0].aspect is Aspect.CELL
+            and all(write.entry is entry for write in alarm.run.writes)
+            for alarm in self.alarms
+        )
 
     def _has_replayed(self) -> bool:
-        return bool(self.selection) and self._has_failed()
+        findings = findings_among(self.alarms, self.block.known) if self.selection else ()
+        return any(line is None for _, line in findings)
 
-    def _has_failed(self) -> bool:
-        return any(line is None for _, line in findings_among(self.alarms, self.known))
-
-    def _is_selected(self, *entries: Entry) -> bool:
-        return sorted(self.selection) in ([], sorted(each.call.name for each in entries))
-
-    async def _subjects(self) -> list[Subject]:
-        runs: dict[Entry, Run] = {}
-        for entry in self.runner.session.writes:
-            if entry.call.name in (self.selection or [entry.call.name]):
-                if (run := await repeatable_run(self.runner, entry)) is None:
-                    self.tally.unrepeatable.append(entry)
-                else:
-                    runs[entry] = run
-        subjects: list[Subject] = []
-        for one, other in combinations_with_replacement(runs, 2):
-            if self._is_selected(one, other) and (far := distance(one, other)) is not None:
-                subjects += self._pairs(one, other, far)
-        for entry, run in runs.items():
-            if self._is_selected(entry, entry) and await self._has_second_way(entry):
-                write, position = Write(entry), self.runner.session.after(entry)
-                subjects.append(self._pair([(write, write, position)], 1))
-            if self._is_selected(entry):
-                subjects.append(Interruptions(self.runner, self.services, self.tally, run))
-        return subjects
-
-    def _pairs(self, one: Entry, other: Entry, far: int) -> Iterator[Pair]:
-        a, b, variant = Write(one), Write(other), Write(one, is_variant=True)
-        if one is other:
-            yield self._pair([(a, a, one.home)], far)
-            if one.variant:
-                # Equal requests hide a lost update, because both write the same value.
-                yield self._pair([(a, variant, one.home)], far + 1)
-            return
-        earliest = max(one.earliest, other.earliest)
-        positions = dict.fromkeys(e for e in (one.home, other.home, earliest) if e >= earliest)
-        choices = [(a, b, each) for each in positions]
-        if one.variant:
-            choices.append((variant, b, max(other.home, earliest)))
-        # The repetition of a creation mostly makes another record than the one that others use.
-        yield self._pair(choices, far if one.home >= earliest else far + 2)
-
-    def _pair(self, choices: Sequence[tuple[Write, Write, int]], far: int) -> Pair:
-        rounds = _REPLAY_ROUNDS if self.selection else _ROUNDS
-        return Pair(self.runner, self.services, self.tally, choices, far, rounds)
-
-    async def _has_second_way(self, entry: Entry) -> bool:
-        """Return whether the repetition of a write changes the row that the first has added."""
-        if not entry.change.added:
-            return False
-        start = Start(self.runner.session.after(entry), entry.needs_fresh_records)
-        with suppress(NoFreshRecords):
-            facts = self.runner.outcome(await self.runner.alone(start, Write(entry))).facts
-            return any(e.aspect is Aspect.CELL and e.table in entry.change.added for e in facts)
-        return False
+    async def _attempt(self, subject: Subject, trial: Trial) -> list[Alarm]:
+        """Return the alarms that need a confirmation. An invariant that stays false needs none."""
+        alarms, rules = [], self.block.rules
+        for alarm in await subject.attempt(trial):
+            if isinstance(alarm.kind, Violation):
+                self.runner.invariants.broken.add(alarm.kind.location)
+                self._report(alarm)
+            elif alarm.is_allowed_by(rules):
+                self.tally.allowed.append(alarm)
+            else:
+                alarms.append(replace(alarm, is_forbidden=alarm.is_forbidden_by(rules)))
+        return alarms
 
     async def _try(self, subject: Subject, trial: Trial) -> None:
-        alarm = await subject.attempt(trial)
+        alarms = [each for each in await self._attempt(subject, trial) if not self._is_known(each)]
         self.tally.done[trial.method] += 1
-        if alarm is None or self._is_known(alarm):
-            return
-        if alarm.kind is Advisory.NOT_SERIAL and await subject.study():
+        if trial.method.is_overlap:
+            self.tally.overlapped.update(subject.entries)
+        if [each.kind for each in alarms] == [Advisory.NOT_SERIAL] and await subject.study():
             # The second serial runs show which values are random.
             with suppress(Void):
-                alarm = await subject.attempt(trial)
-        if alarm is not None and isinstance(alarm.kind, Harm):
-            alarm = await self._confirmed(subject, alarm)
-        if alarm is not None and not self._is_known(alarm):
-            self.alarms.append(alarm)
-            self.on_alarm()
-            session = self.runner.session
-            if not session.may_restore:
-                session.reads = [each for each in session.reads if each not in alarm.broken]
+                alarms = await self._attempt(subject, trial)
+        if any(each.fails for each in alarms):
+            alarms = await self._confirmed(subject, [each for each in alarms if each.fails])
+        for alarm in alarms:
+            self._report(alarm)
+
+    def _report(self, alarm: Alarm) -> None:
+        if self._is_known(alarm):
+            return
+        self.alarms.append(alarm)
+        self.on_alarm()
+        session = self.runner.session
+        if not session.may_restore:
+            session.reads = [each for each in session.reads if each not in alarm.broken]
 
     def _is_known(self, alarm: Alarm) -> bool:
         # Each call and kind keeps its own alarm, because an `xfail` line may name any of them.
         own = (each for each in self.alarms if each.culprit.call.name == alarm.culprit.call.name)
-        return any(each.kind is alarm.kind and each.has_cause_of(alarm) for each in own)
+        alike = (each for each in own if (each.kind, each.fails) == (alarm.kind, alarm.fails))
+        return any(map(alarm.has_cause_of, alike))
 
-    async def _confirmed(self, subject: Subject, alarm: Alarm) -> Alarm | None:
+    async def _confirmed(self, subject: Subject, alarms: Sequence[Alarm]) -> list[Alarm]:
         """Repeat the serial runs and the trial, with more time for late work."""
-        is_chance = alarm.trial.method is Method.NO_HOLD
-        repetitions = _REPETITIONS_WITHOUT_HOLD if is_chance else _REPETITIONS
+        trial = alarms[0].trial
+        repetitions = _REPETITIONS_WITHOUT_HOLD if trial.method is Method.NO_HOLD else _REPETITIONS
         is_repeated = False
         with self.runner.patiently(), suppress(NoFreshRecords):
             for _ in range(repetitions if await subject.study() else 0):
                 with suppress(Void):
-                    again = await subject.attempt(alarm.trial)
-                    if again is not None and isinstance(again.kind, Harm):
+                    again = await self._attempt(subject, trial)
+                    if any(each.fails or each.kind is Advisory.REPAIRED for each in again):
                         return again
                     is_repeated = True
         if is_repeated:
-            return replace(alarm, kind=Advisory.NOT_RECURRING)
-        self.tally.unconfirmed.append(alarm)
-        return None
+            return [replace(e, kind=Advisory.NOT_RECURRING, is_forbidden=False) for e in alarms]
+        self.tally.unconfirmed += alarms
+        return []

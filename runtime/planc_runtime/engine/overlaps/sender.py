@@ -8,6 +8,7 @@ from functools import partial
 from typing import Any
 
 from planc_runtime.engine.calls.executor import CallExecutor, run_flow
+from planc_runtime.engine.calls.outcome_capture import outcome_of_reply
 from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.engine.clients.sent_operations import is_read
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -15,10 +16,12 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import StepFailed
 from planc_runtime.interfaces.client import Connection, Reply
 from planc_runtime.plan.actions import Step
+from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.expr import describe, evaluate
 from planc_runtime.plan.flows import Flow
 from planc_runtime.plan.scope import Missing
+from planc_runtime.results.known_secrets import SECRETS
 
 _LANES = 2
 _MIN_TIMEOUT = 15.0
@@ -80,6 +83,17 @@ class Sender:
     async def send(self, call: Call, lane: int = 0) -> Reply:
         sent = self._invoke(call, lane, call.operation, call.values)
         return await self._executor.as_tester(sent, call.host)
+
+    def satisfies(self, reply: Reply, condition: CallCondition) -> bool | None:
+        """Return None if the reply lacks a field that the condition reads."""
+        try:
+            return condition.holds_for(outcome_of_reply(reply), self._context.scope())
+        except Missing:
+            return None
+
+    def credentials(self) -> list[str]:
+        cookies = (value for jar in self._executor.jars.values() for value in jar.values())
+        return [*cookies, *SECRETS.logins]
 
     def checkpoint(self) -> Sequence[Callable[[], None]]:
         """Return the functions that bring back the present cookies and logins."""

@@ -6,20 +6,22 @@ import asyncio
 import re
 from collections import Counter
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
-from enum import Enum, auto
+from dataclasses import dataclass, field, replace
+from enum import Enum, IntEnum, auto
 from typing import Any, NamedTuple, Protocol
 
 from planc_runtime.engine.overlaps.changes import Place
-from planc_runtime.engine.overlaps.points import Point
+from planc_runtime.engine.overlaps.invariants import Violation
+from planc_runtime.engine.overlaps.points import Point, Tier
 from planc_runtime.engine.overlaps.runs import Run
-from planc_runtime.engine.overlaps.session import Entry
+from planc_runtime.engine.overlaps.stages import Entry
+from planc_runtime.engine.overlaps.views import Telltale
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.sql_statements import AnswerHold, SqlStatement
 from planc_runtime.plan.expr import describe
-from planc_runtime.plan.overlaps import KnownHarm
+from planc_runtime.plan.overlaps import CallRule, KnownHarm
 from planc_runtime.plan.requests import Http
-from planc_vocabulary.overlaps import Harm
+from planc_vocabulary.overlaps import ADVISORY, Harm
 
 _LITERAL = re.compile(r"'[^']*'|\b\d+\b")
 
@@ -35,10 +37,30 @@ class Method(Enum):
         return self in (Method.HOLD, Method.NO_HOLD)
 
 
+class Round(IntEnum):
+    FIRST = auto()
+    """The best trial of each pair."""
+    SECOND = auto()
+    """Its next best trials, and the lost answers to commits."""
+    FURTHER = auto()
+    """The only round of which a block without `for` may leave trials out."""
+    LIMITS = auto()
+    """It is late, because its many calls may set off a rate limit."""
+    CRASHES = auto()
+    """It is last, because a crash may end a login."""
+
+
+class Rank(NamedTuple):
+    """The lowest rank of all subjects is tried next."""
+
+    round: Round
+    tier: Tier = Tier.AFTER_READ
+    turn: int = 0
+
+
 class Trial(NamedTuple):
     method: Method
-    rank: tuple[int, int]
-    """The tier of its point, and its turn. The lowest rank of all subjects is tried next."""
+    rank: Rank
     point: Point | None = None
     first: int = 0
     """The call of a pair that is sent first."""
@@ -47,7 +69,7 @@ class Trial(NamedTuple):
 
 
 class Advisory(Enum):
-    """A difference that fails nothing."""
+    """A difference that fails only under `expect no advisory`."""
 
     NOT_SERIAL = auto()
     NOT_RECURRING = auto()
@@ -55,11 +77,14 @@ class Advisory(Enum):
     DOUBTFUL_ACKNOWLEDGEMENT = auto()
     NEEDS_RESTART = auto()
     REMAINDER = auto()
+    REPAIRED = auto()
+    STALE_READ = auto()
+    EFFECT_AGAIN = auto()
 
 
 @dataclass(frozen=True, slots=True)
 class Alarm:
-    kind: Harm | Advisory
+    kind: Harm | Advisory | Violation
     culprit: Entry
     trial: Trial
     run: Run
@@ -71,6 +96,17 @@ class Alarm:
     held: SqlStatement | None = None
     broken: Mapping[Entry, Reply] = field(default_factory=dict)
     retry: Reply | None = None
+    telltale: Telltale | None = None
+    is_forbidden: bool = False
+    """Whether a line of the plan makes this advisory a failure."""
+
+    @property
+    def fails(self) -> bool:
+        return self.is_forbidden or not isinstance(self.kind, Advisory)
+
+    def of_violations(self, violations: Sequence[Violation]) -> list[Alarm]:
+        """Return an alarm with the same evidence for each broken invariant."""
+        return [replace(self, kind=each) for each in violations]
 
     @property
     def tables(self) -> list[str]:
@@ -84,6 +120,16 @@ class Alarm:
         own = (e for e in known if e.harm is self.kind and e.call == self.culprit.call.name)
         return next((each for each in own if each.table in (None, *self.tables)), None)
 
+    def is_allowed_by(self, rules: Sequence[CallRule]) -> bool:
+        """Unlike an `xfail` line, `allow` lines must name each damaged table, or none."""
+        own = (e for e in rules if e.subject == self.kind and e.call == self.culprit.call.name)
+        tables = {each.table for each in own}
+        return None in tables or (bool(self.tables) and tables.issuperset(self.tables))
+
+    def is_forbidden_by(self, rules: Sequence[CallRule]) -> bool:
+        own = (e for e in rules if e.subject == ADVISORY and e.call in self.calls)
+        return isinstance(self.kind, Advisory) and any(e.table in (None, *self.tables) for e in own)
+
     def has_cause_of(self, other: Alarm) -> bool:
         """Return whether one call has harmed the same table, in the same kind of trial."""
         is_alike = self.trial.method.is_overlap == other.trial.method.is_overlap
@@ -95,13 +141,16 @@ def findings_among(
     alarms: Sequence[Alarm], known: Sequence[KnownHarm]
 ) -> list[tuple[Alarm, KnownHarm | None]]:
     """Return one new harm for each cause, and then the known ones with their `xfail` lines."""
-    harms = [each for each in alarms if isinstance(each.kind, Harm)]
+    harms = [each for each in alarms if each.fails and not isinstance(each.kind, Violation)]
+    # That a read matches no order says the least, so any other harm with its cause stands for it.
+    harms.sort(key=lambda each: each.kind is Harm.NOT_SERIAL)
     accepted = [(each, line) for each in harms if (line := each.acceptance(known))]
     new: list[Alarm] = []
     for alarm in harms:
-        excuses = (each for each, _ in accepted if each.kind is alarm.kind)
+        excuses = (each for each, _ in accepted if alarm.kind in (each.kind, Harm.NOT_SERIAL))
         if not any(map(alarm.has_cause_of, (*excuses, *new))):
             new.append(alarm)
+    new += [each for each in alarms if isinstance(each.kind, Violation)]
     return [*((each, None) for each in new), *accepted]
 
 
@@ -126,7 +175,14 @@ class Tally:
     done: Counter[Method] = field(default_factory=Counter)
     void: int = 0
     left_out: int = 0
-    has_first_round: bool = True
+    overlapped: set[Entry] = field(default_factory=set)
+    out_of_time: set[Entry] = field(default_factory=set)
+    """The writes that have not had a trial which a pass needs."""
+    outside_tables: set[Entry] = field(default_factory=set)
+    """The calls that change what a read shows, but no table."""
+    without_limit: dict[Place, Entry] = field(default_factory=dict)
+    """The numbers that a write has lowered without reaching a limit."""
+    allowed: list[Alarm] = field(default_factory=list)
     single_workers: set[str] = field(default_factory=set)
     """The clusters that have answered nothing while one request was held."""
     behind_mutex: int = 0
@@ -144,13 +200,16 @@ class Subject(Protocol):
     """A pair of writes, or one write, with the trials that it has yet to get."""
 
     @property
+    def entries(self) -> Sequence[Entry]: ...
+
+    @property
     def pending(self) -> list[Trial]:
-        """In the order of their ranks. Before the first `study`, they are an estimate."""
+        """Before the first `study`, they are an estimate."""
 
     async def study(self) -> bool:
         """Make the runs that trials are compared with, and return whether that was possible."""
 
-    async def attempt(self, trial: Trial) -> Alarm | None:
+    async def attempt(self, trial: Trial) -> list[Alarm]:
         """Raises Void."""
 
 

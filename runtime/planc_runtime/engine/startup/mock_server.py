@@ -92,6 +92,11 @@ class MockServer:
         """The name of the mock's host."""
         return f"mock-{self.name}"
 
+    def route_of(self, request: Mapping[str, Any]) -> str:
+        """Return the method and the declared path that a request matches: `POST /orders/:id`."""
+        paths = (each.path for each in self._mock.routes if matched(each, request) is not None)
+        return f"{request['method']} {next(paths, '*')}"
+
     def forget(self) -> None:
         """Do nothing: unlike a node, a mock has no status that a fault could invalidate."""
 

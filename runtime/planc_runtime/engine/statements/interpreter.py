@@ -45,7 +45,7 @@ from planc_runtime.plan.entities import (
 from planc_runtime.plan.expr import Expr, NamedValue, describe, evaluate, value_of
 from planc_runtime.plan.location import SourceLocation, caller_location, marked
 from planc_runtime.plan.nodeset import NodeSet
-from planc_runtime.plan.overlaps import ExploredStep, ExploreTogether, KnownHarm
+from planc_runtime.plan.overlaps import BlockEntry, ExploreTogether
 from planc_runtime.plan.requests import NOTHING
 from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.value_range_checks import check_limit
@@ -331,9 +331,7 @@ class Interpreter:
             location, f"explore {machine.name} for {count} steps", found.verdict()
         )
 
-    async def explore_together(
-        self, *entries: ExploredStep | KnownHarm, seconds: float | None = None
-    ) -> None:
+    async def explore_together(self, *entries: BlockEntry, seconds: float | None = None) -> None:
         block = ExploreTogether.of(entries, seconds, caller_location())
         self._recorder.show_phase(Phase.CHECK, block.location)
         await self._overlaps(block, self._definitions)

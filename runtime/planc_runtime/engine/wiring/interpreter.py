@@ -40,13 +40,14 @@ def build_interpreter(
         statements.blocks,
         statements.searches,
         statements.aborts,
-        partial(_explore_together, run, requests, statements),
+        partial(_explore_together, run, requests, checks, statements),
     )
 
 
 async def _explore_together(
     run: RunState,
     requests: Requests,
+    checks: Checks,
     statements: Statements,
     block: ExploreTogether,
     earlier: Sequence[tuple[Expr, Any]],
@@ -54,7 +55,7 @@ async def _explore_together(
     # Imported late, because few scenarios have such a block.
     from planc_runtime.engine.wiring.overlaps import explore_together
 
-    await explore_together(run, requests, statements.waiter, block, earlier)
+    await explore_together(run, requests, checks.evaluator, statements.waiter, block, earlier)
 
 
 def _variant(

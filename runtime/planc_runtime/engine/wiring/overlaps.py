@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from contextlib import AsyncExitStack, suppress
+from contextlib import AsyncExitStack, closing, suppress
+from functools import partial
 
 from planc_runtime.databases.contents import DatabaseError
 from planc_runtime.engine.overlaps.conclusion import TEXT
 from planc_runtime.engine.overlaps.database_access import open_databases
 from planc_runtime.engine.overlaps.earlier_steps import Definition
 from planc_runtime.engine.overlaps.exploration import explore
+from planc_runtime.engine.overlaps.invariants import Invariants
+from planc_runtime.engine.overlaps.mock_effects import MockEffects
 from planc_runtime.engine.overlaps.observer import Observer
 from planc_runtime.engine.overlaps.relevance import Relevance
 from planc_runtime.engine.overlaps.runs import Runner
@@ -17,7 +20,9 @@ from planc_runtime.engine.overlaps.search import Search
 from planc_runtime.engine.overlaps.sender import Sender
 from planc_runtime.engine.overlaps.services import Services
 from planc_runtime.engine.overlaps.session import Session
+from planc_runtime.engine.startup.mock_server import MockServer
 from planc_runtime.engine.startup.start_waiter import StartWaiter
+from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator
 from planc_runtime.engine.wiring.requests import Requests
 from planc_runtime.engine.wiring.state import RunState
 from planc_runtime.errors import Inconclusive, NotSupported
@@ -28,6 +33,7 @@ from planc_runtime.plan.overlaps import ExploreTogether
 async def explore_together(
     run: RunState,
     requests: Requests,
+    evaluator: ExpectationEvaluator,
     waiter: StartWaiter,
     block: ExploreTogether,
     earlier: Sequence[Definition],
@@ -45,13 +51,17 @@ async def explore_together(
                     stack.push_async_callback(watch.close)
             sender = Sender(run.context, requests.executor, factory)
             stack.push_async_callback(sender.close)
-            observer = Observer(databases, watch, Relevance(), run.context.now)
+            mocks = [each for each in run.topology.mocks.values() if isinstance(each, MockServer)]
+            effects = stack.enter_context(closing(MockEffects(mocks)))
+            observer = Observer(databases, watch, Relevance(), effects, run.context.now)
             services = Services(run.topology, factory, waiter, databases.nodes)
             session = Session(
                 block.steps, earlier, sender, observer, has_worker=services.has_worker
             )
-            runner = Runner(session, sender, observer)
-            search = Search(runner, services, run.config.options.calls, block.known)
+            evaluate = partial(evaluator.evaluate_expectation, window=None)
+            invariants = Invariants(block.invariants, session, sender, observer, evaluate)
+            runner = Runner(session, sender, observer, invariants)
+            search = Search(runner, services, run.config.options.calls, block)
             await explore(run.config, run.recorder, block, search)
     except DatabaseError as error:
         raise Inconclusive(f"`{TEXT}` could not compare the tables: {error}") from None

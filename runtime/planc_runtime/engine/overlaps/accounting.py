@@ -1,0 +1,70 @@
+"""The account of a block's writes: which of them were not tested, and why."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from planc_runtime.engine.overlaps.search import Search
+from planc_runtime.engine.overlaps.sql_traces import named_in
+from planc_runtime.engine.overlaps.stages import Entry
+
+
+class Gap(NamedTuple):
+    entry: Entry
+    reason: str
+    is_idle: bool = False
+    """Whether `allow idle-faults` accepts it, because the service lets no run try it."""
+    table: str | None = None
+
+
+def gaps_of(search: Search) -> Iterator[Gap]:
+    session = search.runner.session
+    for entry in session.entries.values():
+        is_selected = not search.selection or entry.call.name in search.selection
+        if is_selected and (entry in session.writes or not entry.call.is_declared_read):
+            yield from _unread_data(search, entry)
+        if is_selected and entry in session.writes:
+            yield from _missing_trials(search, entry)
+
+
+def _unread_data(search: Search, entry: Entry) -> Iterator[Gap]:
+    databases = search.runner.observer.databases
+    changes = [each for each in entry.statements if each.changes]
+    tables = named_in(changes, databases.unread_tables)
+    if not all(each.sql for each in changes) or not (changes or entry.change.facts):
+        tables = set(databases.unread_tables)
+    for table in sorted(tables):
+        yield Gap(entry, f"it may change {table}, which planc has not read", table=table)
+    if entry.change.facts or tables or entry in search.runner.session.writes:
+        return
+    if databases.has_unread_database:
+        yield Gap(entry, "it may change a database that planc has not read")
+    elif entry in search.tally.outside_tables:
+        yield Gap(entry, "a read shows its effect, but no table does", is_idle=True)
+    elif databases.has_other_store:
+        yield Gap(entry, "it changes no table, and planc cannot read the other store", is_idle=True)
+
+
+def _missing_trials(search: Search, entry: Entry) -> Iterator[Gap]:
+    tally, databases = search.tally, search.runner.observer.databases
+    if entry in tally.unrepeatable:
+        reason = (
+            "it works neither after a restore nor on fresh records: "
+            "create its records with `unique_number()` in the scenario"
+        )
+        yield Gap(entry, reason, is_idle=True)
+    elif (cluster := entry.call.nodes[0].cluster) in tally.single_workers:
+        reason = (
+            f"requests to {cluster} could not overlap, because it answered nothing while one "
+            "was held, so no race is ruled out: start it with several workers or threads"
+        )
+        yield Gap(entry, reason, is_idle=True)
+    elif entry in tally.out_of_time:
+        yield Gap(entry, "the time ended before its first trials: write a longer time after `for`")
+    elif entry not in tally.overlapped and not search.selection:
+        yield Gap(entry, "each overlap was refused: if the service has a rate limit, turn it off")
+    if entry.change.facts and not entry.statements:
+        has_no_sql = bool(databases.nodes) and not databases.servers
+        reason = "planc saw no SQL, so it could neither hold the call nor stop it half-way"
+        yield Gap(entry, reason, is_idle=has_no_sql)

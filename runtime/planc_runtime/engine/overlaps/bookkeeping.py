@@ -1,0 +1,156 @@
+"""Recognition of what a service keeps beside its records, by what the calls do with it.
+
+| kind    | observation                                                                    |
+| ------- | ------------------------------------------------------------------------------ |
+| log     | Writes add a text beside their records, and nothing updates, returns or reads it. |
+| session | A row holds a credential of a client.                                          |
+| traffic | Reads change the table too.                                                    |
+| stamp   | A cell is changed by a read or by a login.                                     |
+
+A service may drop or overwrite these. They still fail a trial if a read shows the difference.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import re
+from collections.abc import Collection, Iterable, Sequence
+from itertools import takewhile
+from typing import NamedTuple
+from urllib.parse import unquote
+
+from planc_runtime.databases.contents import Contents, Row
+from planc_runtime.engine.overlaps.cell_values import NOW, is_generated
+from planc_runtime.engine.overlaps.changes import Aspect, Change, Place, is_amount
+from planc_runtime.engine.overlaps.sql_traces import mentions, queried_in
+from planc_runtime.interfaces.sql_statements import SqlStatement
+
+_TOKEN = re.compile(r"[\w-]{12,}")
+"""A part of a credential that is too long to be equal to a cell by chance."""
+
+
+class Sighting(NamedTuple):
+    """What one call has done in the run in order."""
+
+    change: Change
+    statements: Sequence[SqlStatement]
+
+
+class Bookkeeping:
+    def __init__(self) -> None:
+        self.logs: set[str] = set()
+        self._sessions: set[str] = set()
+        self._keyed_by_credential: set[str] = set()
+        self._traffic: set[str] = set()
+        self._stamps: set[tuple[str, str]] = set()
+        self._changed_by_reads: set[Place] = set()
+        self._purposes: set[tuple[str, bool]] = set()
+        """The tables that some write changes alone, each with whether it updates rows."""
+        self._shown: set[str] = set()
+
+    def covers(self, place: Place, change: Change) -> bool:
+        is_update = place.aspect is Aspect.CELL
+        if place in self._changed_by_reads:
+            return True
+        if is_amount(place, change.facts) or (place.table, is_update) in self._purposes:
+            return False
+        if place.table in self._sessions or place.table in self._traffic:
+            return True
+        if is_update:
+            return (place.table, place.column) in self._stamps
+        return place.table in self.logs and place.table not in self._shown
+
+    def learn_shown(self, change: Change, values: Collection[str]) -> None:
+        """Take a new row for a record if its key is among the values that a response reveals."""
+        earlier = {str(cell) for _, row in change.rows.values() for cell in (row or {}).values()}
+        for table, ids in change.new_ids.items():
+            if not (ids - earlier).isdisjoint(values):
+                self._shown.add(table)
+
+    def learn_sessions(self, contents: Contents, credentials: Iterable[str]) -> None:
+        tokens = {part for each in credentials for part in (each, *_TOKEN.findall(unquote(each)))}
+        tokens = set(filter(_TOKEN.search, tokens))
+        tokens |= {hashlib.sha256(each.encode()).hexdigest() for each in tokens}
+        for name, table in contents.items() if tokens else ():
+            columns = {
+                column
+                for row in table.rows
+                for column, cell in row.items()
+                if isinstance(cell, str) and cell in tokens
+            }
+            if columns:
+                self._sessions.add(name)
+            if not columns.isdisjoint(table.key):
+                self._keyed_by_credential.add(name)
+
+    def learn_calls(self, reads: Sequence[Sighting], writes: Sequence[Sighting]) -> None:
+        changes = [each.change for each in writes if each.change.facts]
+        self._learn_traffic([each.change for each in reads], changes)
+        self._learn_logs(reads, writes)
+        for change in changes:
+            if not self._sessions.isdisjoint(change.added):
+                self._stamps |= _stamps_of_login(change)
+        for change in changes:
+            self._learn_purpose(change, changes)
+
+    def _learn_traffic(self, reads: Sequence[Change], writes: Sequence[Change]) -> None:
+        for read in reads:
+            self._changed_by_reads.update(e for e in read.facts if e.aspect is Aspect.CELL)
+            self._stamps |= read.stamped
+            self._traffic.update(read.added)
+        # A record may count its own views, so an updated table must accompany every write.
+        for table in {table for read in reads for table, _ in read.rows}:
+            if len(writes) > 2 and all({table} < each.tables for each in writes):
+                self._traffic.add(table)
+
+    def _learn_logs(self, reads: Sequence[Sighting], writes: Sequence[Sighting]) -> None:
+        appended = {
+            table
+            for write in writes
+            for table, rows in write.change.added.items()
+            if all(map(_has_text, rows))
+        }
+        self.logs = appended - queried_in((e for r in reads for e in r.statements), appended)
+        for change, statements in writes:
+            removed = {each.table for each in change.facts if each.aspect is Aspect.REMOVED}
+            # A log may go with the record that it is about.
+            if removed <= appended:
+                self.logs -= removed
+            self.logs -= {each.table for each in change.facts if each.aspect is Aspect.CELL}
+            self.logs -= {table for table in change.added if _is_checked(table, statements)}
+
+    def _learn_purpose(self, change: Change, writes: Sequence[Change]) -> None:
+        """If a write seems to be all bookkeeping, its record is what the fewest writes share."""
+        if not all(self.covers(place, change) for place in change.facts):
+            return
+        places = [
+            place
+            for place in change.facts
+            if place.table not in self._keyed_by_credential
+            and (place.table, place.column) not in self._stamps
+        ]
+        users = {e.table: sum(e.table in write.tables for write in writes) for e in places}
+        # Between a log and a session, the log is the more likely record: a comment, for example.
+        has_log = any(table in self.logs - self._sessions for table in users)
+        for place in places:
+            is_session = has_log and place.table in self._sessions and place.aspect > Aspect.CELL
+            if users[place.table] == min(users.values()) and not is_session:
+                self._purposes.add((place.table, place.aspect is Aspect.CELL))
+
+
+def _has_text(row: Row) -> bool:
+    texts = (cell for cell in row.values() if isinstance(cell, str))
+    return any(text != NOW and not is_generated(text) for text in texts)
+
+
+def _is_checked(table: str, statements: Sequence[SqlStatement]) -> bool:
+    """Return whether a write queries a table before it changes any, as to enforce a limit."""
+    first_queries = takewhile(lambda each: not each.changes, statements)
+    return any(each.sql and mentions(each, [table]) for each in first_queries)
+
+
+def _stamps_of_login(change: Change) -> set[tuple[str, str]]:
+    """Return the columns that change together with a time, such as the address of a login."""
+    stamped_tables = {table for table, _ in change.stamped}
+    cells = (each for each in change.facts if each.aspect is Aspect.CELL)
+    return {(each.table, each.column) for each in cells if each.table in stamped_tables}

@@ -1,0 +1,48 @@
+"""What the statements of a call say about the tables that it uses."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterable, Sequence
+from dataclasses import replace
+
+from planc_runtime.interfaces.sql_statements import SqlStatement
+
+
+def mentions(statement: SqlStatement, tables: Collection[str]) -> bool:
+    """Return whether a statement names one of some tables. One without a text may name any."""
+    names = "|".join(re.escape(each.rpartition(".")[2]) for each in tables)
+    pattern = rf"(?<!\w)({names})(?!\w)"
+    return bool(names and (not statement.sql or re.search(pattern, statement.sql, re.IGNORECASE)))
+
+
+def named_in(statements: Iterable[SqlStatement], tables: Iterable[str]) -> set[str]:
+    """Return those of some tables that the texts of some statements name."""
+    readable = [each for each in statements if each.sql]
+    return {table for table in tables if any(mentions(each, [table]) for each in readable)}
+
+
+def queried_in(statements: Iterable[SqlStatement], tables: Iterable[str]) -> set[str]:
+    return named_in((each for each in statements if not each.changes), tables)
+
+
+def interpreted(
+    statements: Sequence[SqlStatement], tables: Collection[str], changed: Collection[str]
+) -> list[SqlStatement]:
+    """Remove each text that hides its tables behind a view or a function, as `select save(1)`.
+
+    Such a statement may be a write if no other one explains why a table has changed.
+    """
+    writes = [each for each in statements if each.changes]
+    is_explained = named_in(writes, changed) == set(changed)
+    found = []
+    for each in statements:
+        is_query = each.label.partition(" ")[0] == "SELECT"
+        is_hidden = (is_query or each.changes) and not mentions(each, tables)
+        if is_query and not is_explained and (is_hidden or not writes):
+            found.append(replace(each, sql="", changes=True))
+        elif each.label == "COMMIT" and not is_explained:
+            found.append(replace(each, commits=True))
+        else:
+            found.append(replace(each, sql="") if is_hidden else each)
+    return found

@@ -1,0 +1,100 @@
+"""The calls of a block, and the states from which they are sent."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field
+from decimal import Decimal
+from typing import NamedTuple
+
+from planc_runtime.databases.contents import Contents
+from planc_runtime.engine.overlaps.answers import Acknowledgement, leaves_of
+from planc_runtime.engine.overlaps.changes import (
+    Change,
+    Place,
+    RowNames,
+)
+from planc_runtime.engine.overlaps.observer import LateWork
+from planc_runtime.engine.overlaps.sender import Call
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.sql_statements import SqlStatement
+from planc_runtime.plan.expr import Expr
+from planc_runtime.plan.location import SourceLocation
+
+
+@dataclass(eq=False, slots=True)
+class Entry:
+    """A call of the block, with what its first run has shown."""
+
+    position: int
+    location: SourceLocation
+    call: Call
+    variant: Call | None
+    """The same call with its arguments evaluated again, if that gives other values."""
+    earliest: int
+    """The position after the last write whose result it needs."""
+    home: int
+    """The position of a state in which it works."""
+    reply: Reply = field(init=False)
+    acknowledgement: Acknowledgement = field(init=False)
+    change: Change = field(default_factory=Change)
+    places: Sequence[Place] = ()
+    """What it changes, without logs and sessions."""
+    statements: Sequence[SqlStatement] = ()
+    trace: Sequence[SqlStatement] = ()
+    """The same statements; see `sql_traces.interpreted`."""
+    late: LateWork = field(default_factory=LateWork)
+    sent: Counter[Place] = field(default_factory=Counter)
+    needs_fresh_records: bool = False
+    is_cached: bool = False
+    """Whether it is a read that needs fewer statements when it is repeated."""
+
+    @property
+    def is_view(self) -> bool:
+        """Whether a read has a structured response, and can be sent at any time."""
+        is_harmless = self.call.is_declared_read or not self.change.facts
+        return is_harmless and bool(leaves_of(self.reply))
+
+
+class Write(NamedTuple):
+    entry: Entry
+    is_variant: bool = False
+
+
+class State(NamedTuple):
+    contents: Contents
+    checkpoint: Sequence[Callable[[], None]]
+    """The functions that bring back the cookies, the logins and the requests of the mocks."""
+
+
+class Start(NamedTuple):
+    """The state before the step at a position, either restored or built from fresh records."""
+
+    position: int
+    is_fresh: bool
+    repeated: tuple[Entry, ...] = ()
+    """The calls that lead on from there to a limit, each with new arguments."""
+
+
+@dataclass(slots=True)
+class Stage:
+    """A start that has been prepared."""
+
+    start: Start
+    contents: Contents
+    results: Mapping[str, Expr]
+    """The values of the block's names."""
+    sent: Counter[Place]
+    fresh: RowNames | None = None
+    calls: dict[Entry, tuple[Call, Call]] = field(default_factory=dict)
+    """The calls and their variants for fresh records."""
+    renewed: Mapping[int, Expr] = field(default_factory=dict)
+    """The replacements for the results of steps before the block."""
+
+    def has_key(self, number: Decimal) -> bool:
+        tables = self.contents.values()
+        return any(row[key] == number for each in tables for key in each.key for row in each.rows)
+
+    def call_of(self, entry: Entry, *, is_variant: bool = False) -> Call:
+        return self.calls.get(entry, (entry.call, entry.variant or entry.call))[is_variant]

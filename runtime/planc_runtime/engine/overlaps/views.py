@@ -1,0 +1,71 @@
+"""What the structured reads of a block show, and whether that tells a trial from serial runs."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
+from typing import NamedTuple
+
+from planc_runtime.engine.overlaps.answers import Path, leaves_of
+from planc_runtime.engine.overlaps.runs import Runner
+from planc_runtime.engine.overlaps.stages import Entry, Stage, Start, Write
+from planc_runtime.interfaces.client import Reply
+
+View = Mapping[Entry, Reply]
+Order = tuple[Write, ...]
+
+
+class Telltale(NamedTuple):
+    """A read whose response matches no serial run."""
+
+    read: Entry
+    reply: Reply
+    in_series: Reply
+
+
+class Views:
+    """The comparison for the trials of one subject. Serial runs are made only on demand."""
+
+    def __init__(self, runner: Runner) -> None:
+        self._runner = runner
+        self._seen: dict[tuple[Start, Order], list[View]] = defaultdict(list)
+
+    async def read(self, stage: Stage, *, only_declared: bool = False) -> View:
+        runner = self._runner
+        reads = [each for each in runner.session.reads if each.is_view]
+        if only_declared:
+            reads = [each for each in reads if each.call.is_declared_read]
+        return {each: await runner.sender.send(stage.call_of(each)) for each in reads}
+
+    async def telltale(self, view: View, start: Start, orders: Sequence[Order]) -> Telltale | None:
+        """Compare a view with those after some orders. This replaces the state of the tables."""
+        if not view:
+            return None
+        found = None
+        for order in dict.fromkeys(orders):
+            seen = self._seen[start, order]
+            # Views from before and after a trial show which values only depend on the clock.
+            wanted = max(2, len(seen) + self._runner.is_patient)
+            while len(seen) < wanted and (not seen or telltale_among(view, seen)):
+                seen.append(await self.read((await self._runner.in_order(start, order)).stage))
+            if (found := telltale_among(view, seen)) is None:
+                return None
+        return found
+
+
+def telltale_among(view: View, equal_runs: Sequence[View]) -> Telltale | None:
+    """Return a read that differs in a value on which some equal runs agree."""
+    for read, reply in view.items():
+        stable, leaves = _stable_leaves(each[read] for each in equal_runs), leaves_of(reply)
+        if leaves and any(leaves.get(path) != values for path, values in stable.items()):
+            return Telltale(read, reply, equal_runs[-1][read])
+    return None
+
+
+def _stable_leaves(replies: Iterable[Reply]) -> dict[Path, list[str]]:
+    first, *others = map(leaves_of, replies)
+    return {
+        path: values
+        for path, values in first.items()
+        if all(other.get(path) == values for other in others)
+    }
