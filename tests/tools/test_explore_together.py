@@ -14,12 +14,15 @@ from planc.tools.diff import Verdict
 __all__ = ["planc", "project"]
 
 MARK = '    xfail lost-update by shop.edit in "jars" "ticket 12"\n'
+ALLOWANCE = '    allow untested by shop.create "it only fills a cache"\n'
+INVARIANT = "    expect call shop.show(jar) has json.grams >= 0\n"
+STRICTNESS = "    expect no advisory by shop.edit\n"
 BLOCK = f"""  explore together {{
     let id = unique_number()
     let jar = call shop.create(id)
     call shop.edit(jar, "top") on app
     call shop.show(jar)
-{MARK}  }}
+{INVARIANT}{STRICTNESS}{MARK}  }}
 """
 PLAN = f"""plan "Jars"
 
@@ -59,7 +62,9 @@ def test_the_tools_accept_and_describe_it(project: Path, planc: Planc) -> None:
 @pytest.mark.parametrize(
     ("old", "new", "message"),
     [
-        (MARK, "wait 1s\n", "only `call`, `let` and `xfail`"),
+        (MARK, "wait 1s\n", "only `call`, `let`, `expect`, `allow` and `xfail`"),
+        (MARK, "expect error rate < 1%\n", "can only check the state after a trial"),
+        ("xfail lost-update", "xfail untested", "there is no harm"),
         (MARK, 'let x = exec "true" on n1\n', "declare it as an operation"),
         (BLOCK, f"together {{\n{BLOCK}}}\n", "not allowed inside `together`"),
         (BLOCK, f"over 5s {{\n{BLOCK}}}\n", "not allowed inside `over`"),
@@ -68,7 +73,7 @@ def test_the_tools_accept_and_describe_it(project: Path, planc: Planc) -> None:
         ('"top") on app', '"top") on n1, n2', "must go to one node"),
         ('"top") on app', '"top") on each of app', "must go to one node"),
         ("ticket 12", "", "needs a reason"),
-        ("by shop.edit", "by edit", "does not name a client"),
+        ("by shop.edit in", "by edit in", "does not name a client"),
         ("together {", "together for 5 {", "must be a duration"),
         ("call shop.create(1) on app", "expect error rate < 1%", "records no operations"),
     ],
@@ -95,11 +100,16 @@ def test_a_machine_may_still_be_named_together(project: Path, planc: Planc) -> N
     [
         (BLOCK, ""),
         ("    call shop.show(jar)\n", ""),
-        ("call shop.show(jar)", "call shop.create(jar)"),
+        ("call shop.show(jar)\n", "call shop.create(jar)\n"),
         ("together {", "together for 10s {"),
         ("together {", "together for 0s {"),
         (MARK, MARK + MARK.replace("lost-update", "duplicate")),
         (' in "jars"', ""),
+        (MARK, MARK + ALLOWANCE),
+        ("xfail lost-update", "allow lost-update"),
+        (INVARIANT, ""),
+        (">= 0", ">= -5"),
+        (STRICTNESS, ""),
     ],
 )
 def test_a_weaker_edit(old: str, new: str, tmp_path: Path) -> None:

@@ -300,7 +300,7 @@ class _ScenarioChecker:
         runs = [each for each in self.items if isinstance(each, m.Run)]
         self.check_suites(suites, runs)
         blocks = (each for each in self.items if isinstance(each, m.ExploreTogether))
-        unrecorded = {id(call) for each in blocks for call in each.calls}
+        unrecorded = {id(part) for each in blocks for part in m.walk(each)}
         if any(not e.workloads or {w.key for w in e.workloads} - suites for e in runs) or any(
             isinstance(each, m.ClientCall | m.Explore | m.PythonCall) and id(each) not in unrecorded
             for each in self.items

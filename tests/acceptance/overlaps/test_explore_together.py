@@ -82,7 +82,7 @@ def products(daily):
     return [daily, *(pytest.param(each, marks=pytest.mark.nightly) for each in others)]
 
 
-def explore(folder, mode, block, product="sqlite", *, arguments=("run",), **others):
+def explore(folder, mode, block, product="sqlite", *, arguments=("run",), plan=PLAN, **others):
     has_server = product != "sqlite"
     password = 'set password = "planc"' if product == "mariadb" else ""
     values = {
@@ -94,10 +94,11 @@ def explore(folder, mode, block, product="sqlite", *, arguments=("run",), **othe
         "allow": "",
     }
     values |= {"python": sys.executable, "mode": mode, "product": product, **others}
-    shutil.copy(Path(__file__).with_name("theatre.py"), folder)
+    for name in ("theatre.py", "library.py"):
+        shutil.copy(Path(__file__).with_name(name), folder)
     (folder / "planc.yaml").write_text("backend: local\n")
     (folder / "plans").mkdir(exist_ok=True)
-    (folder / "plans/office.plan").write_text(PLAN % values)
+    (folder / "plans/office.plan").write_text(plan % values)
     done = launch.planc(*arguments, cwd=folder)
     print(done.stdout, done.stderr)
     if done.returncode == 4:

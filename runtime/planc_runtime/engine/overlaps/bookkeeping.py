@@ -1,11 +1,9 @@
 """Recognition of what a service keeps beside its records, by what the calls do with it.
 
-| kind    | observation                                                                    |
-| ------- | ------------------------------------------------------------------------------ |
-| log     | Writes add a text beside their records, and nothing updates, returns or reads it. |
-| session | A row holds a credential of a client.                                          |
-| traffic | Reads change the table too.                                                    |
-| stamp   | A cell is changed by a read or by a login.                                     |
+- A log gets rows with a text beside a record, and nothing updates, returns or reads them.
+- A table of sessions holds a credential of a client.
+- A table of traffic is changed by reads too.
+- A stamp is a cell that a read or a login changes.
 
 A service may drop or overwrite these. They still fail a trial if a read shows the difference.
 """
@@ -25,6 +23,7 @@ from planc_runtime.engine.overlaps.changes import Aspect, Change, Place, is_amou
 from planc_runtime.engine.overlaps.sql_traces import mentions, queried_in
 from planc_runtime.interfaces.sql_statements import SqlStatement
 
+_SHORTEST_INPUT = 4
 _TOKEN = re.compile(r"[\w-]{12,}")
 """A part of a credential that is too long to be equal to a cell by chance."""
 
@@ -46,7 +45,9 @@ class Bookkeeping:
         self._changed_by_reads: set[Place] = set()
         self._purposes: set[tuple[str, bool]] = set()
         """The tables that some write changes alone, each with whether it updates rows."""
-        self._shown: set[str] = set()
+        self._shown: set[frozenset[str]] = set()
+        """For each response, the tables whose new rows it may name."""
+        self._keep_input: set[str] = set()
 
     def covers(self, place: Place, change: Change) -> bool:
         is_update = place.aspect is Aspect.CELL
@@ -58,14 +59,27 @@ class Bookkeeping:
             return True
         if is_update:
             return (place.table, place.column) in self._stamps
-        return place.table in self.logs and place.table not in self._shown
+        return self._is_log(place.table)
+
+    def _is_log(self, table: str) -> bool:
+        # Serial numbers can go in step, so a key says nothing if a known record has it too.
+        candidates = self.logs - self._keep_input
+        is_shown = any(table in tables and tables <= candidates for tables in self._shown)
+        return table in candidates and not is_shown
 
     def learn_shown(self, change: Change, values: Collection[str]) -> None:
         """Take a new row for a record if its key is among the values that a response reveals."""
         earlier = {str(cell) for _, row in change.rows.values() for cell in (row or {}).values()}
-        for table, ids in change.new_ids.items():
-            if not (ids - earlier).isdisjoint(values):
-                self._shown.add(table)
+        keys = set(values) - earlier
+        self._shown.add(frozenset(table for table, ids in change.new_ids.items() if ids & keys))
+
+    def learn_input(self, change: Change, arguments: Iterable[str]) -> None:
+        """Take a new row for a record if nothing else keeps an argument, as with a comment."""
+        updates = repr([change.rows, [fact for at, fact in change.facts.items() if at.row]])
+        for argument in (each for each in arguments if len(each) >= _SHORTEST_INPUT):
+            tables = [table for table, rows in change.added.items() if argument in repr(rows)]
+            if len(tables) == 1 and argument not in updates:
+                self._keep_input.update(tables)
 
     def learn_sessions(self, contents: Contents, credentials: Iterable[str]) -> None:
         tokens = {part for each in credentials for part in (each, *_TOKEN.findall(unquote(each)))}

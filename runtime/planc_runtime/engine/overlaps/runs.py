@@ -106,7 +106,9 @@ class Runner:
             # A bound for the calls of the block need not hold for all their repetitions.
             self._exempt[start].update(each.location for each in violations)
         else:
-            calls = " and then ".join(each.entry.call.name for each in run.writes)
+            entries = [each for each in self.session.writes if each.position < start.position]
+            entries += (each.entry for each in run.writes)
+            calls = " and then ".join(each.call.name for each in entries)
             self.invariants.note_in_series(violations, calls)
         return run
 

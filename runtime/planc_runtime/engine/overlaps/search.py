@@ -47,6 +47,7 @@ class Search:
     on_alarm: Callable[[], None] = lambda: None
     _subjects: list[Subject] = field(default_factory=list)
     _studied: set[Subject] = field(default_factory=set)
+    _further_trials: int = 0
 
     async def run(self, began: float, seconds: float | None) -> None:
         try:
@@ -73,6 +74,7 @@ class Search:
             self._subjects += await subjects.at_limit(unwalked.pop(0), list(runs))
             await self._try_rounds([Round.FIRST], end)
             await self._try_rounds([Round.SECOND], ends[Round.LIMITS])
+        await self._try_rounds([Round.SECOND, Round.FURTHER], ends[Round.LIMITS], most)
         await self._try_rounds([Round.CRASHES], end)
         if not is_counted:
             await self._try_rounds(list(Round), end)
@@ -91,8 +93,9 @@ class Search:
     async def _try_rounds(
         self, rounds: Sequence[Round], end: float, most: int | None = None
     ) -> None:
-        tried = 0
-        while tried != most and self.runner.observer.now() < end and not self._has_replayed():
+        while self.runner.observer.now() < end and not self._has_replayed():
+            if self._further_trials == most:
+                rounds = [each for each in rounds if each is not Round.FURTHER]
             trials = [
                 (subject, trial)
                 for subject in self._subjects
@@ -105,7 +108,7 @@ class Search:
             try:
                 if subject in self._studied:
                     subject.pending.remove(trial)
-                    tried += trial.rank.round is Round.FURTHER
+                    self._further_trials += trial.rank.round is Round.FURTHER
                     await self._try(subject, trial)
                 elif await subject.study():
                     self._studied.add(subject)
@@ -133,7 +136,7 @@ class Search:
     async def _attempt(self, subject: Subject, trial: Trial) -> list[Alarm]:
         """Return the alarms that need a confirmation. An invariant that stays false needs none."""
         alarms, rules = [], self.block.rules
-        for alarm in await subject.attempt(trial):
+        for alarm in map(self._with_logs_last, await subject.attempt(trial)):
             if isinstance(alarm.kind, Violation):
                 self.runner.invariants.broken.add(alarm.kind.location)
                 self._report(alarm)
@@ -142,6 +145,10 @@ class Search:
             else:
                 alarms.append(replace(alarm, is_forbidden=alarm.is_forbidden_by(rules)))
         return alarms
+
+    def _with_logs_last(self, alarm: Alarm) -> Alarm:
+        logs = self.runner.observer.relevance.bookkeeping.logs
+        return replace(alarm, places=sorted(alarm.places, key=lambda each: each.table in logs))
 
     async def _try(self, subject: Subject, trial: Trial) -> None:
         alarms = [each for each in await self._attempt(subject, trial) if not self._is_known(each)]

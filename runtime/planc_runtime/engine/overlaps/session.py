@@ -215,8 +215,9 @@ class Session:
         entry.sent = observer.effects.count() - stage.sent
         if entry.call.is_declared_read and not entry.change.facts:
             entry.is_cached = await self._needs_fewer_queries(entry, stage)
-        revealed = values_in(entry.reply).difference(map(str, stage.call_of(entry).values))
-        observer.relevance.bookkeeping.learn_shown(entry.change, revealed)
+        arguments = set(map(str, stage.call_of(entry).values))
+        observer.relevance.bookkeeping.learn_input(entry.change, arguments)
+        observer.relevance.bookkeeping.learn_shown(entry.change, values_in(entry.reply) - arguments)
 
     async def _needs_fewer_queries(self, read: Entry, stage: Stage) -> bool:
         observer = self._observer

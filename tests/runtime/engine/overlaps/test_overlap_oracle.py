@@ -10,6 +10,7 @@ from functools import partial
 import pytest
 
 from planc_runtime.databases.contents import TableRows
+from planc_runtime.engine.overlaps.bookkeeping import Sighting
 from planc_runtime.engine.overlaps.changes import change_between
 from planc_runtime.engine.overlaps.oracle import Outcome, Serial, judge_interruption, judge_overlap
 from planc_runtime.engine.overlaps.relevance import Relevance
@@ -129,7 +130,19 @@ def outcome(programs, schedule, acknowledged=None, relevance=None):
     before, after = ({k: TableRows(("id",), v) for k, v in e.items()} for e in (START, db))
     change = change_between(before, after)
     answers = acknowledged or tuple(results.get(each, False) for each in range(len(programs)))
-    return Outcome((relevance or Relevance()).of(change), answers, change)
+    relevance = relevance or Relevance()
+    return Outcome(relevance.of(change), answers, change, relevance.with_bookkeeping(change))
+
+
+def judge(trial, serial):
+    return judge_overlap(trial, serial, is_key=lambda number: number == 1)
+
+
+def having_seen(*programs):
+    relevance = Relevance()
+    writes = [Sighting(outcome([each], (0, 0)).change, ()) for each in programs]
+    relevance.bookkeeping.learn_calls([], writes)
+    return relevance
 
 
 def serial_runs(a, b, relevance=None):
@@ -141,8 +154,8 @@ def serial_runs(a, b, relevance=None):
 def harms(a, b, relevance=None):
     schedules = set(itertools.permutations((0, 0, 1, 1)))
     trials = (outcome([a, b], each, relevance=relevance) for each in schedules)
-    found = (judge_overlap(each, serial_runs(a, b, relevance)) for each in trials)
-    return {each.harm for each in found if each is not None}
+    found = (judge(each, serial_runs(a, b, relevance)) for each in trials)
+    return {each.harm for each in found if each is not None and not each.is_bookkeeping}
 
 
 @pytest.mark.parametrize(
@@ -162,7 +175,7 @@ def test_a_race_has_one_harm_in_all_interleavings(a, b, harm):
 
 def test_correct_programs_differ_in_no_interleaving():
     for a, b in itertools.product([atomic_deposit, rename, optimistic], repeat=2):
-        assert not harms(a, b), (a, b)
+        assert not harms(a, b, having_seen(a, b)), (a, b)
 
 
 @pytest.mark.parametrize(
@@ -176,17 +189,40 @@ def test_of_an_object_with_random_keys_only_the_size_is_compared(program, expect
     assert relevance.random_columns in (["items.word.acl.*"], ["accounts.doc.*"])
 
 
+def close(db, **row):
+    if db["accounts"][0]["name"] == "closed":
+        return False
+    yield
+    db["accounts"][0]["name"] = "closed"
+    db["audit_log"].append({"id": next(IDS), "account": 1, **row})
+    return True
+
+
+@pytest.mark.parametrize(
+    ("row", "expected"),
+    [
+        ({"line": "closed"}, set()),
+        ({"line": "paid out", "cents": 100}, {Harm.DUPLICATE}),
+        ({}, {Harm.DUPLICATE}),
+    ],
+)
+def test_the_content_of_a_table_tells_a_log_from_a_record(row, expected):
+    program = partial(close, **row)
+
+    assert harms(program, program, having_seen(program)) == expected
+
+
 def test_no_serial_order_is_an_alarm():
     programs = [deposit, withdraw, save, rename, tag, add_once, optimistic, rewrite]
     for a, b in itertools.product(programs, repeat=2):
         for trial in serial_runs(a, b)[2:]:
-            assert judge_overlap(trial, serial_runs(a, b)) is None, (a, b)
+            assert judge(trial, serial_runs(a, b)) is None, (a, b)
 
 
 def test_the_culprit_is_the_call_that_overwrites():
     trial = outcome([atomic_deposit, save], (0, 1, 0, 1))
 
-    assert judge_overlap(trial, serial_runs(atomic_deposit, save)).culprit == 1
+    assert judge(trial, serial_runs(atomic_deposit, save)).culprit == 1
 
 
 @pytest.mark.parametrize(

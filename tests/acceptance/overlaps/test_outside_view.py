@@ -1,0 +1,174 @@
+"""A pass of `explore together` covers limits, mocks, reads and invariants, and every write."""
+
+from functools import partial
+
+import pytest
+
+from . import test_explore_together
+from .test_explore_together import findings, races
+
+pytestmark = pytest.mark.system
+
+PLAN = """plan "Library"
+%(server)s
+mock mail { POST "/mails" -> 200 }
+service desk {
+  command "%(python)s {project}/library.py"
+  env MODE = "%(mode)s"
+  env PRODUCT = "%(product)s"
+  env FILE = "%(file)s"
+  env MAIL = "{mail.url}"
+  ports http 8000
+  ready GET "/health" on http within 60s
+}
+cluster web {
+  nodes 1 of desk
+  %(depends)s
+}
+client account over http on port 8000 {
+  login() POST "/login" returns json.value
+}
+client api over http on port 8000 {
+  auth once call account.login()
+  lend()      POST "/lend"
+  sell()      POST "/sell"
+  donate()    POST "/donate"
+  announce()  POST "/announce"
+  draw()      POST "/draw"
+  give()      POST "/give"
+  prolong()   POST "/prolong"
+  wish()      POST "/wish"
+  digitize()  POST "/scan"
+  tickets()   GET "/tickets"
+  total()     GET "/total" returns json.value
+  copies()    GET "/copies" returns json.value
+  balanced() flow {
+    let cents = call total()
+    expect cents == 1000
+  }
+}
+scenario "overlaps" {
+  %(allow)s
+  call api.total() on web
+  explore together {
+    %(block)s
+  }
+}
+"""
+explore = partial(test_explore_together.explore, plan=PLAN)
+
+
+def calls(*names):
+    return [f"call api.{name}()" for name in names]
+
+
+def failed_lines(summary):
+    return {each.text for each in summary.expectations if each.result == "failed"}
+
+
+EVERYTHING = calls("lend", "sell", "donate", "draw", "give", "prolong", "tickets")
+ONE_MAIL = "expect count(mail.requests) <= 1"
+
+
+def test_each_bug_is_found(tmp_path):
+    summary = explore(tmp_path, "buggy", EVERYTHING)
+
+    assert findings(summary) == [
+        'both-succeed by api.donate in "sales"',
+        'both-succeed by api.sell in "gifts"',
+        'duplicate by api.lend in "books"',
+        'lost-amount by api.give in "cards"',
+        'lost-update by api.prolong in "reading_sessions"',
+        'not-serial by api.draw in "tickets"',
+    ]
+    assert any("kept lowering cards.cents" in each for each in summary.remarks)
+
+
+def test_the_healthy_twin_passes_although_its_sessions_race(tmp_path):
+    block = [*calls("lend", "announce", "draw", "tickets", "balanced"), ONE_MAIL]
+
+    summary = explore(tmp_path, "trail", block)
+
+    assert summary.verdict == "passed"
+    assert summary.expectations[-1].data["writes"] == dict.fromkeys(
+        ["api.lend", "api.announce", "api.draw"], "tested"
+    )
+
+
+@pytest.mark.parametrize(("mode", "expected"), [("buggy", ["double-effect"]), ("buggy keyed", [])])
+def test_a_mail_counts_twice_unless_it_has_a_key(tmp_path, mode, expected):
+    summary = explore(tmp_path, mode, calls("announce"))
+
+    assert [each.symptom for each in races(summary)] == expected
+
+
+@pytest.mark.parametrize(
+    ("block", "line"),
+    [
+        ([*calls("announce"), ONE_MAIL], ONE_MAIL),
+        ([*calls("give"), "let held = call api.total()", "expect held > 900"], "expect held > 900"),
+        (calls("give", "balanced"), "expect cents == 1000"),
+    ],
+    ids=["mock", "read", "flow"],
+)
+def test_an_invariant_is_checked_after_each_trial(tmp_path, block, line):
+    allowed = ['allow lost-amount by api.give "known"'] if "give" in block[0] else []
+
+    assert failed_lines(explore(tmp_path, "buggy keyed", block + allowed)) == {line}
+
+
+def test_an_invariant_is_checked_after_each_serial_run(tmp_path):
+    line = "expect call api.tickets() has len(json.value) == 1"
+
+    summary = explore(tmp_path, "", [*calls("draw"), line])
+
+    assert failed_lines(summary) == {line}
+    assert "after api.draw and then api.draw" in summary.expectations[0].measured
+
+
+def test_an_advisory_has_its_evidence_and_the_line_that_makes_it_fail(tmp_path):
+    summary = explore(tmp_path, "buggy", calls("draw"))
+    [advisory] = (each for each in summary.remarks if each.startswith("advisory"))
+    line = advisory.rpartition(": ")[2]
+
+    [race] = races(explore(tmp_path, "buggy", [*calls("draw"), line]))
+
+    assert summary.verdict == "passed"
+    assert all(each in advisory for each in race.evidence)
+
+
+def test_a_write_outside_the_tables_needs_a_line(tmp_path):
+    block = calls("prolong", "wish", "tickets")
+    line = 'allow untested by api.wish "REASON"'
+
+    summary = explore(tmp_path, "", block)
+
+    assert (summary.verdict, line in summary.because) == ("inconclusive", True)
+    assert explore(tmp_path, "", [*block, line]).verdict == "passed"
+
+
+def test_idle_faults_do_not_excuse_data_that_was_not_read(tmp_path):
+    allow = 'allow idle-faults "one worker"'
+
+    summary = explore(tmp_path, "", calls("prolong", "digitize"), "postgres", allow=allow)
+
+    assert summary.verdict == "inconclusive"
+    assert "api.digitize, because it may change pg_largeobject" in summary.because
+
+
+def test_a_failed_restore_does_not_end_the_search(tmp_path):
+    summary = explore(tmp_path, "buggy index", calls("prolong"))
+
+    assert findings(summary) == ['lost-update by api.prolong in "reading_sessions"']
+
+
+def test_a_write_through_a_function_is_stopped_half_way(tmp_path):
+    summary = explore(tmp_path, "buggy function", calls("give"), "postgres")
+
+    assert findings(summary) == ['lost-amount by api.give in "cards"']
+
+
+def test_a_read_that_fills_a_cache_is_held(tmp_path):
+    summary = explore(tmp_path, "", calls("lend", "copies"), "postgres")
+
+    assert any("keeps returning the old data" in each for each in summary.remarks)
