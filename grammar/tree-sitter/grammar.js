@@ -809,9 +809,15 @@ module.exports = grammar({
     _explored_item: $ => choice(
       $._statement,
       $.known_harm,
+      $.allowed_harm,
+      $.no_advisory,
     ),
 
     known_harm: $ => seq('xfail', $.id, 'by', $.plain, optional(seq('in', $.text)), $.text),
+
+    allowed_harm: $ => seq('allow', $.id, 'by', $.plain, optional(seq('in', $.text)), $.text),
+
+    no_advisory: $ => seq('expect', 'no', 'advisory', 'by', $.plain, optional(seq('in', $.text))),
 
     _new_version: $ => choice(
       $.dotted,

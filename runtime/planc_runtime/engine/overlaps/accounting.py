@@ -66,5 +66,5 @@ def _missing_trials(search: Search, entry: Entry) -> Iterator[Gap]:
         yield Gap(entry, "each overlap was refused: if the service has a rate limit, turn it off")
     if entry.change.facts and not entry.statements:
         has_no_sql = bool(databases.nodes) and not databases.servers
-        reason = "planc saw no SQL, so it could neither hold the call nor stop it half-way"
+        reason = "planc saw no SQL, so it overlapped only by chance, and was never stopped half-way"
         yield Gap(entry, reason, is_idle=has_no_sql)

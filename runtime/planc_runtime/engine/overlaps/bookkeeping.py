@@ -2,7 +2,7 @@
 
 - A log gets rows with a text beside a record, and nothing updates, returns or reads them.
 - A table of sessions holds a credential of a client.
-- A table of traffic is changed by reads too.
+- A table of traffic is changed by reads too, or only has its times renewed, as a cache does.
 - A stamp is a cell that a read or a login changes.
 
 A service may drop or overwrite these. They still fail a trial if a read shows the difference.
@@ -13,6 +13,7 @@ from __future__ import annotations
 import hashlib
 import re
 from collections.abc import Collection, Iterable, Sequence
+from decimal import Decimal
 from itertools import takewhile
 from typing import NamedTuple
 from urllib.parse import unquote
@@ -41,6 +42,7 @@ class Bookkeeping:
         self._sessions: set[str] = set()
         self._keyed_by_credential: set[str] = set()
         self._traffic: set[str] = set()
+        self._filled_by_reads: set[str] = set()
         self._stamps: set[tuple[str, str]] = set()
         self._changed_by_reads: set[Place] = set()
         self._purposes: set[tuple[str, bool]] = set()
@@ -48,6 +50,8 @@ class Bookkeeping:
         self._shown: set[frozenset[str]] = set()
         """For each response, the tables whose new rows it may name."""
         self._keep_input: set[str] = set()
+        self._copy_edits: set[str] = set()
+        """The tables whose new rows repeat a text that an edit stores in its record."""
 
     def covers(self, place: Place, change: Change) -> bool:
         is_update = place.aspect is Aspect.CELL
@@ -59,7 +63,7 @@ class Bookkeeping:
             return True
         if is_update:
             return (place.table, place.column) in self._stamps
-        return self._is_log(place.table)
+        return place.table in self._filled_by_reads or self._is_log(place.table)
 
     def _is_log(self, table: str) -> bool:
         # Serial numbers can go in step, so a key says nothing if a known record has it too.
@@ -74,12 +78,36 @@ class Bookkeeping:
         self._shown.add(frozenset(table for table, ids in change.new_ids.items() if ids & keys))
 
     def learn_input(self, change: Change, arguments: Iterable[str]) -> None:
-        """Take a new row for a record if nothing else keeps an argument, as with a comment."""
-        updates = repr([change.rows, [fact for at, fact in change.facts.items() if at.row]])
+        """Take a new row for a record if it is where an argument is kept, as with a comment."""
+        updates = [fact for place, fact in change.facts.items() if place.row]
         for argument in (each for each in arguments if len(each) >= _SHORTEST_INPUT):
-            tables = [table for table, rows in change.added.items() if argument in repr(rows)]
-            if len(tables) == 1 and argument not in updates:
-                self._keep_input.update(tables)
+            # A log quotes the input in a longer text, and a table of versions has more columns.
+            sizes = {
+                table: (len(str(cell)), len(row))
+                for table, rows in change.added.items()
+                for row in rows
+                for cell in row.values()
+                if argument in str(cell)
+            }
+            if any(isinstance(fact, str) and argument in fact for fact in updates):
+                self._copy_edits.update(sizes)
+            elif argument not in repr([change.rows, updates]):
+                smallest = min(sizes.values(), default=None)
+                self._keep_input.update(e for e, size in sizes.items() if size == smallest)
+
+    def notes_in(self, change: Change, states: Sequence[Contents]) -> set[str]:
+        """Return the tables of versions, and those whose new rows have no input or amount."""
+        records = self._keep_input.union(*self._shown)
+        return self._copy_edits | {
+            table
+            for table, rows in change.added.items()
+            if table not in records
+            and all(_may_be_note(row) and not _has_amount(row, states) for row in rows)
+        }
+
+    def is_secondary(self, place: Place) -> bool:
+        """Return whether a finding should rather begin with another place."""
+        return place.table in self.logs and place.table not in self._keep_input
 
     def learn_sessions(self, contents: Contents, credentials: Iterable[str]) -> None:
         tokens = {part for each in credentials for part in (each, *_TOKEN.findall(unquote(each)))}
@@ -111,7 +139,10 @@ class Bookkeeping:
         for read in reads:
             self._changed_by_reads.update(e for e in read.facts if e.aspect is Aspect.CELL)
             self._stamps |= read.stamped
-            self._traffic.update(read.added)
+            self._filled_by_reads.update(read.added)
+        renewed = {table for each in (*reads, *writes) for table, _ in each.stamped}
+        edited = {place.table for each in writes for place in each.facts if place.row}
+        self._traffic |= renewed.difference(edited, self._keep_input, *self._shown)
         # A record may count its own views, so an updated table must accompany every write.
         for table in {table for read in reads for table, _ in read.rows}:
             if len(writes) > 2 and all({table} < each.tables for each in writes):
@@ -122,7 +153,7 @@ class Bookkeeping:
             table
             for write in writes
             for table, rows in write.change.added.items()
-            if all(map(_has_text, rows))
+            if all(map(_may_be_note, rows))
         }
         self.logs = appended - queried_in((e for r in reads for e in r.statements), appended)
         for change, statements in writes:
@@ -152,9 +183,19 @@ class Bookkeeping:
                 self._purposes.add((place.table, place.aspect is Aspect.CELL))
 
 
-def _has_text(row: Row) -> bool:
-    texts = (cell for cell in row.values() if isinstance(cell, str))
-    return any(text != NOW and not is_generated(text) for text in texts)
+def _may_be_note(row: Row) -> bool:
+    """Return False for a row of numbers and references, such as a vote or a refund."""
+    cells = [cell for cell in row.values() if cell not in (None, NOW)]
+    return not cells or any(isinstance(cell, str) and not is_generated(cell) for cell in cells)
+
+
+def _has_amount(row: Row, states: Sequence[Contents]) -> bool:
+    """A number that is the key of some row may be only a reference."""
+    numbers = {cell for cell in row.values() if isinstance(cell, Decimal) and cell}
+    for table in (table for state in states for table in state.values()):
+        keys = (each[column] for column in table.key for each in table.rows) if numbers else ()
+        numbers.difference_update(key for key in keys if isinstance(key, int))
+    return bool(numbers)
 
 
 def _is_checked(table: str, statements: Sequence[SqlStatement]) -> bool:

@@ -12,7 +12,12 @@ from planc_runtime.engine.overlaps.answers import is_broken, is_page
 from planc_runtime.engine.overlaps.broken_reads import BrokenReads
 from planc_runtime.engine.overlaps.changes import Change, Facts, change_between, is_amount
 from planc_runtime.engine.overlaps.oracle import Difference, differing, judge_interruption
-from planc_runtime.engine.overlaps.points import Tier, gaps_between_commits, points_of
+from planc_runtime.engine.overlaps.points import (
+    Tier,
+    commits_of_records,
+    gaps_between_commits,
+    points_of,
+)
 from planc_runtime.engine.overlaps.repeatability import repeatable_run
 from planc_runtime.engine.overlaps.runs import Run, Runner
 from planc_runtime.engine.overlaps.services import Services
@@ -34,8 +39,8 @@ from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_vocabulary.overlaps import Harm
 
 _RECONNECTION_PAUSES = (0.0, 0.02, 0.1, 0.4, 1.0, 1.5)
-_SURE_COMMITS = 4
-"""The commits of one write whose answers are lost before the round `FURTHER`."""
+_SURE_COMMITS, _SURE_CRASHES = 4, 3
+"""The lost commits and the restarts of one write that are not left to the round `FURTHER`."""
 
 
 class Interruptions:
@@ -49,6 +54,7 @@ class Interruptions:
         self._tally = tally
         self._whole = whole
         self._remainders: list[Facts] = []
+        self._crashes = 0
         self._starts = services.starts
         self._write = whole.writes[0]
         self._entry = self._write.entry
@@ -57,13 +63,14 @@ class Interruptions:
         own = [e for e in whole.trace if e.time <= whole.answered or not self._entry.late.tables]
         losable = [each for each in points_of(own) if not each.statement.is_embedded]
         commits = [each for each in losable if each.statement.commits]
+        sure = list(commits_of_records(losable, self._entry))[:_SURE_COMMITS]
         changes = [e for e in losable if e.statement.changes and not e.statement.commits]
         self.entries = [self._entry]
         self.pending = [
             Trial(method, rank._replace(turn=turn), point)
             for method, rank, points in (
-                (Method.LOST_ANSWER, Rank(Round.SECOND), commits[:_SURE_COMMITS]),
-                (Method.LOST_ANSWER, Rank(Round.FURTHER), commits[_SURE_COMMITS:]),
+                (Method.LOST_ANSWER, Rank(Round.SECOND), sure),
+                (Method.LOST_ANSWER, Rank(Round.FURTHER), [e for e in commits if e not in sure]),
                 (Method.LOST_ANSWER, Rank(Round.FURTHER, Tier.AFTER_CONFLICT), changes),
                 (Method.CRASH, Rank(Round.CRASHES), gaps_between_commits(own)),
             )
@@ -100,6 +107,7 @@ class Interruptions:
                 part = change_between(stage.contents, contents, stage.fresh)
                 if not self._is_new_remainder(part):
                     return []
+                self._count_crash()
                 await node.kill()
             await hold.release(lose=trial.method is Method.LOST_ANSWER)
         finally:
@@ -116,6 +124,15 @@ class Interruptions:
             await self._restart(node)
             return alarms or [replace(alarm, kind=Advisory.NEEDS_RESTART)]
         return alarms
+
+    def _count_crash(self) -> None:
+        self._crashes += not self._runner.is_patient
+        if self._crashes == _SURE_CRASHES:
+            later = Rank(Round.FURTHER, Tier.OTHER)
+            self.pending = [
+                each._replace(rank=later) if each.method is Method.CRASH else each
+                for each in self.pending
+            ]
 
     def _is_new_remainder(self, part: Change) -> bool:
         """Return whether a crash is worth its restart. Many commits change nothing that matters."""

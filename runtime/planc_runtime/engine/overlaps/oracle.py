@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from decimal import Decimal
 from typing import NamedTuple
@@ -52,25 +52,25 @@ class Difference:
     is_bookkeeping: bool = False
 
 
-def judge_overlap(
-    trial: Outcome, serial: Serial, is_key: Callable[[Decimal], bool]
-) -> Difference | None:
+def judge_overlap(trial: Outcome, serial: Serial, notes: Collection[str] = ()) -> Difference | None:
     """Return how two overlapping calls differ from both serial orders, if they do.
 
-    `is_key` tells whether a number is the key of some row, and so may only be a reference.
+    `notes` are the tables whose new rows only describe something: they have no input or amount.
     """
     of_records = _judge_facts(trial, serial)
-    if of_records is not None and of_records.harm is not None:
-        return of_records
     whole_trial, *whole_serial = (replace(e, facts=e.all_facts) for e in (trial, *serial))
-    if (of_all := _judge_facts(whole_trial, Serial(*whole_serial))) is None:
+    if (found := of_records or _judge_facts(whole_trial, Serial(*whole_serial))) is None:
         return None
-    places = of_records.places if of_records else of_all.places
-    both_succeed = all(trial.acknowledged) and serial.is_exclusive
-    if both_succeed and (of_records or not _only_repeats_note(trial, serial, places, is_key)):
-        harm = Harm.DUPLICATE if of_all.harm is Harm.DUPLICATE else Harm.BOTH_SUCCEED
-        return Difference(harm, places)
-    return Difference(None, places, is_bookkeeping=of_records is None)
+    harmless = Difference(None, found.places, is_bookkeeping=of_records is None)
+    if _only_repeats_notes(trial, serial, notes):
+        return harmless
+    is_orphan_note = all(_is_orphan(each, serial) and each.table in notes for each in found.places)
+    if of_records is not None and of_records.harm is not None and not is_orphan_note:
+        return of_records
+    if all(trial.acknowledged) and serial.is_exclusive:
+        harm = Harm.DUPLICATE if found.harm is Harm.DUPLICATE else Harm.BOTH_SUCCEED
+        return Difference(harm, found.places)
+    return harmless
 
 
 def judge_effects(trial: Outcome, serial: Serial, *, were_apart: bool) -> Difference | None:
@@ -84,17 +84,26 @@ def judge_effects(trial: Outcome, serial: Serial, *, were_apart: bool) -> Differ
     return None
 
 
-def _only_repeats_note(
-    trial: Outcome, serial: Serial, places: Sequence[Place], is_key: Callable[[Decimal], bool]
-) -> bool:
-    """Return whether two calls have made one change, and only noted it twice, with no amount."""
-    once = serial.a.facts
-    if once != serial.b.facts or any(is_amount(place, once) for place in once):
+def _is_orphan(place: Place, serial: Serial) -> bool:
+    """Return whether a place is a row that an edit adds, and that neither order leaves."""
+    alone = (each.facts for each in (serial.a, serial.b) if place in each.facts)
+    is_of_edit = not place.row and any(other.row for facts in alone for other in facts)
+    return is_of_edit and place not in serial.ab.facts and place not in serial.ba.facts
+
+
+def _only_repeats_notes(trial: Outcome, serial: Serial, notes: Collection[str]) -> bool:
+    """Return whether two calls have made one and the same edit, and only noted it twice."""
+
+    def without_notes(facts: Facts) -> Facts:
+        return {at: fact for at, fact in facts.items() if at.row or at.table not in notes}
+
+    now, a, b, ab = (without_notes(each.facts) for each in (trial, *serial[:3]))
+    if not (now == a == b == ab and any(place.row for place in now)):
         return False
-    tables = {place.table for place in places}
-    rows = (row for table in tables for row in trial.change.added.get(table, ()))
-    numbers = (cell for row in rows for cell in row.values() if isinstance(cell, Decimal))
-    return all(not number or is_key(number) for number in numbers)
+    extra = (e for e in trial.all_facts if exceeds(e, trial.all_facts, serial.ab.all_facts))
+    added = {place.table for place in extra if place.aspect is Aspect.ADDED}
+    is_missing = any(_is_missing(e, trial.facts, serial.ab.facts) for e in serial.ab.facts)
+    return added <= set(notes) and not is_missing and not any(is_amount(e, now) for e in now)
 
 
 def _judge_facts(trial: Outcome, serial: Serial) -> Difference | None:

@@ -210,7 +210,8 @@ class Pair:
                 self._give_up_holds()
                 raise Void
             self._tally.behind_mutex += is_stalled and is_unheard()
-            await self._await_workers()
+            if any(each.changes for index, each in order if index == first):
+                await self._await_workers()
             order += [(second, each) for each in watch.statements[len(order) :]]
             has_waited = not calls[second].done()
             if waits_for_lock and not held.is_embedded:
@@ -258,7 +259,9 @@ class Pair:
         if runner.is_patient and not any(map(outcome.is_like, (serial.ab, serial.ba))):
             run = await runner.later(run)
             outcome = runner.outcome(run)
-        difference = judge_overlap(outcome, serial, run.stage.has_key)
+        states = run.stage.contents, run.end.contents
+        notes = self._observer.relevance.bookkeeping.notes_in(run.change, states)
+        difference = judge_overlap(outcome, serial, notes)
         # A call that has waited for the held one writes last.
         suspect = self._writes[1 - trial.first if has_waited else trial.first].entry
         references = {"A, then B": self._serial[2], "B, then A": self._serial[3]}

@@ -60,11 +60,12 @@ def _distinct_holds(points: Sequence[Point], own: Entry, other: Entry) -> list[t
     changed, seen = tables_of(other), tables_seen(other, tables_of(own))
     last_change = max((e.statement.time for e in points if _stores(e.statement)), default=0.0)
     best: dict[int, tuple[Tier, Point]] = {}
-    conflicts, has_read = 0, False
+    conflicts, committed, has_read = 0, 0, False
     for point, following in pairwise(points):
         this, coming = point.statement, following.statement
         is_conflict = mentions(this, changed | seen if this.changes else changed)
-        conflicts += is_conflict or (this.commits and conflicts > 0)
+        conflicts += is_conflict or (this.commits and conflicts > committed)
+        committed = conflicts if this.commits else committed
         has_read |= not (this.changes and this.sql) and mentions(this, changed)
         if this.is_embedded and this.commits:
             continue
@@ -80,6 +81,18 @@ def _distinct_holds(points: Sequence[Point], own: Entry, other: Entry) -> list[t
         if conflicts not in best or tier <= best[conflicts][0]:
             best[conflicts] = tier, point
     return list(best.values())
+
+
+def commits_of_records(points: Sequence[Point], entry: Entry) -> Iterator[Point]:
+    """Yield the commits that store more than bookkeeping."""
+    unfinished = set()
+    for point in points:
+        statement = point.statement
+        if statement.changes and mentions(statement, tables_of(entry)):
+            unfinished.add(statement.connection)
+        if statement.commits and statement.connection in unfinished:
+            unfinished.remove(statement.connection)
+            yield point
 
 
 def gaps_between_commits(statements: Sequence[SqlStatement]) -> list[Point]:

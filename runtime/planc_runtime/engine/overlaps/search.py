@@ -28,7 +28,7 @@ from planc_runtime.plan.overlaps import ExploreTogether
 from planc_vocabulary.overlaps import Harm
 
 _REPETITIONS, _REPETITIONS_WITHOUT_HOLD = 3, 40
-_FURTHER_TRIALS = 40
+_FURTHER_TRIALS = 24
 """The size of the round `FURTHER` without `for`. Unlike a time, it is the same on every host."""
 _LONGEST_SEARCH = 1200.0
 _SHARES = {Round.FIRST: 1.0, Round.SECOND: 0.7, Round.FURTHER: 0.7, Round.LIMITS: 0.85}
@@ -147,8 +147,8 @@ class Search:
         return alarms
 
     def _with_logs_last(self, alarm: Alarm) -> Alarm:
-        logs = self.runner.observer.relevance.bookkeeping.logs
-        return replace(alarm, places=sorted(alarm.places, key=lambda each: each.table in logs))
+        bookkeeping = self.runner.observer.relevance.bookkeeping
+        return replace(alarm, places=sorted(alarm.places, key=bookkeeping.is_secondary))
 
     async def _try(self, subject: Subject, trial: Trial) -> None:
         alarms = [each for each in await self._attempt(subject, trial) if not self._is_known(each)]

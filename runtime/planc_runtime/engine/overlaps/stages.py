@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
-from decimal import Decimal
 from typing import NamedTuple
 
 from planc_runtime.databases.contents import Contents
@@ -91,10 +90,6 @@ class Stage:
     """The calls and their variants for fresh records."""
     renewed: Mapping[int, Expr] = field(default_factory=dict)
     """The replacements for the results of steps before the block."""
-
-    def has_key(self, number: Decimal) -> bool:
-        tables = self.contents.values()
-        return any(row[key] == number for each in tables for key in each.key for row in each.rows)
 
     def call_of(self, entry: Entry, *, is_variant: bool = False) -> Call:
         return self.calls.get(entry, (entry.call, entry.variant or entry.call))[is_variant]

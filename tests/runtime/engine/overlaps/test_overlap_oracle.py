@@ -135,7 +135,8 @@ def outcome(programs, schedule, acknowledged=None, relevance=None):
 
 
 def judge(trial, serial):
-    return judge_overlap(trial, serial, is_key=lambda number: number == 1)
+    start = {name: TableRows(("id",), rows) for name, rows in START.items()}
+    return judge_overlap(trial, serial, Relevance().bookkeeping.notes_in(trial.change, [start]))
 
 
 def having_seen(*programs):
