@@ -50,6 +50,7 @@ class ResultKind(StrEnum):
     """It succeeded, but tested nothing or missed its fault."""
     SUITE_UNUSABLE = "suite_unusable"
     """It cannot pass twice without a fault, so a hunt cannot use it."""
+    OLD_OUTPUT = "old-output"
     RUNAWAY = "runaway"
     """The nodes exceeded the run's budget. As a reason, they were about to when it was stopped."""
     HAND_BACK = "hand_back"

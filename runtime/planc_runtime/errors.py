@@ -109,3 +109,7 @@ class OverBudget(PlancError):
         super().__init__(message, help=help)
         self.evidence = evidence
         self.data = data
+
+
+class OldOutputUsed(BuildFailed):
+    """A process has opened the old version of a file that a sandboxed build has withheld."""

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import os
 from collections import Counter
-from collections.abc import Sequence
-from contextlib import ExitStack
+from collections.abc import Callable, Sequence
+from contextlib import AbstractContextManager, ExitStack, nullcontext
 from dataclasses import dataclass, field
 from pathlib import Path
 from random import Random
@@ -61,6 +61,8 @@ class BuildUse:
     """Stands for the run of a scenario that belongs to none."""
     withheld: str | None = None
     """The name of the store with which the scenario's sandbox begins."""
+    own_reads: Callable[[], AbstractContextManager[None]] = nullcontext
+    """Surrounds planc's inspection of programs, which is no use of their old versions."""
 
     def release(self) -> None:
         self.services.clear()

@@ -115,6 +115,7 @@ def run_once(
             measured or nullcontext(),
             exposing_files_folder(folder),
             _pinned_drivers(options.backend),
+            _watching_old_outputs(config),
         ):
             backend.execute(settings, partial(_run_in_world, config, parameters, summary, notes))
     except BaseException as error:
@@ -140,6 +141,16 @@ def run_once(
     # The joint summary quotes these errors, and is written after the folder has been redacted.
     notes.errors = Counter(redactor.data(list(notes.errors.elements())))
     return FinishedRun(ScenarioSummary.read(folder) if was_masked else summary, notes)
+
+
+def _watching_old_outputs(config: ScenarioConfig) -> AbstractContextManager[None]:
+    if config.builds.withheld is None:
+        return nullcontext()
+    from planc_runtime.engine.startup.withheld_builds import forbidding_old_files, runs_code_outside
+
+    if not runs_code_outside(config.declaration):
+        return nullcontext()
+    return forbidding_old_files(config.builds.withheld, config)
 
 
 def _collect_secrets(config: ScenarioConfig) -> None:

@@ -62,6 +62,7 @@ from planc_runtime.results.progress_messages import Phase, ScenarioAdvanced, dec
 from planc_runtime.results.repetition_rule import NextRun
 from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.session_request import TMPDIR_VARIABLE
+from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_facts import Feature
 
 
@@ -256,6 +257,7 @@ class Scheduler:
         departure, summary = self._neighbours.leave(run.seat), record.summary
         run.waited = ending.cpu_wait * summary.wall if summary else 0.0
         eviction = self._evictions.pop(item, None)
+        reasons = summary.reasons if summary else []
         if departure.reason:
             self._say(f"{_name(item)} runs alone, because {departure.reason}")
         if run.void_because:
@@ -265,6 +267,9 @@ class Scheduler:
             departure, imported_declaration(item), _options(item)
         ):
             self._repeat(item, departure, following)
+        elif run.neighbours and any(each.kind is ResultKind.OLD_OUTPUT for each in reasons):
+            self._discard(item, "another scenario may have opened the old output of its build")
+            self._repeated_alone.add(item)
         else:
             self._held[item] = run
             record.annotate(departure, eviction)

@@ -219,6 +219,34 @@ def test_no_command_gets_the_wrong_version_of_a_withheld_file(folder, settings, 
     assert error in error_of(project, plan)
 
 
+@pytest.mark.parametrize(
+    "settings",
+    [
+        'command "sh {project}/use.sh 600"\nready log "used" within 60s',
+        'build command "sh use.sh 0"\ncommand "sleep 600"',
+    ],
+    ids=["service", "build"],
+)
+def test_an_indirect_use_of_an_old_output_is_an_error(folder, settings):
+    project = Project(folder, None)
+    project.outside("echo old >page")
+    (project.root / "use.sh").write_text("cd $(dirname $0); cat pag?; echo used; exec sleep $1")
+    plan = TWO_USERS.replace("SETTINGS", settings).replace("STEP", "")
+
+    assert "has used the old page" in error_of(project, plan)
+
+
+def test_a_service_outside_the_sandbox_passes_if_it_uses_no_old_output(folder):
+    project = Project(folder, None)
+    project.outside("echo old >page; mkdir plans")
+    plan = TWO_USERS.replace("SETTINGS", 'command "sleep 600"').replace("STEP", "")
+    (project.root / "plans/mixed.plan").write_text(plan)
+
+    done = launch.planc("run", "--on", "local", cwd=project.root)
+
+    assert done.returncode == 0, done.stdout
+
+
 def test_a_withheld_file_from_elsewhere_is_named_and_cannot_be_committed(project, folder):
     project.outside("git init -q; echo private >../../notes")
 

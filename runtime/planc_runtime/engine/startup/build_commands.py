@@ -24,6 +24,7 @@ from planc_runtime.engine.startup.command_files import named_files, words_in
 from planc_runtime.engine.startup.sandboxed_build import build_in_sandbox
 from planc_runtime.engine.startup.withheld_builds import (
     Stores,
+    forbidding_old_files,
     has_expired,
     require_no_leftovers,
     require_real_files,
@@ -66,6 +67,7 @@ def provide_builds(services: Sequence[Service], config: ScenarioConfig) -> None:
         if is_first and any(has_expired(each.after, config.root) for each in stores.values()):
             due |= {own[0] for own in sandboxed.values()}
         done: set[tuple[bool, _Commands]] = set()
+        withheld = next((each.after for each in reversed(stores.values())), None)
         for service, key in keys.items():
             _require_success(history.last(key), service, config)
             if commands[service][0] in due:
@@ -75,7 +77,8 @@ def provide_builds(services: Sequence[Service], config: ScenarioConfig) -> None:
                     watch = BuildWatch(
                         config.root, _mentioned(service, commands[service], config.root)
                     )
-                    result = _run_commands(service, commands[service], stores, done, config)
+                    with forbidding_old_files(None if service.sandbox else withheld, config):
+                        result = _run_commands(service, commands[service], stores, done, config)
                     written, only_adds = watch.changes()
                     if service.sandbox:
                         written |= _withheld_digests(key, config.root)
@@ -85,14 +88,15 @@ def provide_builds(services: Sequence[Service], config: ScenarioConfig) -> None:
         if config.options.hold_fd is None:
             use.lock.enter_context(_locked(users, shared=True))
     use.services.update(keys)
-    use.withheld = next((each.after for each in reversed(stores.values())), None)
+    use.withheld = withheld
     if stores:
         require_no_leftovers(config)
 
 
 def require_own_build(launch: Launch, service: Service, config: ScenarioConfig) -> None:
     """Raise BuildFailed if a node would run an old program, or that of another service."""
-    built, named = config.builds.services, named_files(launch, service, config.root)
+    with config.builds.own_reads():
+        built, named = config.builds.services, named_files(launch, service, config.root)
     if not service.sandbox:
         require_real_files(named, f"service {service.name!r}", config)
     if service not in built or len(built) == 1:

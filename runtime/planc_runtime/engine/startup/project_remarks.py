@@ -44,7 +44,8 @@ def add_remarks(
     of_setups += (remark for each in nodes for remark in each.setup_remarks)
     nodes = list({each.service: each for each in nodes if each.starts}.values())
     tree = SourceTree(config.root)
-    summary.old_programs = list(_old_programs(nodes, tree))
+    with config.builds.own_reads():
+        summary.old_programs = list(_old_programs(nodes, tree))
     found = list(summary.old_programs)
     if not config.options.verdict_only:
         found += _stray_data(nodes, tree, started)

@@ -3,21 +3,29 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from contextlib import ExitStack, closing, contextmanager, nullcontext
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple, TypeVar
 
+from planc_host.bundled_libraries import BUNDLED_FOLDER
 from planc_host.output_folders import BUILD_OUTPUTS, repository_of
 from planc_host.platform_support import LINUX, host_system
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.build_watch import key_of, place_of
-from planc_runtime.errors import BuildFailed
+from planc_runtime.errors import BuildFailed, OldOutputUsed
+from planc_runtime.plan.entities import Client
+from planc_runtime.plan.library_loader import declared
+from planc_runtime.plan.scenario import ScenarioDeclaration
+from planc_vocabulary.scenario_facts import Feature
 
 if TYPE_CHECKING:
     from planc_runtime.linux.netns.file_view.withheld import WithheldChanges
 
 _OF_RELEASE_8 = ""
 """The name of the one store that all builds shared in release 0.8.0."""
+
+_DELETE_OUTPUTS = "delete the outputs of your own build once, so that planc may write them"
 
 T = TypeVar("T")
 
@@ -58,8 +66,69 @@ def require_real_files(named: Iterable[Path], user: str, config: ScenarioConfig)
             raise BuildFailed(
                 f"{user} would use the old {os.path.relpath(file, config.root)}, because only the "
                 "sandbox has the new one",
-                help="delete the outputs of your own build once, so that planc may write them",
+                help=_DELETE_OUTPUTS,
             )
+
+
+@contextmanager
+def forbidding_old_files(name: str | None, config: ScenarioConfig) -> Iterator[None]:
+    """Raise OldOutputUsed after the block if anything has opened the old version of an output.
+
+    A command may import or run a file that it does not name.
+    """
+    root = config.root
+    if not (old_files := _old_files(name, root)):
+        yield
+        return
+    from planc_runtime.linux.syscalls.opened_files import OpenedFiles
+
+    with ExitStack() as stack:
+        try:
+            files = stack.enter_context(closing(OpenedFiles()))
+            for path in old_files:
+                files.watch(path)
+        except OSError as error:
+            message = f"cannot watch the old outputs of a build: {error.strerror}"
+            raise BuildFailed(message, help=_DELETE_OUTPUTS) from None
+        config.builds.own_reads = files.paused
+        stack.callback(setattr, config.builds, "own_reads", nullcontext)
+        yield
+        # A file that has been written since is no longer withheld.
+        withheld = withheld_files(name, root)
+        used = [old_files[path] for path in files.opened() if old_files[path] in withheld]
+    if used:
+        raise OldOutputUsed(
+            f"a program outside the sandbox has used the old {os.path.relpath(min(used), root)}, "
+            "and only the sandbox has the new one",
+            help=_DELETE_OUTPUTS,
+        )
+
+
+def runs_code_outside(declaration: ScenarioDeclaration) -> bool:
+    """Return whether a scenario may run the project's code outside its sandbox."""
+    services = (each.service for cluster in declaration.clusters for each in cluster.members)
+    clients = declared(declaration.body.__globals__, Client)
+    folders = [each.folder for each in services if not each.sandbox]
+    folders += (each.folder for each in clients if each.over == "python" or each.program)
+    has_steps = not declaration.facts.features.isdisjoint({Feature.HOST_PROGRAM, Feature.PYTHON})
+    return has_steps or any(folder != BUNDLED_FOLDER for folder in folders)
+
+
+def _old_files(name: str | None, root: Path) -> dict[str, str]:
+    """Return each outdated file of the repository, by each path that has its old content."""
+    if not (withheld := withheld_files(name, root)):
+        return {}
+    from planc_runtime.linux.netns.file_view.withheld import compiled_forms
+
+    repository = repository_of(root.resolve())
+    return {
+        form: path
+        for path in withheld
+        if Path(path).is_relative_to(repository)
+        and os.path.isfile(path)
+        and not os.path.islink(path)
+        for form in (path, *compiled_forms(path))
+    }
 
 
 def require_no_leftovers(config: ScenarioConfig) -> None:

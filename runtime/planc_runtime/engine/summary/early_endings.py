@@ -17,6 +17,7 @@ from planc_runtime.errors import (
     KnownSymptom,
     NotInstalled,
     NotSupported,
+    OldOutputUsed,
     OutOfTime,
     OverBudget,
     Overloaded,
@@ -78,6 +79,8 @@ def record_error(
     """
     if isinstance(error, RunawayInterrupt):
         summary.reasons.append(Reason(kind=ResultKind.RUNAWAY, text=str(error)))
+    if isinstance(error, OldOutputUsed):
+        summary.reasons.append(Reason(kind=ResultKind.OLD_OUTPUT, text=error.message))
     has_passed = summary.verdict is ScenarioVerdict.PASSED
     if notes.ending not in (Ending.UNDECIDED, Ending.INTERRUPTED) and not has_passed:
         return

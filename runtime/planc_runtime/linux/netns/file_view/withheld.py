@@ -11,6 +11,7 @@ from __future__ import annotations
 import contextlib
 import errno
 import fcntl
+import glob
 import json
 import os
 import time
@@ -109,11 +110,22 @@ class WithheldChanges:
             os.close(descriptor)
 
 
+def compiled_forms(path: str) -> list[str]:
+    """Return the files that Python opens instead of a module that has not changed."""
+    folder, name = os.path.split(path)
+    if not name.endswith(".py"):
+        return []
+    return glob.glob(glob.escape(f"{folder}/__pycache__/{name.removesuffix('.py')}") + ".*.pyc")
+
+
 def restore(changes: Sequence[Change]) -> None:
     """Apply stored changes. Only a process inside a view may call this. Raises OSError."""
     for each in changes:
         try:
             each.apply()
+            # Opening one would count as a use of the old module.
+            for outdated in compiled_forms(each.path):
+                discard(outdated)
         except OSError as error:
             # The developer has put a new file into a folder that the build had removed.
             if error.errno not in (errno.ENOTEMPTY, errno.EISDIR):
