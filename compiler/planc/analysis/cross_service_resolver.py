@@ -10,7 +10,7 @@ from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.scope import Local, Scope
 from planc.syntax import nodes as n
-from planc_vocabulary.operation_semantics import UNIQUE_ROLES, infer_from_names, parse_meaning
+from planc_vocabulary.operation_semantics import UNIQUE_ROLES
 from planc_vocabulary.protocols import get_protocol
 
 RESULT = "result"
@@ -122,12 +122,7 @@ class CrossServiceResolver:
     def default_id(self, node: n.OperationSelection, operation: m.Operation) -> m.Expression | None:
         """Return the operation's only parameter, or its only parameter with unique values."""
         parameters = operation.parameters
-        meaning = (
-            parse_meaning(operation.means)
-            if operation.means
-            else infer_from_names(operation.name, parameters)
-        )
-        roles = dict(zip(parameters, meaning.roles, strict=False))
+        roles = dict(zip(parameters, operation.meaning.roles, strict=False))
         unique = [name for name in parameters if roles.get(name) in UNIQUE_ROLES]
         if len(candidates := unique or parameters) == 1:
             return m.Reference(span=node.span, type="any", name=candidates[0], means="word")

@@ -25,6 +25,7 @@ from planc.model.compose import Compose
 from planc.model.expressions import Expression, Reference
 from planc.model.statements import Statement
 from planc.model.targets import Pods, Release
+from planc_vocabulary.operation_semantics import Meaning, infer_from_names, parse_meaning
 from planc_vocabulary.port_selection import declares
 
 
@@ -286,6 +287,12 @@ class Operation(Item):
     dialogue: tuple[DialogueStep, ...] = ()
     unique: tuple[str, ...] = ()
     """The parameters that never get the value that another operation had under the same name."""
+
+    @property
+    def meaning(self) -> Meaning:
+        if self.means:
+            return parse_meaning(self.means)
+        return infer_from_names(self.name, self.parameters)
 
     @property
     def calls(self) -> tuple[str, ...]:

@@ -335,7 +335,15 @@ LONG_INCIDENTS = (
     _among_peers("has a node cut off for 45 s", _LONG_PARTITION),
     NEXT_LEADER_LOSES_POWER,
     # Only a node that applies writes in batches can be killed in the middle of one.
-    replace(_of_successor("that crashed under load", "crash", 500), client_factor=6),
+    replace(
+        _among_peers(
+            "crashes on all nodes under load",
+            IncidentFault(("slow",), 3000, delay=30, peer=Peer.ALL),
+            *ALL_CRASH.faults,
+        ),
+        client_factor=6,
+        repeats=3,
+    ),
     _of_successor("with 8 flipped bits", "flip_bits", bits=8),
     _of_successor("with truncated files", "truncate"),
     _among_peers(

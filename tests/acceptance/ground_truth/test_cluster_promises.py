@@ -67,6 +67,7 @@ def test_a_plan_without_the_promise_gets_a_remark_on_the_missing_failover(tmp_pa
     [
         ("has_an_empty_follower", "tags every-replica", "failed", False),
         ("has_an_empty_follower", "", "passed", False),
+        ("has_a_follower_with_unreadable_keys", "tags every-replica", "inconclusive", False),
         ("has_stale_followers", "tags every-replica", "passed", False),
         ("healthy", "tags every-replica", "passed", True),
     ],

@@ -81,9 +81,9 @@ def test_a_minority_lags_before_the_power_cut_of_the_next_leader(roles):
 
 
 def test_only_the_crash_under_load_has_more_clients():
-    _, trials, _ = hunt(lambda _: PASSED, 6, f"{LEADER}\ntolerates delays, crash", plan=PEERS)
+    _, trials, _ = hunt(lambda _: PASSED, 12, LEADER, plan=PEERS)
     heavy = [place(each) for each in trials if each.episode and "clients 24" in compiled(each)]
-    assert heavy == ["web is led by a node that crashed under load"]
+    assert heavy == ["web crashes on all nodes under load"]
 
 
 def test_each_declared_damage_is_in_the_opening():

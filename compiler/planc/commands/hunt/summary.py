@@ -26,6 +26,7 @@ from planc.exit_status import CANNOT_RUN, CLEAN, FINDINGS
 from planc.syntax import nodes as n
 from planc.tools.diff.render.markdown import code, plain
 from planc_runtime.results.failure_points import TrialOutcome
+from planc_vocabulary.faults import DAMAGING
 from planc_vocabulary.spellings import name_of
 
 _WITHOUT_VERDICT = {
@@ -115,10 +116,12 @@ def _never_tried(stats: HuntStats, bases: Sequence[BaseScenario]) -> str:
     """Name the kinds of faults that the hunt could have injected, and did not."""
     models = [model for base in bases for model in base.fault_models]
     kinds = {kind for each in models for kind in each.usable_kinds | each.unclaimed}
+    kinds |= {kind for each in models for kind in each.tolerated.kinds & DAMAGING}
     kinds |= _kinds_in([*stats.opening.missing(), *stats.opening.missing(late=True)])
     # A run that was repeated or interrupted is in the table, but not in the coverage.
     untried = Outcome.NOT_TRIED, Outcome.NO_TARGET, Outcome.ACCEPTED, Outcome.UNSUPPORTED
-    kinds -= _kinds_in(each for each in stats.opening.cells if each.result.outcome not in untried)
+    tried = _kinds_in(each for each in stats.opening.cells if each.result.outcome not in untried)
+    kinds -= tried - DAMAGING  # Such an incident skips its fault if the node has no files.
     kinds.difference_update(stats.unsupported, (kind for kind, _ in stats.coverage.injections))
     if stats.only_points or not kinds:
         return ""

@@ -90,17 +90,22 @@ class FinalReads:
             for node in [each.node for each in reader.endpoints] if each_node else [None]:
                 await reader.beginning_at(probe.node).read(written, node, optional=optional)
             if EVERY_REPLICA in self.config.declaration.all_tags and not each_node:
-                await self._read_each_replica(reader, self.oplog.history.operations[first:])
+                reference = self.oplog.history.operations[first:]
+                reasons += await self._read_each_replica(reader, reference)
             if not probe.read_back:
                 self._void_reserved_reads(workload)
         return reasons[0] if reasons else None
 
-    async def _read_each_replica(self, reader: KeyReader, reference: Sequence[Recorded]) -> None:
+    async def _read_each_replica(
+        self, reader: KeyReader, reference: Sequence[Recorded]
+    ) -> list[str]:
         from planc_runtime.engine.evidence.replica_reads import read_each_replica
 
-        for remark in await read_each_replica(reader, reference):
+        report = await read_each_replica(reader, reference)
+        for remark in report.remarks:
             if remark not in self.recorder.summary.remarks:
                 self.recorder.summary.remarks.append(remark)
+        return report.doubts
 
     def _never_acknowledged(self, workload: Workload, keys: Sequence[Arguments]) -> set[Arguments]:
         """Return the keys that may not exist, so that no retry would make them readable."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections import Counter
 from collections.abc import Hashable, Iterable, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from planc_runtime.checkers.canonical_values import canonical
@@ -21,39 +21,68 @@ _REJOIN = 3.0
 _Keys = Sequence[tuple[Any, ...]]
 
 
-async def read_each_replica(reader: KeyReader, reference: Sequence[Operation]) -> list[str]:
-    """Repeat some final reads at each running node, and return remarks on the nodes.
+@dataclass(slots=True)
+class ReplicaReport:
+    remarks: list[str] = field(default_factory=list)
+    doubts: list[str] = field(default_factory=list)
+    """Why the checks of the final state cannot pass."""
+
+
+async def read_each_replica(reader: KeyReader, reference: Sequence[Operation]) -> ReplicaReport:
+    """Repeat some final reads at each running node.
 
     Only the answers that differ enter the history, where the checkers judge them. A follower
     that refuses by design thus leaves no key unread.
     """
+    report, name_of = ReplicaReport(), reader.cluster_tag.display_name
     answered = {canonical(read.key): read for read in reference if read.outcome is Outcome.OK}
     keys = [read.args for read in answered.values()]
-    if not keys:
-        return []
-    nodes = reader.running_nodes
-    serving = [node for node in nodes if await _answers(reader, keys[:1], node)]
-    if len(serving) > 1:
-        late = [node for node in nodes if node not in serving]
-        serving += [node for node in late if await _answers(reader, keys[:1], node, _REJOIN)]
+    reads = {node: await _answers(reader, keys, node) for node in reader.running_nodes if keys}
+    followers_serve = sum(map(bool, reads.values())) > 1
     # The lag of a follower that the client never reads from is no stale read.
     deadline = reader.world.now() + (0.0 if may_choose_node(reader.client) else CONVERGENCE)
-    remarks, name_of = [], reader.cluster_tag.display_name
-    for node in serving:
-        differing = _differing(await _answers(reader, keys, node), answered)
-        while differing and reader.world.now() < deadline:
-            await asyncio.sleep(PAUSE)
-            differing = _differing(await _answers(reader, differing, node), answered)
-        await reader.read(differing, node, retry_for=0.0)
-        if differing:
+    for node, own in reads.items():
+        if own or followers_serve:
+            own.extend(await _answers(reader, _unread(own, answered), node, _REJOIN))
+        if own and (unread := _unread(own, answered)):
+            report.doubts.append(
+                f"{name_of(node)} answered some final reads, but failed {len(unread)} that "
+                "another node answered"
+            )
+        last = await _after_convergence(reader, node, own, answered, deadline)
+        for read in last:
+            if canonical(read.value) != canonical(answered[canonical(read.key)].value):
+                read.ended = -1
+                reader.history.end(reader.history.begin(read))
+        if _differing(last, answered):
             other = next(iter(answered.values())).display_node
-            remarks.append(f"the first final reads of {name_of(node)} and {other} differed")
-    if silent := [name_of(node) for node in nodes if node not in serving]:
-        remarks.append(
+            report.remarks.append(f"the first final reads of {name_of(node)} and {other} differed")
+    if silent := [name_of(node) for node, own in reads.items() if not own]:
+        report.remarks.append(
             f"the data of {', '.join(silent)} was not checked, because the final reads there "
             "were refused or redirected"
         )
-    return remarks
+    return report
+
+
+async def _after_convergence(
+    reader: KeyReader,
+    node: str,
+    reads: Sequence[Operation],
+    reference: dict[Hashable, Operation],
+    deadline: float,
+) -> list[Operation]:
+    """Return the last answer for each key. An error does not replace an answer."""
+    last = {canonical(read.key): read for read in reads}
+    while (differing := _differing(last.values(), reference)) and reader.world.now() < deadline:
+        await asyncio.sleep(PAUSE)
+        last |= {canonical(read.key): read for read in await _answers(reader, differing, node)}
+    return sorted(last.values(), key=lambda read: read.invoked)
+
+
+def _unread(reads: Iterable[Operation], reference: dict[Hashable, Operation]) -> _Keys:
+    known = {canonical(read.key) for read in reads}
+    return [read.args for key, read in reference.items() if key not in known]
 
 
 async def _answers(

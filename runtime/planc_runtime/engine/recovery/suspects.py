@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
+from itertools import groupby
 
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -29,6 +30,8 @@ from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
 from planc_runtime.plan.entities import Workload
 
+_MOST_TERMS = 2
+"""How often a node may become the leader in a load without faults."""
 _LAST_MOMENT = 1.0
 """Seconds at the end of a load that count as after the heal, even if a fault lasts until then."""
 
@@ -170,6 +173,10 @@ class LoadEnding:
 
     def _may_follow(self, node: ClusterNode, requests: Sequence[Operation]) -> bool:
         own = [each for each in requests if node.received(each)]
+        # Whoever has served in turn with the others does not need to lead for that.
+        turns = [name for name, _ in groupby(each.node for each in requests if each.served)]
+        if turns.count(node.name) > _MOST_TERMS:
+            return False
         if node.service.roles:
             return node.role != "leader" and own[-1].reply_class not in UNANSWERED
         return all(each.outcome is Outcome.FAIL and not each.served for each in own)

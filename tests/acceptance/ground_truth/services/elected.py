@@ -75,6 +75,9 @@ class Member(Service, asyncio.DatagramProtocol):
     async def on_read(self, key):
         if self.has("cannot_read_odd_keys") and key[-1] in "13579":
             return Status(500)
+        if not self.leads and self.has("has_a_follower_with_unreadable_keys"):
+            is_unreadable = self.node.index == 3 and key[-1] in "13579"
+            return Status(500) if is_unreadable else self.state[2].get(key)
         if not self.leads and self.has("has_an_empty_follower"):
             return None if self.node.index == 3 else self.state[2].get(key)
         has_lease = self.has("counts_its_lease_in_ticks") and self.silence < 3

@@ -327,7 +327,8 @@ class EpisodeBuilder:
         )
         kinds = incident.faults[-1].kinds
         is_extra = len(kinds) == 1 and kinds[0] in victim.unclaimed | victim.unclaimed_in_incidents
-        is_extra |= incident.victim is Victim.PEERS and schedule[0].nodes_down > victim.max_down
+        most_down = max(each.nodes_down for each in schedule)
+        is_extra |= incident.victim is Victim.PEERS and most_down > victim.max_down
         base = _without_checks_of_nodes(self.base) if incident.damages_files else self.base
         if incident.client_factor > 1:
             base = scale_workloads(base, "clients", self._more_clients)

@@ -30,7 +30,6 @@ from planc_vocabulary.operation_verbs import VERBS
 
 _TAKING_DOWN = (DOWN_KINDS - POWER_CUTS) | UPGRADE_KINDS
 _OF_OPERATORS = _TAKING_DOWN | HEALING_FAULTS | {"delete", "signal"}
-_DATA_OPERATIONS = frozenset(name for verb in VERBS.values() for name in verb.names)
 _START = 2000
 """Milliseconds of load before an action, so that it has data to lose."""
 _USUAL_TIME = 5000
@@ -120,9 +119,12 @@ class ActionFinder:
         return False
 
     def _may_operate(self, call: n.Node) -> bool:
-        if isinstance(call, n.ClientCall) and (client := self._file.find(call.client.id)):
-            return client.key not in self._load_clients or call.operation.id not in _DATA_OPERATIONS
-        return True
+        if not isinstance(call, n.ClientCall) or not (client := self._file.find(call.client.id)):
+            return True
+        if client.key not in self._load_clients or not isinstance(client.model, m.Client):
+            return True
+        operation = client.model.operation(call.operation.id)
+        return operation is None or operation.meaning.verb not in VERBS
 
     def _parts(
         self, statements: Sequence[n.Node], file: FileSymbols | None = None
