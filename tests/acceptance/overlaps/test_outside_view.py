@@ -123,7 +123,13 @@ def test_an_invariant_is_checked_after_each_serial_run(tmp_path):
     summary = explore(tmp_path, "", [*calls("draw"), line])
 
     assert failed_lines(summary) == {line}
-    assert "after api.draw and then api.draw" in summary.expectations[0].measured
+    assert "after 2 calls of api.draw" in summary.expectations[0].measured
+
+
+def test_an_invariant_is_checked_where_a_limit_is_missing(tmp_path):
+    line = "expect call api.tickets() has len(json.value) <= 10"
+
+    assert failed_lines(explore(tmp_path, "", [*calls("draw"), line])) == {line}
 
 
 def test_an_advisory_has_its_evidence_and_the_line_that_makes_it_fail(tmp_path):

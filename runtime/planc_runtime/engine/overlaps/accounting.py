@@ -32,17 +32,17 @@ def _unread_data(search: Search, entry: Entry) -> Iterator[Gap]:
     databases = search.runner.observer.databases
     changes = [each for each in entry.statements if each.changes]
     tables = named_in(changes, databases.unread_tables)
-    if not all(each.sql for each in changes) or not (changes or entry.change.facts):
+    if not (changes and all(each.sql for each in changes)):
         tables = set(databases.unread_tables)
     for table in sorted(tables):
         yield Gap(entry, f"it may change {table}, which planc has not read", table=table)
-    if entry.change.facts or tables or entry in search.runner.session.writes:
-        return
-    if databases.has_unread_database:
+    has_no_effect = not (entry.change.facts or entry.sent or tables)
+    writes_elsewhere = any(e.changes and not (e.sql or e.is_embedded) for e in entry.trace)
+    if databases.has_unread_database and (has_no_effect or writes_elsewhere):
         yield Gap(entry, "it may change a database that planc has not read")
-    elif entry in search.tally.outside_tables:
-        yield Gap(entry, "a read shows its effect, but no table does", is_idle=True)
-    elif databases.has_other_store:
+    elif entry in search.tally.outside_tables and not tables:
+        yield Gap(entry, "a read shows its effect, but no record does", is_idle=True)
+    elif databases.has_other_store and has_no_effect:
         yield Gap(entry, "it changes no table, and planc cannot read the other store", is_idle=True)
 
 
@@ -66,5 +66,5 @@ def _missing_trials(search: Search, entry: Entry) -> Iterator[Gap]:
         yield Gap(entry, "each overlap was refused: if the service has a rate limit, turn it off")
     if entry.change.facts and not entry.statements:
         has_no_sql = bool(databases.nodes) and not databases.servers
-        reason = "planc saw no SQL, so it overlapped only by chance, and was never stopped half-way"
+        reason = "planc saw no SQL, so it was neither held nor stopped half-way"
         yield Gap(entry, reason, is_idle=has_no_sql)

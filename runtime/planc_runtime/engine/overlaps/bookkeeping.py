@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import hashlib
 import re
+from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
 from decimal import Decimal
 from itertools import takewhile
@@ -19,19 +20,21 @@ from typing import NamedTuple
 from urllib.parse import unquote
 
 from planc_runtime.databases.contents import Contents, Row
-from planc_runtime.engine.overlaps.cell_values import NOW, is_generated
+from planc_runtime.engine.overlaps.cell_values import NOW, is_generated, is_reference
 from planc_runtime.engine.overlaps.changes import Aspect, Change, Place, is_amount
 from planc_runtime.engine.overlaps.sql_traces import mentions, queried_in
 from planc_runtime.interfaces.sql_statements import SqlStatement
 
 _SHORTEST_INPUT = 4
+_FLAGS = range(4)
 _TOKEN = re.compile(r"[\w-]{12,}")
-"""A part of a credential that is too long to be equal to a cell by chance."""
+"""A part of a credential that is too long to be equal to an unrelated cell."""
 
 
 class Sighting(NamedTuple):
     """What one call has done in the run in order."""
 
+    name: str
     change: Change
     statements: Sequence[SqlStatement]
 
@@ -50,6 +53,7 @@ class Bookkeeping:
         self._shown: set[frozenset[str]] = set()
         """For each response, the tables whose new rows it may name."""
         self._keep_input: set[str] = set()
+        self._appenders = Counter[str]()
         self._copy_edits: set[str] = set()
         """The tables whose new rows repeat a text that an edit stores in its record."""
 
@@ -95,14 +99,18 @@ class Bookkeeping:
                 smallest = min(sizes.values(), default=None)
                 self._keep_input.update(e for e, size in sizes.items() if size == smallest)
 
-    def notes_in(self, change: Change, states: Sequence[Contents]) -> set[str]:
-        """Return the tables of versions, and those whose new rows have no input or amount."""
+    def notes_in(self, change: Change) -> set[str]:
+        """Return the tables of versions, and those in which several writes describe themselves.
+
+        A table of a single write may be its purpose, as with a parcel or a queued mail.
+        """
         records = self._keep_input.union(*self._shown)
         return self._copy_edits | {
             table
             for table, rows in change.added.items()
             if table not in records
-            and all(_may_be_note(row) and not _has_amount(row, states) for row in rows)
+            and self._appenders[table] > 1
+            and all(_may_be_note(row) and not _has_amount(row) for row in rows)
         }
 
     def is_secondary(self, place: Place) -> bool:
@@ -129,6 +137,8 @@ class Bookkeeping:
         changes = [each.change for each in writes if each.change.facts]
         self._learn_traffic([each.change for each in reads], changes)
         self._learn_logs(reads, writes)
+        by_operation = {(each.name, table) for each in writes for table in each.change.added}
+        self._appenders.update(table for _, table in by_operation)
         for change in changes:
             if not self._sessions.isdisjoint(change.added):
                 self._stamps |= _stamps_of_login(change)
@@ -156,7 +166,7 @@ class Bookkeeping:
             if all(map(_may_be_note, rows))
         }
         self.logs = appended - queried_in((e for r in reads for e in r.statements), appended)
-        for change, statements in writes:
+        for _, change, statements in writes:
             removed = {each.table for each in change.facts if each.aspect is Aspect.REMOVED}
             # A log may go with the record that it is about.
             if removed <= appended:
@@ -189,13 +199,10 @@ def _may_be_note(row: Row) -> bool:
     return not cells or any(isinstance(cell, str) and not is_generated(cell) for cell in cells)
 
 
-def _has_amount(row: Row, states: Sequence[Contents]) -> bool:
-    """A number that is the key of some row may be only a reference."""
-    numbers = {cell for cell in row.values() if isinstance(cell, Decimal) and cell}
-    for table in (table for state in states for table in state.values()):
-        keys = (each[column] for column in table.key for each in table.rows) if numbers else ()
-        numbers.difference_update(key for key in keys if isinstance(key, int))
-    return bool(numbers)
+def _has_amount(row: Row) -> bool:
+    """Any number may be the key of some row, so only its column can tell that it is a reference."""
+    numbers = {column: cell for column, cell in row.items() if isinstance(cell, Decimal)}
+    return any(cell not in _FLAGS and not is_reference(column) for column, cell in numbers.items())
 
 
 def _is_checked(table: str, statements: Sequence[SqlStatement]) -> bool:

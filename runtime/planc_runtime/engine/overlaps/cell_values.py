@@ -37,6 +37,10 @@ def masked(value: Any) -> str:
     return str(without_ids(_text(value)))
 
 
+def is_reference(column: str) -> bool:
+    return column.endswith(("_id", ".id", "Id", "ID")) or column == "id"
+
+
 def is_generated(key: Any) -> bool:
     """Return whether a key is a serial number or a random id, which says nothing about its row."""
     return isinstance(key, int) or bool(_ID.fullmatch(str(key)))

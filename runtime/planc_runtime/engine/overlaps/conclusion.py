@@ -215,6 +215,8 @@ class Conclusion:
             yield f"not paired, because they work in no common state: {_listed(tally.apart)}"
         if omitted := sorted(observer.relevance.omitted):
             yield f"taken for logs or sessions, unless a read shows harm: {_listed(omitted)}"
+        if periodic := sorted(f"{e.column} of {e.table}" for e in observer.effects.periodic):
+            yield f"not compared, because they also arrive without a call: {_listed(periodic)}"
         if random := observer.relevance.random_columns:
             yield f"not compared, because they differ between equal runs: {_listed(random)}"
         yield from observer.databases.unread

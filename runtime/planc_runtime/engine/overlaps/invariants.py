@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter
-from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
@@ -67,20 +67,18 @@ class Invariants:
         steps = self.session.steps
         return [*self.declared, *(Invariant(steps[e.position], e.position) for e in flows)]
 
-    async def violations(
-        self, stage: Stage, answers: Answers, exempt: Collection[SourceLocation] = ()
-    ) -> list[Violation]:
+    async def violations(self, stage: Stage, answers: Answers) -> list[Violation]:
         """Return the invariants that stay false for as long as a worker may repair them."""
         found = []
         for each in self.checks:
             location = each.step.location
-            if location in self.broken or location in exempt:
+            if location in self.broken:
                 continue
             try:
                 violation = await self._violation(each, stage, answers)
                 if violation is None:
                     self.held[location] += 1
-                elif violation.location not in {*self.broken, *exempt}:
+                elif violation.location not in self.broken:
                     found += await self._if_lasting(violation, each, stage, answers)
             except _Undecided:
                 self.undecided[location] += 1

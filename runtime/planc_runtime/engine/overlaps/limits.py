@@ -8,7 +8,7 @@ from math import ceil
 from planc_runtime.engine.overlaps.answers import is_broken, is_throttled
 from planc_runtime.engine.overlaps.changes import Aspect, Change, Place, change_between
 from planc_runtime.engine.overlaps.runs import Runner
-from planc_runtime.engine.overlaps.stages import Entry, Start
+from planc_runtime.engine.overlaps.stages import Entry, Start, Write
 from planc_runtime.engine.overlaps.trials import Tally
 
 _BLIND_STEPS = 26
@@ -41,6 +41,8 @@ async def last_accepting_start(runner: Runner, entry: Entry, tally: Tally) -> St
         falling = _falling(change, entry)
         if not any(e.aspect is not Aspect.CELL or isinstance(facts[e], Decimal) for e in facts):
             return None  # An edit uses nothing up.
+    stage.start = start._replace(repeated=(entry,) * done)
+    await runner.check_in_series(await runner.conclude(stage, [Write(entry)], [reply]))
     tally.without_limit.update(dict.fromkeys(falling, entry))
     return None
 

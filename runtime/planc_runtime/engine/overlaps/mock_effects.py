@@ -20,6 +20,7 @@ class MockEffects:
 
     def __init__(self, mocks: Sequence[MockServer]) -> None:
         self._before_block = {mock: list(mock.requests) for mock in mocks}
+        self.periodic: set[Place] = set()
         self.clear()
 
     def close(self) -> None:
@@ -46,9 +47,9 @@ class MockEffects:
             (Place(Aspect.SENT, mock.name, column=mock.route_of(request)), _identity(request))
             for mock in self._before_block
             for request in mock.requests
-            if request["method"] not in _SAFE_METHODS
+            if request["method"] not in _SAFE_METHODS and not mock.has_refused(request)
         }
-        return Counter(place for place, _ in effects)
+        return Counter(place for place, _ in effects if place not in self.periodic)
 
 
 def _identity(request: Mapping[str, Any]) -> Hashable:

@@ -93,6 +93,12 @@ class Observer:
                 limit = _SWEEPER_WAIT
             yield
 
+    async def learn_periodic_requests(self) -> None:
+        """Find what the mocks get without any call, such as metrics. A longer trial has more."""
+        before = self.effects.count()
+        await asyncio.sleep(_REPAIR_WAIT)
+        self.effects.periodic.update(self.effects.count() - before)
+
     def _open_transactions(self) -> set[str]:
         connections: set[str] = set()
         for each in self.statements:

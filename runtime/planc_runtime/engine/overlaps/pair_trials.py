@@ -258,9 +258,10 @@ class Pair:
         outcome, serial = runner.outcome(run), Serial(*map(runner.outcome, self._serial))
         if runner.is_patient and not any(map(outcome.is_like, (serial.ab, serial.ba))):
             run = await runner.later(run)
-            outcome = runner.outcome(run)
-        states = run.stage.contents, run.end.contents
-        notes = self._observer.relevance.bookkeeping.notes_in(run.change, states)
+            if run.sent - (serial.ab.sent | serial.ba.sent):
+                await self._observer.learn_periodic_requests()
+            outcome, serial = runner.outcome(run), Serial(*map(runner.outcome, self._serial))
+        notes = self._observer.relevance.bookkeeping.notes_in(run.change)
         difference = judge_overlap(outcome, serial, notes)
         # A call that has waited for the held one writes last.
         suspect = self._writes[1 - trial.first if has_waited else trial.first].entry

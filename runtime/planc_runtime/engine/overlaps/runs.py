@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict
+from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
+from itertools import groupby
 
+from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.databases.contents import Contents
 from planc_runtime.engine.overlaps.answers import is_served, values_in
 from planc_runtime.engine.overlaps.changes import Change, Place, change_between
@@ -19,7 +21,6 @@ from planc_runtime.engine.overlaps.sql_traces import interpreted
 from planc_runtime.engine.overlaps.stages import Stage, Start, State, Write
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.sql_statements import SqlStatement
-from planc_runtime.plan.location import SourceLocation
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,7 +51,6 @@ class Runner:
     invariants: Invariants
     is_patient: bool = False
     _shared: dict[tuple[Start, Write], Run] = field(default_factory=dict)
-    _exempt: dict[Start, set[SourceLocation]] = field(default_factory=lambda: defaultdict(set))
 
     @contextmanager
     def patiently(self) -> Iterator[None]:
@@ -66,7 +66,9 @@ class Runner:
         acknowledged = tuple(write.entry.acknowledgement.matches(reply) for write, reply in pairs)
         relevance = self.observer.relevance
         facts, all_facts = relevance.of(run.change), relevance.with_bookkeeping(run.change)
-        return Outcome(facts, acknowledged, run.change, all_facts, run.sent)
+        periodic = self.observer.effects.periodic
+        sent = Counter({place: count for place, count in run.sent.items() if place not in periodic})
+        return Outcome(facts, acknowledged, run.change, all_facts, sent)
 
     def has_worked(self, run: Run) -> bool:
         outcome = self.outcome(run)
@@ -101,16 +103,16 @@ class Runner:
     async def then(self, earlier: Run, write: Write) -> Run:
         """Continue the latest serial run with another call, and check the invariants."""
         run = await self.extended(earlier, write)
-        violations = await self.violations(run)
-        if (start := run.stage.start).repeated:
-            # A bound for the calls of the block need not hold for all their repetitions.
-            self._exempt[start].update(each.location for each in violations)
-        else:
-            entries = [each for each in self.session.writes if each.position < start.position]
-            entries += (each.entry for each in run.writes)
-            calls = " and then ".join(each.call.name for each in entries)
-            self.invariants.note_in_series(violations, calls)
+        await self.check_in_series(run)
         return run
+
+    async def check_in_series(self, run: Run) -> None:
+        start = run.stage.start
+        entries = [each for each in self.session.writes if each.position < start.position]
+        entries += (*start.repeated, *(each.entry for each in run.writes))
+        groups = groupby(each.call.name for each in entries)
+        calls = (f"{plural(len(list(group)), 'call')} of {name}" for name, group in groups)
+        self.invariants.note_in_series(await self.violations(run), " and then ".join(calls))
 
     async def extended(self, earlier: Run, write: Write) -> Run:
         """Continue the latest run with another call."""
@@ -133,7 +135,7 @@ class Runner:
         """Check the invariants at the end of the latest run."""
         calls = zip(run.writes, run.replies, self.outcome(run).acknowledged, strict=True)
         answers = [(write.entry, reply) for write, reply, ok in calls if ok and write.entry.places]
-        return await self.invariants.violations(run.stage, answers, self._exempt[run.stage.start])
+        return await self.invariants.violations(run.stage, answers)
 
     async def conclude(
         self,

@@ -153,7 +153,7 @@ class Search:
     async def _try(self, subject: Subject, trial: Trial) -> None:
         alarms = [each for each in await self._attempt(subject, trial) if not self._is_known(each)]
         self.tally.done[trial.method] += 1
-        if trial.method.is_overlap:
+        if trial.method.is_overlap and len(set(subject.entries)) == 1:
             self.tally.overlapped.update(subject.entries)
         if [each.kind for each in alarms] == [Advisory.NOT_SERIAL] and await subject.study():
             # The second serial runs show which values are random.

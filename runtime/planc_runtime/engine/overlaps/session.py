@@ -259,7 +259,7 @@ class Session:
         relevance, entries = self._observer.relevance, self.entries.values()
         # A block that has only GET requests means those that change something as its writes.
         others = [each for each in entries if not each.call.is_declared_read] or list(entries)
-        seen = {each: Sighting(each.change, each.statements) for each in entries}
+        seen = {each: Sighting(each.call.name, each.change, each.statements) for each in entries}
         reads = [seen[each] for each in entries if each not in others]
         relevance.bookkeeping.learn_calls(reads, [seen[each] for each in others])
         for each in others:

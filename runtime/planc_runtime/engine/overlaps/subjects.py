@@ -43,11 +43,13 @@ class Subjects:
         return runs
 
     async def find_writes_outside_tables(self) -> None:
-        """Tell a search that is sent as a POST from a write to a file or to memory."""
+        """Tell a search that is sent as a POST from a write to a file, memory or a session."""
         runner, views = self.runner, Views(self.runner)
         stage = runner.session.last_stage()
         for entry in runner.session.reads:
-            if not (entry.call.is_declared_read or entry.change.facts):
+            # Repeating a login or a logout would change the session of the other calls.
+            only_updates = all(place.aspect is Aspect.CELL for place in entry.change.facts)
+            if only_updates and not entry.call.is_declared_read:
                 before = [await views.read(stage, only_declared=True) for _ in range(2)]
                 await runner.session.repeat_write(stage, entry)
                 if telltale_among(await views.read(stage, only_declared=True), before):

@@ -176,10 +176,11 @@ class Tally:
     void: int = 0
     left_out: int = 0
     overlapped: set[Entry] = field(default_factory=set)
+    """The writes that have overlapped themselves."""
     out_of_time: set[Entry] = field(default_factory=set)
     """The writes that have not had a trial which a pass needs."""
     outside_tables: set[Entry] = field(default_factory=set)
-    """The calls that change what a read shows, but no table."""
+    """The calls that change what a read shows, but no record."""
     without_limit: dict[Place, Entry] = field(default_factory=dict)
     """The numbers that a write has lowered without reaching a limit."""
     allowed: list[Alarm] = field(default_factory=list)

@@ -67,6 +67,7 @@ class MockServer:
         self.address = ""
         self.port = 0
         self.requests: list[dict[str, Any]] = []
+        self._refused: dict[int, Mapping[str, Any]] = {}
 
     def field(self, name: str) -> Any:
         """Return a field of the mock: `url`, `requests` or `name`."""
@@ -91,6 +92,10 @@ class MockServer:
     def machine(self) -> str:
         """The name of the mock's host."""
         return f"mock-{self.name}"
+
+    def has_refused(self, request: Mapping[str, Any]) -> bool:
+        """Return whether a declared reply to one of `requests` was an error."""
+        return id(request) in self._refused
 
     def route_of(self, request: Mapping[str, Any]) -> str:
         """Return the method and the declared path that a request matches: `POST /orders/:id`."""
@@ -172,6 +177,8 @@ class MockServer:
                 if reply.status is None:
                     return None
                 status, headers, body = rendered(reply, inner)
+                if status >= 400:
+                    self._refused[id(request)] = request
                 # A truncated body lacks at least one byte.
                 end = None if reply.cut is None else min(int(len(body) * reply.cut), len(body) - 1)
                 return Response(status, headers, body, end)

@@ -134,14 +134,9 @@ def outcome(programs, schedule, acknowledged=None, relevance=None):
     return Outcome(relevance.of(change), answers, change, relevance.with_bookkeeping(change))
 
 
-def judge(trial, serial):
-    start = {name: TableRows(("id",), rows) for name, rows in START.items()}
-    return judge_overlap(trial, serial, Relevance().bookkeeping.notes_in(trial.change, [start]))
-
-
 def having_seen(*programs):
     relevance = Relevance()
-    writes = [Sighting(outcome([each], (0, 0)).change, ()) for each in programs]
+    writes = [Sighting(str(each), outcome([each], (0, 0)).change, ()) for each in programs]
     relevance.bookkeeping.learn_calls([], writes)
     return relevance
 
@@ -155,7 +150,8 @@ def serial_runs(a, b, relevance=None):
 def harms(a, b, relevance=None):
     schedules = set(itertools.permutations((0, 0, 1, 1)))
     trials = (outcome([a, b], each, relevance=relevance) for each in schedules)
-    found = (judge(each, serial_runs(a, b, relevance)) for each in trials)
+    serial, notes_in = serial_runs(a, b, relevance), (relevance or Relevance()).bookkeeping.notes_in
+    found = (judge_overlap(each, serial, notes_in(each.change)) for each in trials)
     return {each.harm for each in found if each is not None and not each.is_bookkeeping}
 
 
@@ -210,20 +206,21 @@ def close(db, **row):
 def test_the_content_of_a_table_tells_a_log_from_a_record(row, expected):
     program = partial(close, **row)
 
-    assert harms(program, program, having_seen(program)) == expected
+    assert harms(program, program, having_seen(program, rename)) == expected
+    assert harms(program, program, having_seen(program)) == {Harm.DUPLICATE}
 
 
 def test_no_serial_order_is_an_alarm():
     programs = [deposit, withdraw, save, rename, tag, add_once, optimistic, rewrite]
     for a, b in itertools.product(programs, repeat=2):
         for trial in serial_runs(a, b)[2:]:
-            assert judge(trial, serial_runs(a, b)) is None, (a, b)
+            assert judge_overlap(trial, serial_runs(a, b)) is None, (a, b)
 
 
 def test_the_culprit_is_the_call_that_overwrites():
     trial = outcome([atomic_deposit, save], (0, 1, 0, 1))
 
-    assert judge(trial, serial_runs(atomic_deposit, save)).culprit == 1
+    assert judge_overlap(trial, serial_runs(atomic_deposit, save)).culprit == 1
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,31 @@
+"""The holds and the lost answers that are worth a trial."""
+
+from types import SimpleNamespace
+
+from planc_runtime.engine.overlaps.changes import Aspect, Place
+from planc_runtime.engine.overlaps.points import commits_of_records, holds, points_of
+from planc_runtime.interfaces.sql_statements import SqlStatement
+
+
+def write_with(*texts):
+    trace = [
+        SqlStatement("web", "1", text, text, at, text.startswith("UPDATE"), text == "COMMIT")
+        for at, text in enumerate(texts)
+    ]
+    return SimpleNamespace(places=[Place(Aspect.CELL, "jars", "id = 1", "grams")], trace=trace)
+
+
+def test_holds_without_a_conflict_between_them_are_one():
+    write = write_with("SELECT jars", "UPDATE a", "UPDATE b", "UPDATE c", "UPDATE jars", "COMMIT")
+
+    labels = [point.statement.label for _, point in holds(write.trace, write, write)]
+
+    assert labels == ["UPDATE c", "UPDATE jars"]
+
+
+def test_the_commit_of_a_record_is_told_from_that_of_a_cache():
+    write = write_with("UPDATE cache", "COMMIT", "UPDATE jars", "COMMIT", "UPDATE cache", "COMMIT")
+
+    [point] = commits_of_records(list(points_of(write.trace)), write)
+
+    assert point.occurrence == 2
