@@ -58,6 +58,8 @@ NO_CLAUSES = {
     *("setting_setup_once", "setting_setup_always"),
     # They need a service with a database; tests/commands/hunt/test_overlaps.py checks them.
     *("explore_together", "known_harm"),
+    # So do these; tests/acceptance/overlaps/test_outside_view.py checks them.
+    *("allowed_harm", "no_advisory"),
     # It needs a second file; tests/runtime/lifecycle/test_service_settings.py checks it.
     "setting_env_from",
     # These need running servers or Kubernetes; tests/runtime/{external,kubernetes} have them.

@@ -9,7 +9,7 @@ from decimal import Decimal
 from typing import NamedTuple
 
 from planc_runtime.engine.overlaps.cell_values import NOW
-from planc_runtime.engine.overlaps.changes import Aspect, Change, Facts, Place, is_amount
+from planc_runtime.engine.overlaps.changes import Aspect, Change, Facts, Place
 from planc_vocabulary.overlaps import Harm
 
 _MIN_TEXT = 8
@@ -103,7 +103,7 @@ def _only_repeats_notes(trial: Outcome, serial: Serial, notes: Collection[str]) 
     extra = (e for e in trial.all_facts if exceeds(e, trial.all_facts, serial.ab.all_facts))
     added = {place.table for place in extra if place.aspect is Aspect.ADDED}
     is_missing = any(_is_missing(e, trial.facts, serial.ab.facts) for e in serial.ab.facts)
-    return added <= set(notes) and not is_missing and not any(is_amount(e, now) for e in now)
+    return added <= set(notes) and not is_missing
 
 
 def _judge_facts(trial: Outcome, serial: Serial) -> Difference | None:
