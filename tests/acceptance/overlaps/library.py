@@ -3,6 +3,7 @@
 import json
 import os
 import urllib.request
+from contextlib import nullcontext, suppress
 from http.server import ThreadingHTTPServer
 
 import theatre
@@ -98,13 +99,14 @@ class Handler(theatre.Handler):
     def call(self, route, arguments):
         with unit(is_atomic=False) as sql:
             earlier = sql("select last_call from sessions")
-        with unit() as sql:
+        value = False
+        with suppress(Refused) if "polite" in MODE else nullcontext(), unit() as sql:
             value = route(sql)
         if "trail" in MODE and self.command == "POST" and earlier:
             # No bug: a session keeps the last pages as best it can.
             with unit(is_atomic=False) as sql:
                 sql("update sessions set last_call = ?", f"{earlier[0][0]} {self.path}")
-        return value
+        return True if value is None else value
 
 
 def connect_with_function(connect=theatre.connect):

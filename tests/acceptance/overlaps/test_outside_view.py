@@ -74,7 +74,6 @@ def test_each_bug_is_found(tmp_path):
     summary = explore(tmp_path, "buggy", EVERYTHING)
 
     assert findings(summary) == [
-        'both-succeed by api.donate in "sales"',
         'both-succeed by api.sell in "gifts"',
         'duplicate by api.lend in "books"',
         'lost-amount by api.give in "cards"',
@@ -93,6 +92,13 @@ def test_the_healthy_twin_passes_although_its_sessions_race(tmp_path):
     assert summary.expectations[-1].data["writes"] == dict.fromkeys(
         ["api.lend", "api.announce", "api.draw"], "tested"
     )
+
+
+@pytest.mark.parametrize("mode", ["buggy", "buggy polite trail"])
+def test_a_call_that_an_earlier_one_excludes_is_tried_before_it(tmp_path, mode):
+    summary = explore(tmp_path, mode, ["call api.sell()", "let unused = call api.donate()"])
+
+    assert 'both-succeed by api.sell in "gifts"' in findings(summary)
 
 
 @pytest.mark.parametrize(("mode", "expected"), [("buggy", ["double-effect"]), ("buggy keyed", [])])

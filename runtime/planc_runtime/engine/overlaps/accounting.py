@@ -36,7 +36,7 @@ def _unread_data(search: Search, entry: Entry) -> Iterator[Gap]:
         tables = set(databases.unread_tables)
     for table in sorted(tables):
         yield Gap(entry, f"it may change {table}, which planc has not read", table=table)
-    has_no_effect = not (entry.change.facts or entry.sent or tables)
+    has_no_effect = entry.change.is_repeatable and not (entry.places or tables)
     writes_elsewhere = any(e.changes and not (e.sql or e.is_embedded) for e in entry.trace)
     if databases.has_unread_database and (has_no_effect or writes_elsewhere):
         yield Gap(entry, "it may change a database that planc has not read")

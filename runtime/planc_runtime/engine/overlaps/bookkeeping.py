@@ -138,12 +138,14 @@ class Bookkeeping:
         self._learn_traffic([each.change for each in reads], changes)
         self._learn_logs(reads, writes)
         by_operation = {(each.name, table) for each in writes for table in each.change.added}
-        self._appenders.update(table for _, table in by_operation)
+        self._appenders = Counter(table for _, table in by_operation)
         for change in changes:
             if not self._sessions.isdisjoint(change.added):
                 self._stamps |= _stamps_of_login(change)
-        for change in changes:
-            self._learn_purpose(change, changes)
+
+    def learn_purposes(self, writes: Sequence[Change]) -> None:
+        for change in writes:
+            self._learn_purpose(change, writes)
 
     def _learn_traffic(self, reads: Sequence[Change], writes: Sequence[Change]) -> None:
         for read in reads:
@@ -152,7 +154,7 @@ class Bookkeeping:
             self._filled_by_reads.update(read.added)
         renewed = {table for each in (*reads, *writes) for table, _ in each.stamped}
         edited = {place.table for each in writes for place in each.facts if place.row}
-        self._traffic |= renewed.difference(edited, self._keep_input, *self._shown)
+        self._traffic = renewed.difference(edited, self._keep_input, *self._shown)
         # A record may count its own views, so an updated table must accompany every write.
         for table in {table for read in reads for table, _ in read.rows}:
             if len(writes) > 2 and all({table} < each.tables for each in writes):
@@ -173,6 +175,11 @@ class Bookkeeping:
                 self.logs -= removed
             self.logs -= {each.table for each in change.facts if each.aspect is Aspect.CELL}
             self.logs -= {table for table in change.added if _is_checked(table, statements)}
+        for _, change, _ in writes:
+            if not all(map(self._is_log, change.added)):
+                # Amounts beside a new record are its parts, as with the lines of an order.
+                parts = {name for name, rows in change.added.items() if any(map(_has_amount, rows))}
+                self.logs -= parts - self._copy_edits
 
     def _learn_purpose(self, change: Change, writes: Sequence[Change]) -> None:
         """If a write seems to be all bookkeeping, its record is what the fewest writes share."""

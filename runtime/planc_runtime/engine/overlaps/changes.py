@@ -63,6 +63,12 @@ class Change:
     def tables(self) -> set[str]:
         return {place.table for place in self.facts}
 
+    @property
+    def is_repeatable(self) -> bool:
+        """Whether it only sets cells other than numbers, as the renewal of a session does."""
+        facts = self.facts.items()
+        return all(at.aspect is Aspect.CELL and not isinstance(fact, Decimal) for at, fact in facts)
+
     def value_at(self, place: Place) -> Any:
         _, after = self.rows.get((place.table, place.row), (None, None))
         return after.get(place.column) if after else None

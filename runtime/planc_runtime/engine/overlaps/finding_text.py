@@ -190,8 +190,7 @@ def _in_order(lines: Sequence[Line]) -> list[str]:
 
 def rows(alarm: Alarm) -> Iterator[str]:
     """Yield the damaged row after each serial order and now, the broken read, and the remedy."""
-    if alarm.places:
-        place = alarm.places[0]
+    for place in (*alarm.places[:1], *alarm.missing[:1]):
         runs = {**alarm.references, "now": alarm.run}
         # The damaged columns come first, and then the others that the calls change.
         changed = (*alarm.places, *(e for run in runs.values() for e in run.change.facts))
@@ -207,11 +206,11 @@ def rows(alarm: Alarm) -> Iterator[str]:
     for reply in list(alarm.broken.values())[:1]:
         exchange = exchange_of(reply)
         yield f"from then on, {exchange.request} gets {_cut(exchange.response, _WIDTH)}"
-    if alarm.telltale is not None:
-        now, in_series = exchange_of(alarm.telltale.reply), exchange_of(alarm.telltale.in_series)
-        yield now.request
-        yield f"  in series: {in_series.response}"
-        yield f"  now:       {now.response}"
+    if telltale := alarm.telltale:
+        field = ".".join(telltale.path) or "the value"
+        yield excerpt(f"{field} in the response to {exchange_of(telltale.reply).request}")
+        yield f"  in series: {excerpt(', '.join(telltale.in_series))}"
+        yield f"  now:       {excerpt(', '.join(telltale.now)) or 'none'}"
     if isinstance(alarm.kind, Harm):
         yield f"usual remedy: {_remedy(alarm, alarm.kind)}"
 

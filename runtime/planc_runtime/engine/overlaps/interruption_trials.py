@@ -10,7 +10,7 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.overlaps.amounts import is_unbalanced, taken_again, taken_amounts
 from planc_runtime.engine.overlaps.answers import is_broken, is_page
 from planc_runtime.engine.overlaps.broken_reads import BrokenReads
-from planc_runtime.engine.overlaps.changes import Change, Facts, change_between, is_amount
+from planc_runtime.engine.overlaps.changes import Aspect, Change, Facts, change_between, is_amount
 from planc_runtime.engine.overlaps.oracle import Difference, differing, judge_interruption
 from planc_runtime.engine.overlaps.points import (
     Tier,
@@ -192,7 +192,8 @@ class Interruptions:
             return []
         if telltale := await self._views.telltale(view, self._start, self._orders):
             return [replace(alarm, telltale=telltale)]
-        return [replace(alarm, kind=Advisory.REMAINDER, places=difference.places)]
+        rows = [each for each in difference.places if each.aspect is Aspect.ADDED]
+        return [replace(alarm, kind=Advisory.REMAINDER, places=rows, missing=())] if rows else []
 
     async def _after_repairs(self, run: Run, difference: Difference) -> Run:
         runner = self._runner
@@ -246,7 +247,13 @@ class Interruptions:
             else taken_again(part, outcome, whole)
         ):
             references = {**alarm.references, "retried": retried}
-            return replace(alarm, kind=Harm.LOST_AMOUNT, places=lost, references=references)
+            return replace(
+                alarm,
+                kind=Harm.LOST_AMOUNT,
+                places=lost,
+                missing=alarm.places,
+                references=references,
+            )
         if outcome.acknowledged[-1] and whole.facts.keys() <= outcome.facts.keys():
             return alarm
         return replace(alarm, kind=Advisory.UNFINISHED_BY_RETRY, retry=retried.replies[-1])

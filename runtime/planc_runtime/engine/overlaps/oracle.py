@@ -126,7 +126,7 @@ def _judge_facts(trial: Outcome, serial: Serial) -> Difference | None:
     if lost := [each for each in unexplained if _is_lost(each, trial, serial)]:
         winners = [at for at, own in enumerate((a, b)) if own.get(lost[0]) == now.get(lost[0])]
         return Difference(Harm.LOST_UPDATE, lost, winners[0] if len(winners) == 1 else None)
-    return Difference(None, places)
+    return Difference(None, sorted(places, key=lambda each: each not in unexplained))
 
 
 def judge_interruption(trial: Outcome, whole: Outcome) -> Difference | None:

@@ -140,10 +140,10 @@ class Search:
             if isinstance(alarm.kind, Violation):
                 self.runner.invariants.broken.add(alarm.kind.location)
                 self._report(alarm)
-            elif alarm.is_allowed_by(rules):
+            elif (rest := alarm.without_allowed(rules)) is None:
                 self.tally.allowed.append(alarm)
             else:
-                alarms.append(replace(alarm, is_forbidden=alarm.is_forbidden_by(rules)))
+                alarms.append(replace(rest, is_forbidden=rest.is_forbidden_by(rules)))
         return alarms
 
     def _with_logs_last(self, alarm: Alarm) -> Alarm:

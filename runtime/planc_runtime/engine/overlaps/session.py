@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from itertools import takewhile
 from typing import Any
 
@@ -93,7 +94,7 @@ class Session:
             earliest = max((available[name] for name in step.uses), default=0)
             if isinstance(source, Step):
                 entry = await self._first_run(position, earliest)
-                if step.name and not is_served(entry.reply):
+                if not is_served(entry.reply) and any(step.name in e.uses for e in self.steps):
                     raise NeverWorks(entry)
                 result = result_of(entry.reply, step.name)
                 earliest = earliest if entry.call.is_declared_read else position + 1
@@ -103,7 +104,8 @@ class Session:
                 self._results[step.name], available[step.name] = result, earliest
         await self._remember(len(self.steps))
         self._restore_mocks = self._observer.effects.checkpoint()
-        for entry in self.entries.values():
+        self._learn_bookkeeping()
+        for entry in list(self.entries.values()):
             await self._find_home(entry)
         if failed := [each for each in self.entries.values() if not is_served(each.reply)]:
             raise NeverWorks(*failed)
@@ -213,7 +215,7 @@ class Session:
         entry.statements = tuple(observer.statements)
         entry.trace = interpreted(entry.statements, after, entry.change.tables)
         entry.sent = observer.effects.count() - stage.sent
-        if entry.call.is_declared_read and not entry.change.facts:
+        if entry.call.is_declared_read and entry.change.is_repeatable:
             entry.is_cached = await self._needs_fewer_queries(entry, stage)
         arguments = set(map(str, stage.call_of(entry).values))
         observer.relevance.bookkeeping.learn_input(entry.change, arguments)
@@ -236,36 +238,52 @@ class Session:
             e for e in self.entries.values() if entry.earliest <= e.position < entry.position
         )
         positions = [each.position for each in earlier if each.change.facts]
-        first = entry.reply
-        while positions and not self._has_worked(entry):
-            entry.home = positions.pop()
+        if self._has_worked(entry):
+            return
+        was_served = is_served(entry.reply)
+        while positions:
+            attempt = replace(entry, home=positions.pop())
             try:
-                stage = await self.stage(Start(entry.home, not self.may_restore))
+                stage = await self.stage(Start(attempt.home, not self.may_restore))
             except NoFreshRecords:
-                break
+                return
             except RestoreFailed:
-                positions.append(entry.home)
+                positions.append(attempt.home)
                 continue
-            await self._observe(entry, stage, 0.0 if is_served(first) else self.quiet)
-        if not self._has_worked(entry):
-            entry.reply, entry.home = first, entry.position
+            stage.calls[attempt] = (stage.call_of(entry),) * 2
+            await self._observe(attempt, stage, 0.0 if was_served else self.quiet)
+            does_more = attempt.change.tables - (entry.change.tables if was_served else set())
+            if self._has_worked(attempt) or (is_served(attempt.reply) and does_more):
+                self.entries[entry.position] = attempt
+                if not was_served and (name := self.steps[entry.position].name):
+                    self._results[name] = result_of(attempt.reply, name)
+                return
 
     def _has_worked(self, entry: Entry) -> bool:
-        return is_served(entry.reply) and (
-            entry.call.is_declared_read or bool(entry.change.facts or entry.sent)
-        )
+        """A refusal with the status 200 may still renew its session, or leave a line in a log."""
+        has_effect = bool(self._observer.relevance.of(entry.change) or entry.sent)
+        return is_served(entry.reply) and (entry.call.is_declared_read or has_effect)
+
+    def _possible_writes(self) -> list[Entry]:
+        # A block that has only GET requests means those that change something as its writes.
+        entries = list(self.entries.values())
+        return [each for each in entries if not each.call.is_declared_read] or entries
+
+    def _learn_bookkeeping(self) -> None:
+        writes = self._possible_writes()
+        seen = {e: Sighting(e.call.name, e.change, e.statements) for e in self.entries.values()}
+        reads = [sighting for each, sighting in seen.items() if each not in writes]
+        self._observer.relevance.bookkeeping.learn_calls(reads, [seen[each] for each in writes])
 
     def _classify(self) -> None:
-        relevance, entries = self._observer.relevance, self.entries.values()
-        # A block that has only GET requests means those that change something as its writes.
-        others = [each for each in entries if not each.call.is_declared_read] or list(entries)
-        seen = {each: Sighting(each.call.name, each.change, each.statements) for each in entries}
-        reads = [seen[each] for each in entries if each not in others]
-        relevance.bookkeeping.learn_calls(reads, [seen[each] for each in others])
-        for each in others:
+        relevance, candidates = self._observer.relevance, self._possible_writes()
+        self._learn_bookkeeping()
+        relevance.bookkeeping.learn_purposes([each.change for each in candidates])
+        relevance.omitted.clear()
+        for each in candidates:
             each.places = [*relevance.of(each.change), *each.sent]
-        self.writes = [each for each in others if each.places]
-        self.reads = [each for each in entries if each not in self.writes]
+        self.writes = [each for each in candidates if each.places]
+        self.reads = [each for each in self.entries.values() if each not in self.writes]
 
     async def _fresh_records(self, start: Start) -> Stage:
         """Repeat the steps before a position. One that works only once keeps its first result."""

@@ -23,6 +23,8 @@ from planc_runtime.plan.overlaps import CallRule, KnownHarm
 from planc_runtime.plan.requests import Http
 from planc_vocabulary.overlaps import ADVISORY, Harm
 
+_OF_BOTH_CALLS = (Harm.BOTH_SUCCEED, Harm.NOT_SERIAL)
+"""The harms for which neither call of a pair is more to blame."""
 _LITERAL = re.compile(r"'[^']*'|\b\d+\b")
 
 
@@ -97,6 +99,8 @@ class Alarm:
     broken: Mapping[Entry, Reply] = field(default_factory=dict)
     retry: Reply | None = None
     telltale: Telltale | None = None
+    missing: Sequence[Place] = ()
+    """What a lost amount should have gone to."""
     is_forbidden: bool = False
     """Whether a line of the plan makes this advisory a failure."""
 
@@ -120,11 +124,13 @@ class Alarm:
         own = (e for e in known if e.harm is self.kind and e.call == self.culprit.call.name)
         return next((each for each in own if each.table in (None, *self.tables)), None)
 
-    def is_allowed_by(self, rules: Sequence[CallRule]) -> bool:
-        """Unlike an `xfail` line, `allow` lines must name each damaged table, or none."""
-        own = (e for e in rules if e.subject == self.kind and e.call == self.culprit.call.name)
-        tables = {each.table for each in own}
-        return None in tables or (bool(self.tables) and tables.issuperset(self.tables))
+    def without_allowed(self, rules: Sequence[CallRule]) -> Alarm | None:
+        """Unlike an `xfail` line, an `allow` line for one table leaves the harm in the others."""
+        calls = self.calls if self.kind in _OF_BOTH_CALLS else [self.culprit.call.name]
+        tables = {each.table for each in rules if each.subject == self.kind and each.call in calls}
+        places = [each for each in self.places if each.table not in tables]
+        is_allowed = None in tables or (self.places and not places)
+        return None if is_allowed else replace(self, places=places)
 
     def is_forbidden_by(self, rules: Sequence[CallRule]) -> bool:
         own = (e for e in rules if e.subject == ADVISORY and e.call in self.calls)
@@ -132,6 +138,8 @@ class Alarm:
 
     def has_cause_of(self, other: Alarm) -> bool:
         """Return whether one call has harmed the same table, in the same kind of trial."""
+        if self.kind is other.kind and self.kind in _OF_BOTH_CALLS and self.calls == other.calls:
+            return True
         is_alike = self.trial.method.is_overlap == other.trial.method.is_overlap
         shares_table = self.tables == other.tables or not set(self.tables).isdisjoint(other.tables)
         return is_alike and shares_table and _run_same_code(self.culprit, other.culprit)

@@ -20,7 +20,9 @@ class Telltale(NamedTuple):
 
     read: Entry
     reply: Reply
-    in_series: Reply
+    path: Path
+    now: Sequence[str]
+    in_series: Sequence[str]
 
 
 class Views:
@@ -57,8 +59,9 @@ def telltale_among(view: View, equal_runs: Sequence[View]) -> Telltale | None:
     """Return a read that differs in a value on which some equal runs agree."""
     for read, reply in view.items():
         stable, leaves = _stable_leaves(each[read] for each in equal_runs), leaves_of(reply)
-        if leaves and any(leaves.get(path) != values for path, values in stable.items()):
-            return Telltale(read, reply, equal_runs[-1][read])
+        for path, values in stable.items():
+            if leaves and leaves.get(path) != values:
+                return Telltale(read, reply, path, leaves.get(path, []), values)
     return None
 
 
