@@ -59,9 +59,15 @@ class Interruptions:
         self._write = whole.writes[0]
         self._entry = self._write.entry
         self._orders: Sequence[tuple[Write, ...]] = [(), (self._write,)]
+        workers = services.workers
         # A job may be delivered again minutes later, so a worker's statements are left alone.
-        own = [e for e in whole.trace if e.time <= whole.answered or not self._entry.late.tables]
-        losable = [each for each in points_of(own) if not each.statement.is_embedded]
+        own = [
+            point
+            for point in points_of(whole.trace)
+            if not self._entry.late.tables
+            or (point.statement.time <= whole.answered and point.statement.sender not in workers)
+        ]
+        losable = [each for each in own if not each.statement.is_embedded]
         commits = [each for each in losable if each.statement.commits]
         sure = list(commits_of_records(losable, self._entry))[:_SURE_COMMITS]
         changes = [e for e in losable if e.statement.changes and not e.statement.commits]

@@ -41,6 +41,7 @@ async def last_accepting_start(runner: Runner, entry: Entry, tally: Tally) -> St
         falling = _falling(change, entry)
         if not any(e.aspect is not Aspect.CELL or isinstance(facts[e], Decimal) for e in facts):
             return None  # An edit uses nothing up.
+    await observer.drain(entry.late.seconds)
     stage.start = start._replace(repeated=(entry,) * done)
     await runner.check_in_series(await runner.conclude(stage, [Write(entry)], [reply]))
     tally.without_limit.update(dict.fromkeys(falling, entry))

@@ -77,10 +77,14 @@ class Observer:
             sent = self.effects.count()
             await asyncio.sleep(_POLL)
             earlier, contents = contents, await self.databases.read()
-            facts = self.relevance.of(change_between(earlier, contents))
+            facts = self.relevance.with_bookkeeping(change_between(earlier, contents))
             if places := [*facts, *(self.effects.count() - sent)]:
                 changed.update(place.table for place in places)
                 last = self.now()
+
+    async def drain(self, quiet: float) -> Contents:
+        """Wait until a worker has finished a backlog of any length, or seems to have no end."""
+        return (await self.settle(await self.read(), quiet, LateWork(seconds=_SWEEPER_WAIT)))[0]
 
     async def while_repairable(self, tables: Collection[str]) -> AsyncIterator[None]:
         """Yield after each pause, for longer if something queries some tables in the pauses."""

@@ -97,6 +97,7 @@ def _only_repeats_notes(trial: Outcome, serial: Serial, notes: Collection[str]) 
     def without_notes(facts: Facts) -> Facts:
         return {at: fact for at, fact in facts.items() if at.row or at.table not in notes}
 
+    trial, serial = _comparable(trial, serial)
     now, a, b, ab = (without_notes(each.facts) for each in (trial, *serial[:3]))
     if not (now == a == b == ab and any(place.row for place in now)):
         return False

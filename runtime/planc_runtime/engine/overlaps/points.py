@@ -18,12 +18,16 @@ class Point(NamedTuple):
 
     statement: SqlStatement
     occurrence: int
+    other_senders: frozenset[str]
+    """A worker may send the same statement. Another replica may take the sender's place."""
 
     def matcher(self) -> Callable[[SqlStatement], bool]:
         seen = 0
 
         def is_wanted(statement: SqlStatement) -> bool:
             nonlocal seen
+            if statement.sender in self.other_senders:
+                return False
             seen += statement.label == self.statement.label
             return seen == self.occurrence
 
@@ -31,10 +35,10 @@ class Point(NamedTuple):
 
 
 def points_of(statements: Sequence[SqlStatement]) -> Iterator[Point]:
-    seen = Counter[str]()
+    seen, senders = Counter[tuple[str, str]](), frozenset(each.sender for each in statements)
     for each in statements:
-        seen[each.label] += 1
-        yield Point(each, seen[each.label])
+        seen[each.sender, each.label] += 1
+        yield Point(each, seen[each.sender, each.label], senders - {each.sender})
 
 
 class Tier(IntEnum):
@@ -95,9 +99,9 @@ def commits_of_records(points: Sequence[Point], entry: Entry) -> Iterator[Point]
             yield point
 
 
-def gaps_between_commits(statements: Sequence[SqlStatement]) -> list[Point]:
+def gaps_between_commits(points: Sequence[Point]) -> list[Point]:
     """Return a point after each commit but the last. A change without a text may be one."""
-    points = list(points_of(statements))
+    statements = [each.statement for each in points]
     commits = [at for at, e in enumerate(statements) if e.commits or (e.changes and not e.sql)]
     # SQLite can be held only at the beginning of its next transaction.
     return [points[at + statements[at].is_embedded] for at in commits[:-1]]

@@ -37,8 +37,9 @@ class Services:
         return sum(each.starts for each in self.nodes)
 
     @property
-    def has_worker(self) -> bool:
-        return any(not each.placement.ports for each in self.nodes) and len(self.nodes) > 1
+    def workers(self) -> set[str]:
+        """The machines of the nodes without ports."""
+        return {e.machine for e in self.nodes if not e.placement.ports and len(self.nodes) > 1}
 
     async def has_free_worker(self, call: Call) -> bool:
         """Return whether the service of a stalled call answers another request.

@@ -146,11 +146,19 @@ class Session:
     async def return_to(self, state: State) -> None:
         """Raises RestoreFailed."""
         try:
-            await self._databases.restore(state.contents)
+            await self._restore(state.contents)
         except DatabaseError as error:
             self._restore_error = str(error)
             raise RestoreFailed from None
         await self._sender.return_to(state.checkpoint)
+
+    async def _restore(self, contents: Contents) -> None:
+        try:
+            await self._databases.restore(contents)
+        except DatabaseError:
+            # A worker may still be busy with the last run.
+            await self._observer.drain(self.quiet)
+            await self._databases.restore(contents)
 
     async def repeat_write(self, stage: Stage, entry: Entry) -> Reply:
         """Send a write with its arguments evaluated again."""
@@ -162,7 +170,7 @@ class Session:
         for entry in stage.start.repeated:
             await self.repeat_write(stage, entry)
             await observer.await_commits()
-        stage.contents, _ = await observer.settle(await observer.read(), entry.late.seconds * 1.5)
+        stage.contents = await observer.drain(entry.late.seconds * 1.5)
         stage.sent = observer.effects.count()
         if not stage.start.is_fresh:
             self._limits[stage.start] = self.state_with(stage.contents)

@@ -56,7 +56,7 @@ async def explore_together(
             observer = Observer(databases, watch, Relevance(), effects, run.context.now)
             services = Services(run.topology, factory, waiter, databases.nodes)
             session = Session(
-                block.steps, earlier, sender, observer, has_worker=services.has_worker
+                block.steps, earlier, sender, observer, has_worker=bool(services.workers)
             )
             evaluate = partial(evaluator.evaluate_expectation, window=None)
             invariants = Invariants(block.invariants, session, sender, observer, evaluate)

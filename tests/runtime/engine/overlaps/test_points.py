@@ -1,5 +1,6 @@
 """The holds and the lost answers that are worth a trial."""
 
+from dataclasses import replace
 from types import SimpleNamespace
 
 from planc_runtime.engine.overlaps.changes import Aspect, Place
@@ -23,9 +24,19 @@ def test_holds_without_a_conflict_between_them_are_one():
     assert labels == ["UPDATE c", "UPDATE jars"]
 
 
-def test_the_commit_of_a_record_is_told_from_that_of_a_cache():
+def test_the_commit_of_a_record_differs_from_that_of_a_cache():
     write = write_with("UPDATE cache", "COMMIT", "UPDATE jars", "COMMIT", "UPDATE cache", "COMMIT")
 
     [point] = commits_of_records(list(points_of(write.trace)), write)
 
     assert point.occurrence == 2
+
+
+def test_a_point_does_not_match_the_same_statement_of_a_worker():
+    [own] = write_with("COMMIT").trace
+    of_worker = replace(own, sender="worker")
+    _, point = points_of([of_worker, own])
+
+    is_wanted = point.matcher()
+
+    assert [is_wanted(each) for each in (of_worker, of_worker, own)] == [False, False, True]
