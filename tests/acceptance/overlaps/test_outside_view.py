@@ -47,6 +47,10 @@ client api over http on port 8000 {
     expect cents == 1000
   }
 }
+client tables over sql "sqlite3" {
+  connect database "%(file)s"
+  poorest() query "select min(cents) as n from cards where id > {0}" returns rows[0].n
+}
 scenario "overlaps" {
   %(allow)s
   call api.total() on web
@@ -136,6 +140,15 @@ def test_an_invariant_is_checked_where_a_limit_is_missing(tmp_path):
     line = "expect call api.tickets() has len(json.value) <= 10"
 
     assert failed_lines(explore(tmp_path, "", [*calls("draw"), line])) == {line}
+
+
+def test_an_invariant_can_use_a_query(tmp_path):
+    block = [*calls("give"), "let least = call tables.poorest() on web", "expect least >= 0"]
+
+    summary = explore(tmp_path, "", block)
+
+    assert failed_lines(summary) == {"expect least >= 0"}
+    assert not any("tables.poorest" in each for each in summary.remarks)
 
 
 def test_an_advisory_has_its_evidence_and_the_line_that_makes_it_fail(tmp_path):

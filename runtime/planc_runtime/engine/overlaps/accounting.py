@@ -22,7 +22,7 @@ def gaps_of(search: Search) -> Iterator[Gap]:
     session = search.runner.session
     for entry in session.entries.values():
         is_selected = not search.selection or entry.call.name in search.selection
-        if is_selected and (entry in session.writes or not entry.call.is_declared_read):
+        if is_selected and (entry in session.writes or entry.call.may_write):
             yield from _unread_data(search, entry)
         if is_selected and entry in session.writes:
             yield from _missing_trials(search, entry)

@@ -209,7 +209,7 @@ class Conclusion:
         if fresh := [each.call.name for each in session.writes if each.needs_fresh_records]:
             cause = session.restore_obstacle or "they behave differently after a restore"
             yield f"tried on fresh records ({cause}): {_listed(fresh)}"
-        if idle := [each.call.name for each in session.reads if not each.call.is_declared_read]:
+        if idle := [each.call.name for each in session.reads if each.call.may_write]:
             yield f"taken for reads, because they changed no record: {_listed(idle)}"
         if tally.apart:
             yield f"not paired, because they work in no common state: {_listed(tally.apart)}"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
@@ -20,9 +21,11 @@ from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.expr import describe, evaluate
 from planc_runtime.plan.flows import Flow
+from planc_runtime.plan.requests import Query
 from planc_runtime.plan.scope import Missing
 from planc_runtime.results.known_secrets import SECRETS
 
+_SELECT = re.compile(r"(?:\W|\\n)*select\b", re.IGNORECASE)
 _LANES = 2
 _MIN_TIMEOUT = 15.0
 """A held call waits for the whole of another one, which the client's timeout does not allow for."""
@@ -49,6 +52,14 @@ class Call:
             is_read(client, each) or isinstance(client.operations[each].action, Flow)
             for each in client.operations_within(self.operation)
         )
+
+    @property
+    def may_write(self) -> bool:
+        """Whether it is meant as a write even if it changes no table, which a SELECT is not."""
+        action = self.client.operations[self.operation].action
+        if isinstance(action, Query):
+            return not all(_SELECT.match(describe(text)) for text in action.texts)
+        return not self.is_declared_read
 
 
 class Sender:

@@ -49,7 +49,7 @@ class Subjects:
         for entry in runner.session.reads:
             # Repeating a login or a logout would change the session of the other calls.
             only_updates = all(place.aspect is Aspect.CELL for place in entry.change.facts)
-            if only_updates and not entry.call.is_declared_read:
+            if only_updates and entry.call.may_write:
                 before = [await views.read(stage, only_declared=True) for _ in range(2)]
                 await runner.session.repeat_write(stage, entry)
                 if telltale_among(await views.read(stage, only_declared=True), before):

@@ -36,7 +36,7 @@ class Views:
         runner = self._runner
         reads = [each for each in runner.session.reads if each.is_view]
         if only_declared:
-            reads = [each for each in reads if each.call.is_declared_read]
+            reads = [each for each in reads if not each.call.may_write]
         return {each: await runner.sender.send(stage.call_of(each)) for each in reads}
 
     async def telltale(self, view: View, start: Start, orders: Sequence[Order]) -> Telltale | None:
