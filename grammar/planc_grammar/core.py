@@ -73,6 +73,7 @@ EXTENSIONS = (
     _extension("generated values", "statements", "like unlike values"),
     _extension("upgrades", "statements", "back roll upgrade"),
     _extension("state machines", "statements", "initial machine state"),
+    _extension("advisories of races", "statements", "advisory"),
     _extension("SQL schedules", "statements", "given play schedule showing"),
     _extension("node faults", "faults", "child fault heal resume send steps"),
     _extension(

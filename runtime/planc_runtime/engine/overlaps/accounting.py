@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from planc_runtime.engine.overlaps.changes import Aspect
 from planc_runtime.engine.overlaps.search import Search
 from planc_runtime.engine.overlaps.sql_traces import named_in
 from planc_runtime.engine.overlaps.stages import Entry
@@ -42,8 +43,17 @@ def _unread_data(search: Search, entry: Entry) -> Iterator[Gap]:
         yield Gap(entry, "it may change a database that planc has not read")
     elif entry in search.tally.outside_tables and not tables:
         yield Gap(entry, "a read shows its effect, but no record does", is_idle=True)
+    elif _only_updates_session(search, entry):
+        yield Gap(entry, "it changes only its session, which is not compared", is_idle=True)
     elif databases.has_other_store and has_no_effect:
         yield Gap(entry, "it changes no table, and planc cannot read the other store", is_idle=True)
+
+
+def _only_updates_session(search: Search, entry: Entry) -> bool:
+    """A cart may live there. A login or a logout adds or removes a row instead."""
+    bookkeeping, places = search.runner.observer.relevance.bookkeeping, entry.change.facts
+    only_updates = all(place.aspect is Aspect.CELL for place in places)
+    return not entry.places and only_updates and not all(map(bookkeeping.is_stamp, places))
 
 
 def _missing_trials(search: Search, entry: Entry) -> Iterator[Gap]:

@@ -66,7 +66,7 @@ class Bookkeeping:
         if place.table in self._sessions or place.table in self._traffic:
             return True
         if is_update:
-            return (place.table, place.column) in self._stamps
+            return self.is_stamp(place)
         return place.table in self._filled_by_reads or self._is_log(place.table)
 
     def _is_log(self, table: str) -> bool:
@@ -100,18 +100,21 @@ class Bookkeeping:
                 self._keep_input.update(e for e, size in sizes.items() if size == smallest)
 
     def notes_in(self, change: Change) -> set[str]:
-        """Return the tables of versions, and those in which several writes describe themselves.
+        """Return the tables in which several writes keep versions, or describe themselves.
 
         A table of a single write may be its purpose, as with a parcel or a queued mail.
         """
         records = self._keep_input.union(*self._shown)
-        return self._copy_edits | {
+        descriptions = {
             table
             for table, rows in change.added.items()
-            if table not in records
-            and self._appenders[table] > 1
-            and all(_may_be_note(row) and not _has_amount(row) for row in rows)
+            if all(_may_be_note(row) and not _has_amount(row) for row in rows)
         }
+        notes = self._copy_edits | (descriptions - records)
+        return {table for table in notes if self._appenders[table] > 1}
+
+    def is_stamp(self, place: Place) -> bool:
+        return place in self._changed_by_reads or (place.table, place.column) in self._stamps
 
     def is_secondary(self, place: Place) -> bool:
         """Return whether a finding should rather begin with another place."""
@@ -130,7 +133,7 @@ class Bookkeeping:
             }
             if columns:
                 self._sessions.add(name)
-            if not columns.isdisjoint(table.key):
+            if table.key and columns.issuperset(table.key):
                 self._keyed_by_credential.add(name)
 
     def learn_calls(self, reads: Sequence[Sighting], writes: Sequence[Sighting]) -> None:

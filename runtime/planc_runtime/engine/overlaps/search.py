@@ -192,6 +192,7 @@ class Search:
                         return again
                     is_repeated = True
         if is_repeated:
-            return [replace(e, kind=Advisory.NOT_RECURRING, is_forbidden=False) for e in alarms]
+            once = (replace(each, kind=Advisory.NOT_RECURRING) for each in alarms)
+            return [replace(e, is_forbidden=e.is_forbidden_by(self.block.rules)) for e in once]
         self.tally.unconfirmed += alarms
         return []
