@@ -75,6 +75,7 @@ from planc_runtime.plan.builtin_functions import status_of as status_of
 from planc_runtime.plan.builtin_functions import str_ as str_
 from planc_runtime.plan.builtin_functions import sum_ as sum_
 from planc_runtime.plan.builtin_functions import text_of as text_of
+from planc_runtime.plan.builtin_functions import today as today
 from planc_runtime.plan.builtin_functions import unbase64 as unbase64
 from planc_runtime.plan.builtin_functions import unescape as unescape
 from planc_runtime.plan.builtin_functions import unique_key as unique_key

@@ -84,6 +84,7 @@ FUNCTIONS: dict[str, FunctionDefinition] = {
         _function("base64", "text", "text"),
         _function("unique_key", "text", "text", needs="world"),
         _function("unique_number", "", "number", needs="world"),
+        _function("today", "number text", "text"),
         _function("failed", "", "bool", needs="world"),
         _function("unbase64", "text", "text"),
         _function("decode", "text", "text"),

@@ -286,6 +286,17 @@ def _unique_number(scope: Scope) -> int:
     return scope.system().unique_number()
 
 
+def today(days: Any, format: Any) -> Expr:
+    """Return the date after some days as a string, in a format such as "%Y-%m-%d"."""
+    return Call("today", _today, (days, format), wants_scope=True)
+
+
+def _today(_: Scope, days: Any, format: Any) -> str:
+    from planc_runtime.plan.dates import date_after
+
+    return date_after(float(days), as_text(format))
+
+
 def unbase64(x: Any) -> Expr:
     """Decode base64 to a string."""
     return Call("unbase64", _decode, (x,))

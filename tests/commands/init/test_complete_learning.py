@@ -16,11 +16,12 @@ from tests.commands.init.recorded_shop import Shop
 from tests.commands.init.test_init_command import planc, require_sandbox
 from tests.commands.init.test_learning import DOOR, Person, basic, learned, sender
 
-from planc.commands.init.learning import fitting, learner, offers, replay, write_trials
-from planc.commands.init.learning.acknowledgements import acknowledgement_of, is_accepted
-from planc.commands.init.learning.binding import script_of
-from planc.commands.init.learning.credentials import Credentials
-from planc.commands.init.learning.offers import Page
+from planc.commands.init.binding import offers, replay
+from planc.commands.init.binding.acknowledgements import acknowledgement_of, is_accepted
+from planc.commands.init.binding.binder import script_of
+from planc.commands.init.binding.credentials import Credentials
+from planc.commands.init.binding.offers import Page
+from planc.commands.init.learning import fitting, learner, write_trials
 from planc.commands.init.learning.stores.footprints import Reader
 from planc.commands.init.learning.stores.sql_store import SqlStore
 from planc.commands.init.learning.stores.sqlite_store import SqliteStore

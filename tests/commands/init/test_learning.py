@@ -16,9 +16,10 @@ from tests.commands.init.recorded_shop import ADMIN_PASSWORD, API_KEY, Shop
 
 from planc.cli.init.learned_plan import describe
 from planc.cli.main import main
-from planc.commands.init.learning import replay, write_trials
+from planc.commands.init.binding import replay
+from planc.commands.init.binding.offers import Page
+from planc.commands.init.learning import write_trials
 from planc.commands.init.learning.learner import Learner
-from planc.commands.init.learning.offers import Page
 from planc.commands.init.learning.stores.system_stores import SystemStores
 from planc.commands.init.printing.plan_summary import secret_places, summary_lines
 from planc.commands.init.printing.stack_plan import StackPlan

@@ -38,10 +38,10 @@ from tests.commands.init.test_learning import (
 )
 
 from planc.cli.init.secret_notices import keep_secrets
+from planc.commands.init.binding.credentials import Credentials
+from planc.commands.init.binding.made_up_values import MadeUpValues
 from planc.commands.init.learning import learner, write_trials
-from planc.commands.init.learning.credentials import Credentials
 from planc.commands.init.learning.lessons import Acknowledgement
-from planc.commands.init.learning.made_up_values import MadeUpValues
 from planc.commands.init.printing.plan_summary import summary_lines
 from planc.commands.init.printing.stack_plan import StackPlan
 from planc.commands.init.project_files import StackProject, project_settings

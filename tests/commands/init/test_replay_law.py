@@ -25,8 +25,8 @@ from tests.commands.init.exact_server import KINDS, LOGIN, ExactServer, writes
 from tests.commands.init.guessed_plans import LOOPBACK, summary_of
 
 from planc.cli.main import main
+from planc.commands.init.binding.bodies import MAX_BINARY
 from planc.commands.init.learning import learner, write_trials
-from planc.commands.init.learning.bodies import MAX_BINARY
 from planc.commands.init.learning.learner import Learner
 from planc.commands.init.learning.stores.system_stores import SystemStores
 from planc.commands.init.printing.stack_plan import StackPlan

@@ -9,12 +9,12 @@ from tests.commands.init.task_board import Board
 from tests.commands.init.test_complete_learning import OpenDatabase, project
 from tests.commands.init.test_learning import DOOR, Person, sender
 
-from planc.commands.init.learning.acknowledgements import acknowledgement_of, is_accepted
-from planc.commands.init.learning.binding import script_of
-from planc.commands.init.learning.credentials import Credentials
+from planc.commands.init.binding.acknowledgements import acknowledgement_of, is_accepted
+from planc.commands.init.binding.binder import script_of
+from planc.commands.init.binding.credentials import Credentials
+from planc.commands.init.binding.offers import Page
+from planc.commands.init.binding.steps import Script, Unique
 from planc.commands.init.learning.learner import Learner
-from planc.commands.init.learning.offers import Page
-from planc.commands.init.learning.steps import Script, Unique
 from planc.commands.init.learning.stores.system_stores import SystemStores
 from planc.commands.init.printing.request_printer import doubt
 from planc.commands.init.printing.stack_plan import StackPlan

@@ -20,8 +20,8 @@ from pydantic import BaseModel, Field
 from tests.commands.init.guessed_plans import LOOPBACK, Clock, guessed, http_to, learned, summary_of
 
 from planc.cli.main import main
+from planc.commands.init.binding.offers import Page
 from planc.commands.init.learning import learner, read_back_lists, write_trials
-from planc.commands.init.learning.offers import Page
 from planc.commands.init.printing.stack_plan import StackPlan
 from planc.commands.init.recording.exchanges import Answer, Door
 from planc.commands.init.recording.plan_client import Send

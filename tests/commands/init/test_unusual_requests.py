@@ -11,8 +11,8 @@ from tests.commands.init.test_complete_learning import OpenDatabase, project
 from tests.commands.init.test_learning import DOOR, Person, sender
 from tests.commands.init.test_routes_and_ids import FORM, bound
 
+from planc.commands.init.binding.offers import Page
 from planc.commands.init.learning.learner import Learner
-from planc.commands.init.learning.offers import Page
 from planc.commands.init.learning.stores.system_stores import SystemStores
 from planc.commands.init.printing.plan_summary import summary_lines
 from planc.commands.init.printing.stack_plan import StackPlan

@@ -8,8 +8,8 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from planc.atomic_write import write_atomically
-from planc.commands.init.learning.credentials import occurs_in
-from planc.commands.init.learning.shapes import is_plain
+from planc.commands.init.binding.credentials import occurs_in
+from planc.commands.init.binding.shapes import is_plain
 from planc.commands.init.printable_text import printable
 from planc.commands.init.printing.plan_summary import secret_places
 from planc.commands.init.project_files import StackProject

@@ -9,13 +9,13 @@ from contextlib import ExitStack
 from dataclasses import replace
 from urllib.parse import unquote
 
-from planc.commands.init.learning.bodies import MADE_UP_BYTES
-from planc.commands.init.learning.credentials import LONG, Credentials, occurs_in
-from planc.commands.init.learning.made_up_values import MadeUpValues
-from planc.commands.init.learning.nouns import MadeUpPart, path_noun
-from planc.commands.init.learning.replay import numbered
-from planc.commands.init.learning.shapes import is_plain, is_trivial
-from planc.commands.init.learning.steps import (
+from planc.commands.init.binding.bodies import MADE_UP_BYTES
+from planc.commands.init.binding.credentials import LONG, Credentials, occurs_in
+from planc.commands.init.binding.made_up_values import MadeUpValues
+from planc.commands.init.binding.nouns import MadeUpPart, path_noun
+from planc.commands.init.binding.replay import numbered
+from planc.commands.init.binding.shapes import is_plain, is_trivial
+from planc.commands.init.binding.steps import (
     Credential,
     Fixed,
     Given,

@@ -9,8 +9,8 @@ from __future__ import annotations
 import time
 from collections import Counter
 
-from planc.commands.init.learning.replay import Replayer
-from planc.commands.init.learning.steps import Step
+from planc.commands.init.binding.replay import Replayer
+from planc.commands.init.binding.steps import Step
 from planc.commands.init.learning.stores import passing_rows, row_states
 from planc.commands.init.learning.stores.system_stores import Snapshot, SystemStores
 from planc.commands.init.learning.stores.tables import Row

@@ -10,16 +10,13 @@ from contextlib import ExitStack
 from dataclasses import replace
 from functools import partial
 
-from planc.commands.init.learning.concealment import Concealment
-from planc.commands.init.learning.credentials import LONG
-from planc.commands.init.learning.effects import Effects
-from planc.commands.init.learning.missing_origins import propose_missing_origins, spare_headers
-from planc.commands.init.learning.nouns import ID, USER, short_name
-from planc.commands.init.learning.offers import Page
-from planc.commands.init.learning.replay import Refusal, Replayer, Visit
-from planc.commands.init.learning.shapes import is_opaque, is_plain
-from planc.commands.init.learning.sign_ups import sign_up
-from planc.commands.init.learning.steps import (
+from planc.commands.init.binding.credentials import LONG
+from planc.commands.init.binding.missing_origins import propose_missing_origins, spare_headers
+from planc.commands.init.binding.nouns import ID, USER, short_name
+from planc.commands.init.binding.offers import Page
+from planc.commands.init.binding.replay import Refusal, Replayer, Visit
+from planc.commands.init.binding.shapes import is_opaque, is_plain
+from planc.commands.init.binding.steps import (
     Credential,
     Fixed,
     FormField,
@@ -34,6 +31,9 @@ from planc.commands.init.learning.steps import (
     as_constant,
     slots_of,
 )
+from planc.commands.init.learning.concealment import Concealment
+from planc.commands.init.learning.effects import Effects
+from planc.commands.init.learning.sign_ups import sign_up
 from planc.commands.init.recording.survey.request_templates import DISRUPTIVE
 from planc_host.secret_variables import PASSWORD_FIELD, SECRET_FIELD
 

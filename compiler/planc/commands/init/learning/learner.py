@@ -6,13 +6,15 @@ import time
 from collections.abc import Callable, Collection, Iterator, Sequence
 from functools import partial
 
-from planc.commands.init.learning.binding import login_carriers, script_of
+from planc.commands.init.binding.binder import login_carriers, script_of
+from planc.commands.init.binding.credentials import Credentials, occurs_in
+from planc.commands.init.binding.offers import Page
+from planc.commands.init.binding.replay import RATE_WINDOW, Refusal, Replayer, Visit
+from planc.commands.init.binding.steps import Fixed, MadeUp, Step
 from planc.commands.init.learning.concealment import Concealment
-from planc.commands.init.learning.credentials import Credentials, occurs_in
 from planc.commands.init.learning.effects import Effects
 from planc.commands.init.learning.fitting import Fitter
 from planc.commands.init.learning.lessons import Lesson, ReadBack, Write
-from planc.commands.init.learning.offers import Page
 from planc.commands.init.learning.own_accounts import (
     hand_over,
     keep_login_repeatable,
@@ -24,9 +26,7 @@ from planc.commands.init.learning.read_back_lists import (
     is_creation,
     listing_of_change,
 )
-from planc.commands.init.learning.replay import RATE_WINDOW, Refusal, Replayer, Visit
 from planc.commands.init.learning.shared_session import SessionReplay
-from planc.commands.init.learning.steps import Fixed, MadeUp, Step
 from planc.commands.init.learning.stores.system_stores import SystemStores
 from planc.commands.init.learning.value_probes import ValueProbes
 from planc.commands.init.learning.write_trials import WriteTrials

@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from urllib.parse import unquote
 
-from planc.commands.init.learning.steps import Script, Step
+from planc.commands.init.binding.steps import Script, Step
 from planc.commands.init.learning.stores.footprints import Footprint
 from planc.commands.init.recording.survey.request_templates import Place
 

@@ -6,8 +6,8 @@ user does only once, such as following another. Those writes are learned again, 
 
 from __future__ import annotations
 
+from planc.commands.init.binding.steps import Step
 from planc.commands.init.learning.lessons import Lesson
-from planc.commands.init.learning.steps import Step
 
 
 def wanted_writes(lesson: Lesson) -> frozenset[int]:

@@ -11,10 +11,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from planc.commands.init.binding.offers import Page
+from planc.commands.init.binding.replay import Replayer, Visit
+from planc.commands.init.binding.steps import Given, Script, Step, Unique
 from planc.commands.init.learning.lessons import ReadBack, State
-from planc.commands.init.learning.offers import Page
-from planc.commands.init.learning.replay import Replayer, Visit
-from planc.commands.init.learning.steps import Given, Script, Step, Unique
 from planc.commands.init.recording.exchanges import Answer
 from planc.commands.init.recording.survey.request_templates import DISRUPTIVE, Place, leaves
 

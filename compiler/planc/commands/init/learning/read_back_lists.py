@@ -7,12 +7,12 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from planc.commands.init.binding.long_lists import PAGE_SIZES
+from planc.commands.init.binding.nouns import path_noun
+from planc.commands.init.binding.offers import Page
+from planc.commands.init.binding.replay import Replayer, Visit
+from planc.commands.init.binding.steps import Script, Step, slots_of
 from planc.commands.init.learning.lessons import Listing, Pages
-from planc.commands.init.learning.long_lists import PAGE_SIZES
-from planc.commands.init.learning.nouns import path_noun
-from planc.commands.init.learning.offers import Page
-from planc.commands.init.learning.replay import Replayer, Visit
-from planc.commands.init.learning.steps import Script, Step, slots_of
 from planc.commands.init.recording.survey.request_templates import NUMBER, Place, leaves
 
 MIN_LISTED = 110

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Collection, Sequence
 
-from planc.commands.init.learning.acknowledgements import acknowledgement_of
+from planc.commands.init.binding.acknowledgements import acknowledgement_of
+from planc.commands.init.binding.nouns import VERBS, path_words
+from planc.commands.init.binding.replay import Replayer
+from planc.commands.init.binding.steps import Given, JarCookie, Source, Step, slots_of
 from planc.commands.init.learning.lessons import SessionCall, SharedSession, Write
-from planc.commands.init.learning.nouns import VERBS, path_words
-from planc.commands.init.learning.replay import Replayer
-from planc.commands.init.learning.steps import Given, JarCookie, Source, Step, slots_of
 from planc.commands.init.recording.survey.request_templates import DISRUPTIVE
 
 

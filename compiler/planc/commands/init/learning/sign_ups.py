@@ -10,9 +10,9 @@ import itertools
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack
 
+from planc.commands.init.binding.replay import Refusal
+from planc.commands.init.binding.steps import Script, Step, slots_of
 from planc.commands.init.learning.concealment import Concealment, undecided
-from planc.commands.init.learning.replay import Refusal
-from planc.commands.init.learning.steps import Script, Step, slots_of
 from planc.commands.init.recording.survey.request_templates import LOGIN
 
 _MAX_ATTEMPTS = 12

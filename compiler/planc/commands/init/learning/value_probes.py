@@ -13,13 +13,13 @@ from contextlib import ExitStack
 from dataclasses import replace
 from enum import Enum, auto
 
+from planc.commands.init.binding.credentials import LONG
+from planc.commands.init.binding.nouns import ID
+from planc.commands.init.binding.offers import Page
+from planc.commands.init.binding.replay import RATE_WINDOW, Refusal, Replayer, Visit
+from planc.commands.init.binding.shapes import is_plain
+from planc.commands.init.binding.steps import MadeUp, Slot, Step, Unique
 from planc.commands.init.learning.concealment import Concealment, undecided
-from planc.commands.init.learning.credentials import LONG
-from planc.commands.init.learning.nouns import ID
-from planc.commands.init.learning.offers import Page
-from planc.commands.init.learning.replay import RATE_WINDOW, Refusal, Replayer, Visit
-from planc.commands.init.learning.shapes import is_plain
-from planc.commands.init.learning.steps import MadeUp, Slot, Step, Unique
 from planc.commands.init.recording.plan_client import new_jar
 from planc.commands.init.recording.survey.request_templates import UUID, leaves
 from planc_host.secret_variables import SECRET_FIELD

@@ -9,11 +9,11 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
-from planc.commands.init.learning.acknowledgements import acknowledgement_of
+from planc.commands.init.binding.acknowledgements import acknowledgement_of
+from planc.commands.init.binding.replay import Refusal, Replayer, Visit
+from planc.commands.init.binding.steps import Step
 from planc.commands.init.learning.lessons import Write
 from planc.commands.init.learning.read_back import ReadTrial, keyed_reads
-from planc.commands.init.learning.replay import Refusal, Replayer, Visit
-from planc.commands.init.learning.steps import Step
 from planc.commands.init.learning.stores.footprints import Replays
 from planc.commands.init.learning.stores.system_stores import Snapshot, SystemStores
 

@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 from contextlib import ExitStack
 
+from planc.commands.init.binding.nouns import ID, VERBS, path_words
+from planc.commands.init.binding.replay import Replayer
+from planc.commands.init.binding.shapes import shape_of
+from planc.commands.init.binding.steps import Given, Step, Unique
 from planc.commands.init.learning.concealment import Concealment, undecided
 from planc.commands.init.learning.effects import Effects
-from planc.commands.init.learning.nouns import ID, VERBS, path_words
-from planc.commands.init.learning.replay import Replayer
-from planc.commands.init.learning.shapes import shape_of
-from planc.commands.init.learning.steps import Given, Step, Unique
 from planc.commands.init.recording.survey.request_templates import DISRUPTIVE
 from planc_host.secret_variables import SECRET_FIELD
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from planc.commands.init.learning.steps import Given, Script, Step
+from planc.commands.init.binding.steps import Given, Script, Step
 from planc.commands.init.printing.draft import Client
 from planc.commands.init.printing.flow_values import FlowValues
 from planc.commands.init.printing.stack_names import StackNames

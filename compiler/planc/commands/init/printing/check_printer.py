@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from functools import reduce
 
+from planc.commands.init.binding.nouns import snake_case
+from planc.commands.init.binding.steps import Given
 from planc.commands.init.learning.lessons import Listing, ReadBack, Write
-from planc.commands.init.learning.nouns import snake_case
 from planc.commands.init.learning.read_back_lists import is_creation
-from planc.commands.init.learning.steps import Given
 from planc.commands.init.learning.stores.footprints import Mark, Query, Reader
 from planc.commands.init.printing.draft import Check, Client, Draft, Moment
 from planc.commands.init.printing.operation_names import noun_of, operation_name

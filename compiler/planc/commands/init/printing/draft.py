@@ -8,8 +8,8 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 from typing import Any
 
+from planc.commands.init.binding.steps import Step
 from planc.commands.init.learning.lessons import Lesson, Write
-from planc.commands.init.learning.steps import Step
 from planc.syntax import nodes as n
 from planc.syntax.printer import printed
 from planc.syntax.printer.generated_nodes import GENERATED

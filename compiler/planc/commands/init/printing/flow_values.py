@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from planc.commands.init.learning.lessons import Lesson, Write
-from planc.commands.init.learning.steps import (
+from planc.commands.init.binding.steps import (
     Credential,
     Given,
     JarCookie,
@@ -15,6 +14,7 @@ from planc.commands.init.learning.steps import (
     anchor_of,
     slots_of,
 )
+from planc.commands.init.learning.lessons import Lesson, Write
 from planc.commands.init.printing.draft import Client, Draft
 from planc.commands.init.printing.operation_names import (
     differences,

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
+from planc.commands.init.binding.steps import Script, Step
 from planc.commands.init.learning.lessons import Acknowledgement, Lesson, Write
-from planc.commands.init.learning.steps import Script, Step
 from planc.commands.init.printing.check_printer import CheckPrinter, Readers
 from planc.commands.init.printing.draft import Check, Draft, Probe, Workload
 from planc.commands.init.printing.overlap_printer import OverlapPrinter

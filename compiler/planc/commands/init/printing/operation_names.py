@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from planc.commands.init.learning.nouns import (
+from planc.commands.init.binding.nouns import (
     ID,
     VERBS,
     path_noun,
@@ -13,7 +13,7 @@ from planc.commands.init.learning.nouns import (
     short_name,
     snake_case,
 )
-from planc.commands.init.learning.steps import Fixed, Script, Slot, Step, Unique, slots_of
+from planc.commands.init.binding.steps import Fixed, Script, Slot, Step, Unique, slots_of
 from planc.commands.init.learning.stores.tables import singular
 from planc.commands.init.recording.exchanges import GRPC
 from planc.commands.init.recording.survey.request_templates import LOGIN, leaves
@@ -75,7 +75,7 @@ def operation_name(script: Script, step: Step) -> str:
         return f"{verb}_{noun}"
     has_subject, is_singular = subject is not None, singular(last) == last
     names_record = any(slots_of(step.path)) or (has_subject and not step.has_number)
-    if method == "POST" and has_subject and _ends_with_id(step):
+    if method == "POST" and _ends_with_id(step):
         return f"update_{noun}"
     if method in ("POST", "GET") and is_singular and names_record and words[1:]:
         return f"{last}_{singular(words[-2])}"

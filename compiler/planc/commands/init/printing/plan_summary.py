@@ -6,9 +6,9 @@ import json
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator
 
+from planc.commands.init.binding.steps import Base64, Credential, Fixed, Slot, Step, slots_of
 from planc.commands.init.learning.lessons import Lesson, Write
 from planc.commands.init.learning.read_back import may_lose_session
-from planc.commands.init.learning.steps import Base64, Credential, Fixed, Slot, Step, slots_of
 from planc.commands.init.printable_text import printable
 from planc.commands.init.printing.draft import Moment
 from planc.commands.init.printing.stack_plan import StackPlan

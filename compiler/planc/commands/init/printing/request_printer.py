@@ -8,9 +8,8 @@ from dataclasses import dataclass
 from functools import reduce
 from typing import Any
 
-from planc.commands.init.learning.credentials import MADE_UP
-from planc.commands.init.learning.lessons import Acknowledgement
-from planc.commands.init.learning.steps import (
+from planc.commands.init.binding.credentials import MADE_UP
+from planc.commands.init.binding.steps import (
     Base64,
     Credential,
     Document,
@@ -21,12 +20,14 @@ from planc.commands.init.learning.steps import (
     HeaderPart,
     InPath,
     JsonField,
+    RelativeDate,
     Slot,
     Source,
     Step,
     TextPart,
     Unique,
 )
+from planc.commands.init.learning.lessons import Acknowledgement
 from planc.commands.init.printing.template_nodes import numbered_text
 from planc.commands.init.recording.exchanges import GRPC
 from planc.syntax import nodes as n
@@ -101,6 +102,8 @@ class RequestPrinter:
                 return numbered_text(shape, number, encode).parts
             case Given():
                 return [self.value(origin)]
+            case RelativeDate():
+                return [call("today", origin.days, origin.format)]
             case Credential():
                 return [MADE_UP if origin.is_made_up else self.secret(origin)]
         return [encode(str(origin.value if isinstance(origin, Fixed) else piece.recorded))]
@@ -132,6 +135,9 @@ class RequestPrinter:
             case Credential() if not origin.is_made_up:
                 kind, secret = type(slot.recorded), self.secret(origin)
                 return secret if kind is str else call(kind.__name__, secret)
+            case RelativeDate():
+                date = call("today", origin.days, origin.format)
+                return call("int", date) if is_integer else date
             case Fixed(int() | float() as constant):
                 return constant
         return slot.recorded if is_integer else self.text([slot])

@@ -5,8 +5,8 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 
+from planc.commands.init.binding.steps import Step, Unique, slots_of
 from planc.commands.init.learning.lessons import Lesson, Write
-from planc.commands.init.learning.steps import Step, Unique, slots_of
 from planc.commands.init.printing.account_printer import add_account, new_client
 from planc.commands.init.printing.draft import Client, Draft
 from planc.commands.init.printing.flow_values import FlowValues

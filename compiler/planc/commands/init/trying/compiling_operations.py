@@ -9,8 +9,8 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 
+from planc.commands.init.binding.steps import Step
 from planc.commands.init.learning.lessons import SharedSession
-from planc.commands.init.learning.steps import Step
 from planc.commands.init.recording.survey.request_templates import Request
 from planc.commands.init.starting.stack_facts import StackFacts
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from planc.commands.init.learning.shapes import is_trivial
+from planc.commands.init.binding.shapes import is_trivial
 from planc.commands.init.learning.stores import passing_rows, row_states
 from planc.commands.init.learning.stores.anchors import anchors_of
 from planc.commands.init.learning.stores.footprints import Footprint, Mark, Replays

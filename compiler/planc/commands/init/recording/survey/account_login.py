@@ -9,7 +9,7 @@ from dataclasses import replace
 from typing import Any
 from urllib.parse import parse_qsl, urlencode
 
-from planc.commands.init.learning.offers import SCHEMES
+from planc.commands.init.binding.offers import SCHEMES
 from planc.commands.init.recording.plan_client import new_jar
 from planc.commands.init.recording.survey.body_guesses import PASSWORD
 from planc.commands.init.recording.survey.body_repairs import repairing

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import Any
 
-from planc.commands.init.learning.offers import Page
+from planc.commands.init.binding.offers import Page
 from planc.commands.init.recording.survey.body_guesses import example_for
 from planc.commands.init.recording.survey.request_templates import (
     DIGITS,

@@ -13,7 +13,7 @@ import time
 from collections.abc import Sequence
 from dataclasses import replace
 
-from planc.commands.init.learning.steps import JsonField
+from planc.commands.init.binding.steps import JsonField
 from planc.commands.init.recording.survey import operation_trials
 from planc.commands.init.recording.survey.account_login import Account
 from planc.commands.init.recording.survey.body_repairs import repairing

@@ -8,7 +8,7 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 from urllib.parse import unquote
 
-from planc.commands.init.learning.steps import Source
+from planc.commands.init.binding.steps import Source
 from planc.commands.init.recording.exchanges import Answer
 from planc.commands.init.recording.survey.body_repairs import repairing
 from planc.commands.init.recording.survey.entries import NEEDS_LOGIN

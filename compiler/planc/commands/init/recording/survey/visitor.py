@@ -11,7 +11,7 @@ from dataclasses import dataclass, field, replace
 from typing import Protocol
 from urllib.parse import unquote, urlencode, urljoin, urlsplit
 
-from planc.commands.init.learning.offers import Page
+from planc.commands.init.binding.offers import Page
 from planc.commands.init.recording.exchanges import Answer, Door, Exchange, SentRequest, header
 from planc.commands.init.recording.plan_client import exchange, new_jar, send_to
 from planc.commands.init.recording.survey.html_pages import HtmlPage

@@ -12,14 +12,14 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 from urllib.parse import quote, urlsplit
 
-from planc.commands.init.learning.acknowledgements import is_accepted, new_texts
-from planc.commands.init.learning.bodies import CONTENT_TYPES
-from planc.commands.init.learning.credentials import MADE_UP, pattern_of
-from planc.commands.init.learning.long_lists import list_queries
-from planc.commands.init.learning.nouns import USER
-from planc.commands.init.learning.offers import Page
-from planc.commands.init.learning.shapes import is_trivial
-from planc.commands.init.learning.steps import (
+from planc.commands.init.binding.acknowledgements import is_accepted, new_texts
+from planc.commands.init.binding.bodies import CONTENT_TYPES
+from planc.commands.init.binding.credentials import MADE_UP, pattern_of
+from planc.commands.init.binding.long_lists import list_queries
+from planc.commands.init.binding.nouns import USER
+from planc.commands.init.binding.offers import Page
+from planc.commands.init.binding.shapes import is_trivial
+from planc.commands.init.binding.steps import (
     Base64,
     Credential,
     Document,
@@ -28,6 +28,7 @@ from planc.commands.init.learning.steps import (
     Given,
     JarCookie,
     Origin,
+    RelativeDate,
     Script,
     Slot,
     Step,
@@ -49,6 +50,7 @@ from planc_runtime.clients.http_cookies import CookieJar
 from planc_runtime.clients.http_encoder import body_of
 from planc_runtime.clients.spec import HttpRequest
 from planc_runtime.plan.builtin_functions import text_of
+from planc_runtime.plan.dates import date_after
 from planc_runtime.plan.expr import Expr
 from planc_runtime.plan.form_encoding import multipart, urlencoded
 from planc_runtime.plan.scope import Scope
@@ -322,6 +324,8 @@ class Replayer:
                 value = origin.value
             case Credential():
                 value = MADE_UP if origin.is_made_up else origin.recorded
+            case RelativeDate():
+                value = date_after(origin.days, origin.format)
             case Unique() if origin.step in visit.numbers:
                 value = numbered(origin.shape, visit.numbers[origin.step])
             case Given(_, JarCookie(name)):

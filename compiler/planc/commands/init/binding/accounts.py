@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Mapping, Sequence
 
-from planc.commands.init.learning.offers import Page
-from planc.commands.init.learning.repetitions import type_alike
-from planc.commands.init.learning.steps import Fixed, Repeat, Script, Slot, Step, Unique
+from planc.commands.init.binding.offers import Page
+from planc.commands.init.binding.repetitions import type_alike
+from planc.commands.init.binding.steps import Fixed, Repeat, Script, Slot, Step, Unique
 from planc.commands.init.recording.survey.request_templates import LOGIN
 
 _LOGOUT = re.compile(r"(?i)(log|sign)[_-]?(out|off)")

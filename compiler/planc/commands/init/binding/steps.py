@@ -10,7 +10,7 @@ from enum import Enum, auto
 from typing import Any
 from urllib.parse import parse_qsl, quote, urlsplit
 
-from planc.commands.init.learning.nouns import MadeUpPart, path_noun, snake_case
+from planc.commands.init.binding.nouns import MadeUpPart, path_noun, snake_case
 from planc.commands.init.recording.exchanges import GRPC, Answer, Door
 from planc.commands.init.recording.survey.request_templates import GRPC_READ, Place, leaves
 
@@ -51,6 +51,8 @@ class TextPart:
     is_last: bool = False
     is_escaped: bool = False
     """Whether the page is decoded first."""
+    label: str = field(default="", compare=False)
+    """The recorded text that `NUMBER` stands for."""
 
 
 @dataclass(frozen=True)
@@ -115,7 +117,15 @@ class Repeat:
     slot: Slot
 
 
-Origin = Fixed | Unique | Given | Credential
+@dataclass(frozen=True)
+class RelativeDate:
+    """The arguments of the function `today`."""
+
+    days: float
+    format: str
+
+
+Origin = Fixed | Unique | Given | Credential | RelativeDate
 
 
 @dataclass(eq=False)
@@ -213,6 +223,8 @@ class Step:
     """The steps that must precede it, although they give it no value."""
     recorded_path: list[str | Slot] = field(default_factory=list)
     """The path before a word in it was taken for the account's name, until a replay decides."""
+    cookies: list[tuple[str, str]] = field(default_factory=list)
+    """The recorded cookies, each with its name."""
     spare_cookies: Pieces = field(default_factory=list)
     """The cookies that no response has set. They are sent only if the step fails without them."""
     differences: list[str] = field(default_factory=list)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from planc.commands.init.learning.shapes import is_plain
+from planc.commands.init.binding.shapes import is_plain
 from planc.commands.init.learning.stores.tables import singular
 
 ID = re.compile(

@@ -7,9 +7,9 @@ from collections import defaultdict
 from collections.abc import Sequence
 from urllib.parse import unquote_plus
 
-from planc.commands.init.learning.bodies import decoded
-from planc.commands.init.learning.nouns import CHOICE, ID
-from planc.commands.init.learning.shapes import is_plain
+from planc.commands.init.binding.bodies import decoded
+from planc.commands.init.binding.nouns import CHOICE, ID
+from planc.commands.init.binding.shapes import is_plain
 from planc.commands.init.recording.exchanges import Exchange, header
 from planc.commands.init.recording.survey.request_templates import leaves
 from planc.commands.init.recording.traffic_filter import is_write

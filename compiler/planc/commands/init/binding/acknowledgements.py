@@ -12,11 +12,11 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 from urllib.parse import urlsplit
 
+from planc.commands.init.binding.nouns import ID
+from planc.commands.init.binding.offers import Page
+from planc.commands.init.binding.shapes import is_plain
+from planc.commands.init.binding.steps import Script, Step, Unique
 from planc.commands.init.learning.lessons import Acknowledgement, State
-from planc.commands.init.learning.nouns import ID
-from planc.commands.init.learning.offers import Page
-from planc.commands.init.learning.shapes import is_plain
-from planc.commands.init.learning.steps import Script, Step, Unique
 from planc.commands.init.recording.exchanges import GRPC
 from planc.commands.init.recording.survey.request_templates import LOGIN, Place
 

@@ -15,12 +15,11 @@ from dataclasses import replace
 from typing import Any
 from urllib.parse import unquote, unquote_plus
 
-from planc.commands.init.learning.accounts import AccountFinder, give_own_accounts
-from planc.commands.init.learning.bodies import CONTENT_TYPES, decoded
-from planc.commands.init.learning.credentials import LONG, Credentials
-from planc.commands.init.learning.embedded_values import Embedded, split_document
-from planc.commands.init.learning.lessons import Lesson
-from planc.commands.init.learning.nouns import (
+from planc.commands.init.binding.accounts import AccountFinder, give_own_accounts
+from planc.commands.init.binding.bodies import CONTENT_TYPES, decoded
+from planc.commands.init.binding.credentials import LONG, Credentials
+from planc.commands.init.binding.embedded_values import Embedded, split_document
+from planc.commands.init.binding.nouns import (
     CHOICE,
     ID,
     USER,
@@ -30,12 +29,12 @@ from planc.commands.init.learning.nouns import (
     path_words,
     short_name,
 )
-from planc.commands.init.learning.offers import Page
-from planc.commands.init.learning.origins import EarlierSteps, Use
-from planc.commands.init.learning.query_routes import routing_fields
-from planc.commands.init.learning.repetitions import fold_repetitions
-from planc.commands.init.learning.shapes import is_plain, shape_of
-from planc.commands.init.learning.steps import (
+from planc.commands.init.binding.offers import Page
+from planc.commands.init.binding.origins import EarlierSteps, Use
+from planc.commands.init.binding.query_routes import routing_fields
+from planc.commands.init.binding.repetitions import fold_repetitions
+from planc.commands.init.binding.shapes import is_plain, shape_of
+from planc.commands.init.binding.steps import (
     Base64,
     Credential,
     Document,
@@ -56,6 +55,7 @@ from planc.commands.init.learning.steps import (
     Unique,
     slots_of,
 )
+from planc.commands.init.learning.lessons import Lesson
 from planc.commands.init.recording.exchanges import GRPC, Exchange, SentRequest, header
 from planc.commands.init.recording.survey.request_templates import EFFORT, INTEGER, LOGIN, leaves
 from planc.commands.init.recording.traffic_filter import is_write
@@ -90,6 +90,22 @@ def script_of(
 
     `carriers` are the paths at which a user and a password only authorize a request.
     """
+    return _bind(exchanges, notes, credentials, carriers).finish(shared)
+
+
+def unfolded_script(
+    exchanges: Sequence[Exchange], notes: list[str], credentials: Credentials
+) -> Script:
+    """Return a step for each request that has succeeded, also if it repeats another one."""
+    return _bind(exchanges, notes, credentials, ()).unfolded()
+
+
+def _bind(
+    exchanges: Sequence[Exchange],
+    notes: list[str],
+    credentials: Credentials,
+    carriers: Collection[str],
+) -> _Binder:
     usable = [
         e for e in exchanges if 200 <= e.answer.status < 400 and e.answer.status not in _REPEATED
     ]
@@ -100,7 +116,7 @@ def script_of(
     for each in usable:
         if not binder.add(each):
             notes.append(f"{_label(each)} is left out, because its body is too large")
-    return binder.finish(shared)
+    return binder
 
 
 def login_carriers(exchanges: Sequence[Exchange]) -> set[str]:
@@ -177,6 +193,7 @@ class _Binder:
             step.query = [self._parameter(each, step) for each in query.split("&")]
         step.headers = dict(self._header_slots(request, step))
         step.differences = [*filter(None, [body.difference]), *_differences(request)]
+        step.cookies = _cookies(request)
         script.steps.append(step)
         if _label(exchange) in self._carriers:
             step.carries_login = True
@@ -195,6 +212,10 @@ class _Binder:
         later = (each for some, each in self._passwords if some and some <= passwords)
         own = _operation(exchange)
         return bool(passwords & self._basic_passwords) or any(_operation(e) != own for e in later)
+
+    def unfolded(self) -> Script:
+        self._hide_copies()
+        return self._script
 
     def finish(self, shared: Lesson | None) -> Script:
         script = self._script

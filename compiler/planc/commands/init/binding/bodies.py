@@ -9,7 +9,7 @@ from functools import partial
 from typing import Any, NamedTuple
 from urllib.parse import parse_qsl
 
-from planc.commands.init.learning.steps import Encoding
+from planc.commands.init.binding.steps import Encoding
 from planc.commands.init.recording.bodies import media_type, type_parameter
 from planc.commands.init.recording.exchanges import GRPC, SentRequest
 from planc.syntax.printer.generated_nodes import MAX_DEPTH

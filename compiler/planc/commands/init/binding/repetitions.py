@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection
 from dataclasses import replace
 
-from planc.commands.init.learning.steps import (
+from planc.commands.init.binding.steps import (
     Document,
     Fixed,
     Given,

@@ -14,9 +14,9 @@ from functools import cached_property
 from typing import Any
 from urllib.parse import unquote
 
-from planc.commands.init.learning.nouns import ID, field_noun, path_noun
-from planc.commands.init.learning.shapes import is_opaque
-from planc.commands.init.learning.steps import (
+from planc.commands.init.binding.nouns import ID, field_noun, path_noun
+from planc.commands.init.binding.shapes import is_opaque
+from planc.commands.init.binding.steps import (
     FormField,
     HeaderPart,
     InPath,
@@ -219,10 +219,12 @@ class Page:
         text = self.text
         # Each form may have a token of its own. A form with an id is that of a record.
         actions = dict.fromkeys(_ACTION.findall(text)) if len(value) >= _TOKEN else ()
-        forms = ["", *(f"(?si){_loose(each)}.*?</form" for each in actions)]
+        forms = ["", *(f"(?si){loose_pattern(each)}.*?</form" for each in actions)]
         # The forms that edit and delete a record may have one action.
         tags = re.findall(r"(?i)<form\b[^>]*", text) if len(value) >= _TOKEN else ()
-        marks = dict.fromkeys(_loose(each) for tag in tags for each in _FORM_NAME.findall(tag))
+        marks = dict.fromkeys(
+            loose_pattern(each) for tag in tags for each in _FORM_NAME.findall(tag)
+        )
         forms += (f"(?si)<form[^>]* {each}.*?</form" for each in marks)
         for each in dict.fromkeys([name, *_names_near(text, value)]):
             if each not in text or (value.isdigit() and _is_selection(text, each)):
@@ -245,7 +247,7 @@ class Page:
             window = text[max(0, at - _LABEL_DISTANCE) : at]
             starts = [each.start() for each in re.finditer(r"(?<![\w-])[A-Za-z_]", window)]
             for start in () if window.endswith("/") else reversed(starts):
-                source = TextPart(_loose(window[start:]) + _TOKEN_GROUP, is_escaped=True)
+                source = TextPart(loose_pattern(window[start:]) + _TOKEN_GROUP, is_escaped=True)
                 if _ASSIGNMENT.search(window) and self.read(source, {}) == value:
                     own = _after_text(source, anchors)
                     yield Offer(own or source, "", depth=8 if own else 11)
@@ -339,17 +341,17 @@ class Page:
             whole = f"(?s){NUMBER}.{{0,{limit}}}?{pattern}"
         else:
             whole = f"(?s){pattern}(?:(?!{_escaped(before)}).){{0,{limit}}}?{NUMBER}"
-        yield distance, TextPart(whole, anchor.step, is_last)
+        yield distance, TextPart(whole, anchor.step, is_last, label=anchor.text)
 
 
 def _after_text(source: TextPart, anchors: Sequence[Anchor]) -> TextPart | None:
     """If a pattern has a typed text as a whole value, return the one for the text of a replay."""
     for anchor in reversed(anchors):
-        whole = rf"""(?<![^="'>]){re.escape(_loose(anchor.text))}(?=["'<&])"""
+        whole = rf"""(?<![^="'>]){re.escape(loose_pattern(anchor.text))}(?=["'<&])"""
         if found := re.search(whole, source.pattern):
             before, after = source.pattern[: found.start()], source.pattern[found.end() :]
             pattern = f"{before and before + _IN_VALUE}{NUMBER}{_IN_VALUE}{after}"
-            return replace(source, pattern=pattern, anchor=anchor.step)
+            return replace(source, pattern=pattern, anchor=anchor.step, label=anchor.text)
     return None
 
 
@@ -389,7 +391,7 @@ def _escaped(text: str) -> str:
     return re.sub(r"/\d+/", r"/\\d+/", re.sub(r"([][()])", r"\\\1", text))
 
 
-def _loose(text: str) -> str:
+def loose_pattern(text: str) -> str:
     """Return the pattern for a part of a page, in which ids and other tokens may differ."""
     parts = re.split(r"[\w-]*\d[\w-]*", text)
     return r"[\w-]+".join(re.sub(r"[][.+*?(){}^$|\\]", r"\\\g<0>", each) for each in parts)

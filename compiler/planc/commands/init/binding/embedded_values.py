@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from planc.commands.init.learning.shapes import is_plain
+from planc.commands.init.binding.shapes import is_plain
 
 _RECORD = re.compile(r'\s*(\[\s*["\d{\[]|\{\s*"|(query|mutation)\s*\w*\s*[({])')
 _RECORD_TOKEN = re.compile(

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from planc.commands.init.learning.steps import Fixed, Given, Script, Slot, Step, Unique, anchor_of
+from planc.commands.init.binding.steps import Fixed, Given, Script, Slot, Step, Unique, anchor_of
 from planc.commands.init.recording.survey.request_templates import NUMBER
 
 PAGE_SIZES = ("limit", "size", "per_page", "page_size", "pageSize", "perPage", "take")

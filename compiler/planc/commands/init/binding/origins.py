@@ -11,9 +11,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 
-from planc.commands.init.learning.nouns import ID, VERBS, field_noun, path_words
-from planc.commands.init.learning.offers import Anchor, Offer, Page
-from planc.commands.init.learning.steps import (
+from planc.commands.init.binding.nouns import ID, VERBS, field_noun, path_words
+from planc.commands.init.binding.offers import Anchor, Offer, Page
+from planc.commands.init.binding.steps import (
     Fixed,
     FormField,
     Given,

@@ -9,9 +9,9 @@ import os
 import re
 from collections.abc import Iterable
 
-from planc.commands.init.learning.nouns import snake_case
-from planc.commands.init.learning.shapes import is_plain
-from planc.commands.init.learning.steps import Credential
+from planc.commands.init.binding.nouns import snake_case
+from planc.commands.init.binding.shapes import is_plain
+from planc.commands.init.binding.steps import Credential
 from planc_host.secret_variables import PASSWORD_FIELD, RECORDED_PREFIX, SECRET_FIELD
 
 MADE_UP = "Planc-test-7x"

@@ -8,9 +8,9 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from planc.commands.init.learning.offers import SCHEMES
-from planc.commands.init.learning.replay import Replayer
-from planc.commands.init.learning.steps import (
+from planc.commands.init.binding.offers import SCHEMES
+from planc.commands.init.binding.replay import Replayer
+from planc.commands.init.binding.steps import (
     Credential,
     Encoding,
     FormField,
