@@ -20,7 +20,7 @@ TABLES = {
 }
 FUNCTION = """create or replace function credit(card int, amount int) returns void language sql
 as 'update cards set cents = cents + amount where id = card'"""
-cache, wishes = {}, []
+cache, wishes, bans = {}, [], []
 
 
 def lend(sql):
@@ -28,6 +28,22 @@ def lend(sql):
         raise Refused(409)
     sql("update books set copies = copies - 1")
     cache.clear()
+
+
+def reserve(sql, quota, status):
+    if bans or sql("select count(*) from sales")[0][0] >= int(quota):
+        if "limiter" in MODE:
+            bans.append("too many calls")
+        raise Refused(int(status))
+    sql("insert into sales (book) values (1)")
+
+
+def buy(sql):
+    [[left]] = sql("select copies from books" + LOCK)
+    if not left:
+        raise Refused(409)
+    sql("update books set copies = ?", left - 1)
+    sql("insert into sales (book) values (1)")
 
 
 def change_state(sql, state):
@@ -101,7 +117,7 @@ class Handler(theatre.Handler):
             earlier = sql("select last_call from sessions")
         value = False
         with suppress(Refused) if "polite" in MODE else nullcontext(), unit() as sql:
-            value = route(sql)
+            value = route(sql, *arguments)
         if "trail" in MODE and self.command == "POST" and earlier:
             # No bug: a session keeps the last pages as best it can.
             with unit(is_atomic=False) as sql:
@@ -116,7 +132,7 @@ def connect_with_function(connect=theatre.connect):
 
 
 if __name__ == "__main__":
-    writes = (lend, sell, donate, announce, draw, give, prolong, wish, scan)
+    writes = (lend, reserve, buy, sell, donate, announce, draw, give, prolong, wish, scan)
     theatre.ROUTES = (theatre.login, *writes, tickets, total, copies)
     if "index" in MODE:
         theatre.connect = connect_with_function

@@ -214,6 +214,7 @@ def test_a_database_of_the_user_is_never_restored(tmp_path):
     summary = explore(tmp_path, "buggy", [VOTE, "call api.programme()"], file=file)
 
     assert findings(summary) == ['duplicate by api.vote in "votes"']
+    assert any("nothing up in your own database: api.vote" in each for each in summary.remarks)
     with closing(sqlite3.connect(file)) as database:
         # A restore would leave only the show that the scenario has created itself.
         assert database.execute("select count(*) from shows").fetchone()[0] > 5

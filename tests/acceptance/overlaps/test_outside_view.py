@@ -31,6 +31,8 @@ client account over http on port 8000 {
 client api over http on port 8000 {
   auth once call account.login()
   lend()      POST "/lend"
+  buy()       POST "/buy"
+  reserve(other quota, other code) POST "/reserve/{quota}/{code}"
   sell()      POST "/sell"
   donate()    POST "/donate"
   announce()  POST "/announce"
@@ -96,6 +98,33 @@ def test_the_healthy_twin_passes_although_its_sessions_race(tmp_path):
     assert summary.expectations[-1].data["writes"] == dict.fromkeys(
         ["api.lend", "api.announce", "api.draw"], "tested"
     )
+    assert "not tried at a limit, because 26 calls reached none: api.draw" in summary.remarks
+
+
+@pytest.mark.parametrize(("quota", "status"), [(1, 429), (3, 429), (3, 500)])
+def test_a_limit_in_the_database_may_have_any_status(tmp_path, quota, status):
+    summary = explore(tmp_path, "buggy", [f"call api.reserve({quota}, {status})"])
+
+    assert findings(summary) == ['duplicate by api.reserve in "sales"']
+
+
+def test_a_quota_that_holds_is_tested(tmp_path):
+    assert explore(tmp_path, "", ["call api.reserve(1, 429)"]).verdict == "passed"
+
+
+def test_a_refusal_that_outlasts_a_restore_is_no_limit(tmp_path):
+    summary = explore(tmp_path, "buggy limiter", ["call api.reserve(3, 429)"])
+
+    assert summary.verdict == "passed"
+    assert any("a rate limit or an error came first: api.reserve" in e for e in summary.remarks)
+
+
+def test_a_known_lost_update_does_not_hide_the_limit(tmp_path):
+    known = [f'xfail {harm} by api.buy "known"' for harm in ("lost-update", "lost-amount")]
+
+    summary = explore(tmp_path, "buggy", [*calls("buy"), *known])
+
+    assert findings(summary) == ['duplicate by api.buy in "sales"']
 
 
 @pytest.mark.parametrize("mode", ["buggy", "buggy polite trail"])

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from planc_runtime.engine.overlaps.changes import Aspect
 from planc_runtime.engine.overlaps.search import Search
 from planc_runtime.engine.overlaps.sql_traces import named_in
 from planc_runtime.engine.overlaps.stages import Entry
@@ -52,8 +51,8 @@ def _unread_data(search: Search, entry: Entry) -> Iterator[Gap]:
 def _only_updates_session(search: Search, entry: Entry) -> bool:
     """A cart may live there. A login or a logout adds or removes a row instead."""
     bookkeeping, places = search.runner.observer.relevance.bookkeeping, entry.change.facts
-    only_updates = all(place.aspect is Aspect.CELL for place in places)
-    return not entry.places and only_updates and not all(map(bookkeeping.is_stamp, places))
+    only_stamps = all(map(bookkeeping.is_stamp, places))
+    return not entry.places and entry.change.only_updates and not only_stamps
 
 
 def _missing_trials(search: Search, entry: Entry) -> Iterator[Gap]:

@@ -43,7 +43,7 @@ class Bookkeeping:
     def __init__(self) -> None:
         self.logs: set[str] = set()
         self._sessions: set[str] = set()
-        self._keyed_by_credential: set[str] = set()
+        self.keyed_by_credential: set[str] = set()
         self._traffic: set[str] = set()
         self._filled_by_reads: set[str] = set()
         self._stamps: set[tuple[str, str]] = set()
@@ -134,7 +134,7 @@ class Bookkeeping:
             if columns:
                 self._sessions.add(name)
             if table.key and columns.issuperset(table.key):
-                self._keyed_by_credential.add(name)
+                self.keyed_by_credential.add(name)
 
     def learn_calls(self, reads: Sequence[Sighting], writes: Sequence[Sighting]) -> None:
         changes = [each.change for each in writes if each.change.facts]
@@ -191,7 +191,7 @@ class Bookkeeping:
         places = [
             place
             for place in change.facts
-            if place.table not in self._keyed_by_credential
+            if place.table not in self.keyed_by_credential
             and (place.table, place.column) not in self._stamps
         ]
         users = {e.table: sum(e.table in write.tables for write in writes) for e in places}

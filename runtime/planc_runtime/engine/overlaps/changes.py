@@ -64,6 +64,11 @@ class Change:
         return {place.table for place in self.facts}
 
     @property
+    def only_updates(self) -> bool:
+        """Whether it neither adds nor removes a row."""
+        return all(place.aspect is Aspect.CELL for place in self.facts)
+
+    @property
     def is_repeatable(self) -> bool:
         """Whether it only sets cells other than numbers, as the renewal of a session does."""
         facts = self.facts.items()

@@ -204,6 +204,9 @@ class Conclusion:
                 f"{entry.call.name} kept lowering {place.table}.{place.column} and reached no "
                 "limit, so overdrawing is not tested: begin with a smaller amount"
             )
+        for reason in dict.fromkeys(tally.unreached_limits.values()):
+            names = [e.call.name for e, own in tally.unreached_limits.items() if own == reason]
+            yield f"not tried at a limit, because {reason}: {_listed(names)}"
         for alarm in tally.allowed:
             yield Routine(f"the plan allows {alarm.kind} {finding_text.target(alarm)}")
         if fresh := [each.call.name for each in session.writes if each.needs_fresh_records]:

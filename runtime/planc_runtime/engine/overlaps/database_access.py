@@ -9,7 +9,14 @@ from typing import Any
 
 from planc_host.bundled_libraries import BUNDLED_FOLDER
 from planc_runtime.clients.sql import connect_arguments
-from planc_runtime.databases.contents import Contents, DatabaseError, Databases, Row, TableRows
+from planc_runtime.databases.contents import (
+    Contents,
+    Counters,
+    DatabaseError,
+    Databases,
+    Row,
+    TableRows,
+)
 from planc_runtime.databases.ownership import Ownership
 from planc_runtime.databases.scenario_databases import ClientLogin, Overview, Reading, serve
 from planc_runtime.databases.tables import unpacked
@@ -32,7 +39,7 @@ _SYNONYMS = {
 """What planc's own drivers call the arguments of other drivers."""
 
 
-async def open_databases(clients: ClientFactory) -> Databases:
+async def open_databases(clients: ClientFactory, *, is_only_user: bool = False) -> Databases:
     """Find the databases of the nodes that have started. Raises DatabaseError."""
     topology, config = clients.topology, clients.config
     if not isinstance(topology.world, CanExec):
@@ -40,7 +47,7 @@ async def open_databases(clients: ClientFactory) -> Databases:
     veto = None
     if isinstance(topology.world, SharesData) and topology.world.shares_data:
         veto = "the system was running before this scenario"
-    elif config.options.hold_fd is not None:
+    elif config.options.hold_fd is not None and not is_only_user:
         veto = "the cluster is held for other uses"
     folder, databases = config.folder.resolve(), _WorkerDatabases(clients)
     nodes = [each for each in topology.nodes() if each.launch or each.external]
@@ -134,6 +141,12 @@ class _WorkerDatabases:
     async def restore(self, contents: Contents) -> None:
         states = (each for table in contents.values() for each in table.stored.items())
         await self.ask("restore", dict(states))
+
+    async def counters(self) -> Sequence[Counters]:
+        return list(await self.ask("counters"))
+
+    async def rewind(self, counters: Sequence[Counters]) -> None:
+        await self.ask("rewind", counters)
 
     async def has_lock_wait(self) -> bool:
         return bool(await self.ask("has_lock_wait"))

@@ -6,23 +6,27 @@ from decimal import Decimal
 from math import ceil
 
 from planc_runtime.engine.overlaps.answers import is_broken, is_throttled
-from planc_runtime.engine.overlaps.changes import Aspect, Change, Place, change_between
-from planc_runtime.engine.overlaps.runs import Runner
+from planc_runtime.engine.overlaps.changes import Aspect, Change, Facts, Place, change_between
+from planc_runtime.engine.overlaps.runs import Run, Runner
 from planc_runtime.engine.overlaps.stages import Entry, Start, Write
 from planc_runtime.engine.overlaps.trials import Tally
 
 _BLIND_STEPS = 26
 """The repetitions if the tables do not tell where the limit is. They reach a quota of 25."""
 _MAX_STEPS = 300
+_PROBES = (True, True, False, False, True, False)
+"""Whether each probe of a refusal should work. A limiter's clock follows no such uneven rhythm."""
 
 
 async def last_accepting_start(runner: Runner, entry: Entry, tally: Tally) -> Start | None:
     """Repeat a write until it is refused. Return None unless it has worked at least twice."""
     session, observer = runner.session, runner.observer
     falling = _falling(entry.change, entry)
+    may_have_limit = _may_use_up(observer.relevance.of(entry.change))
     if not observer.databases.is_disposable:
         # The repetitions would use up a stock that is not planc's own.
-        tally.without_limit.update(dict.fromkeys(falling, entry))
+        if may_have_limit:
+            tally.unreached_limits[entry] = "planc uses nothing up in your own database"
         return None
     start = Start(entry.home, entry.needs_fresh_records)
     contents = (stage := await session.stage(start)).contents
@@ -30,22 +34,59 @@ async def last_accepting_start(runner: Runner, entry: Entry, tally: Tally) -> St
     for done in range(max([_BLIND_STEPS, *reachable])):
         reply = await session.repeat_write(stage, entry)
         if is_throttled(reply) or is_broken(reply):
-            break
+            stage.start = start._replace(repeated=(entry,) * done)
+            await observer.drain(entry.late.seconds)
+            refused = await runner.conclude(stage, [Write(entry)], [reply])
+            await runner.check_in_series(refused)
+            if await is_stored_refusal(runner, start, refused, Write(entry)):
+                return _before_last(start, entry, done)
+            if may_have_limit:
+                tally.unreached_limits[entry] = "a rate limit or an error came first"
+            return None
         before, contents = contents, await observer.read()
         if contents == before:
             contents, _ = await observer.settle(contents, 0.0, entry.late.with_margin())
         change = change_between(before, contents)
         facts = observer.relevance.of(change)
         if not (entry.acknowledgement.matches(reply) and facts):
-            return start._replace(repeated=(entry,) * (done - 1)) if done > 1 else None
+            return _before_last(start, entry, done)
         falling = _falling(change, entry)
-        if not any(e.aspect is not Aspect.CELL or isinstance(facts[e], Decimal) for e in facts):
-            return None  # An edit uses nothing up.
+        if not _may_use_up(facts):
+            return None
     await observer.drain(entry.late.seconds)
     stage.start = start._replace(repeated=(entry,) * done)
     await runner.check_in_series(await runner.conclude(stage, [Write(entry)], [reply]))
     tally.without_limit.update(dict.fromkeys(falling, entry))
+    if not falling:
+        tally.unreached_limits[entry] = f"{done + 1} calls reached none"
     return None
+
+
+async def is_stored_refusal(runner: Runner, start: Start, refusing: Run, write: Write) -> bool:
+    """Return whether the tables decide that a write works at a start, but not after a run.
+
+    A status cannot tell: a quota may answer 429 like a rate limit, and a constraint 500.
+    """
+    if start.is_fresh:
+        return False
+    for should_work in _PROBES:
+        if should_work:
+            probe = await runner.alone(start, write)
+        else:
+            await runner.session.return_to(refusing.end)
+            probe = await runner.extended(refusing, write)
+        if runner.outcome(probe).acknowledged[-1] != should_work:
+            return False
+    return True
+
+
+def _before_last(start: Start, entry: Entry, accepted: int) -> Start | None:
+    return start._replace(repeated=(entry,) * (accepted - 1)) if accepted > 1 else None
+
+
+def _may_use_up(facts: Facts) -> bool:
+    """An edit uses nothing up."""
+    return any(e.aspect is not Aspect.CELL or isinstance(facts[e], Decimal) for e in facts)
 
 
 def _falling(change: Change, entry: Entry) -> dict[Place, int]:

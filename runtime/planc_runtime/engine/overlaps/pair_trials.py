@@ -10,6 +10,7 @@ from dataclasses import replace
 from planc_runtime.engine.overlaps.answers import is_broken, is_throttled
 from planc_runtime.engine.overlaps.broken_reads import BrokenReads
 from planc_runtime.engine.overlaps.invariants import Violation, violation_in
+from planc_runtime.engine.overlaps.limits import is_stored_refusal
 from planc_runtime.engine.overlaps.observer import LATE_WAIT, TICK
 from planc_runtime.engine.overlaps.oracle import Difference, Serial, judge_effects, judge_overlap
 from planc_runtime.engine.overlaps.points import Distance, Tier, holds
@@ -106,9 +107,10 @@ class Pair:
                 return ()
             ab = await runner.then(only_a, b)
         # A limiter's refusal says nothing about what the service may store.
-        if any(map(is_throttled, (*ab.replies, *ba.replies))):
-            self._tally.void += len(self.pending)
-            return ()
+        for second, run in {b: ab, a: ba}.items():
+            if _was_throttled(run) and not await is_stored_refusal(runner, start, run, second):
+                self._tally.void += len(self.pending)
+                return ()
         return only_a, only_b, ab, replace(ba, writes=(a, b), replies=ba.replies[::-1])
 
     def _plan(self, traces: Sequence[Sequence[SqlStatement]]) -> list[Trial]:
@@ -171,6 +173,11 @@ class Pair:
             is_second = has_waited and each.connection != held.connection
             order.append((1 - trial.first if is_second else trial.first, each))
         return [replace(each, order=order, held=held) for each in alarms]
+
+    def differs(self, run: Run) -> bool:
+        """Return whether an earlier trial matches no serial run, by all that is known now."""
+        outcome = self._runner.outcome
+        return judge_overlap(outcome(run), Serial(*map(outcome, self._serial))) is not None
 
     def _send(self, stage: Stage, index: int) -> asyncio.Task[Reply]:
         return asyncio.create_task(self._runner.send(stage, self._writes[index], index))
@@ -274,7 +281,8 @@ class Pair:
             alarms.append(replace(alarm, kind=effects.harm, places=effects.places))
         if difference is not None or any(map(is_broken, run.replies)):
             return alarms + await self._judge_tables(alarm, difference)
-        if not alarms and (any(map(is_throttled, run.replies)) or not any(outcome.acknowledged)):
+        has_met_limiter = _was_throttled(run) and not any(map(_was_throttled, self._serial))
+        if not alarms and (has_met_limiter or not any(outcome.acknowledged)):
             raise Void
         return alarms
 
@@ -316,6 +324,10 @@ class Pair:
     def _orders(self, *, has_refusal: bool) -> list[tuple[Write, ...]]:
         a, b = self._writes
         return [(a, b), (b, a), (), (a,), (b,)] if has_refusal else [(a, b), (b, a)]
+
+
+def _was_throttled(run: Run) -> bool:
+    return any(map(is_throttled, run.replies))
 
 
 def _violations_in(run: Run) -> list[Violation]:

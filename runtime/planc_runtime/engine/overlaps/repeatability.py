@@ -5,6 +5,7 @@ from __future__ import annotations
 from contextlib import suppress
 from decimal import Decimal
 
+from planc_runtime.engine.overlaps.cell_values import is_reference
 from planc_runtime.engine.overlaps.changes import Aspect, Change, Facts
 from planc_runtime.engine.overlaps.points import cached_reads
 from planc_runtime.engine.overlaps.runs import Run, Runner
@@ -55,7 +56,7 @@ def _remembers(first: Facts, second: Facts, third: Change) -> bool:
         if isinstance(a, Decimal) and isinstance(b, Decimal) and isinstance(c, Decimal):
             # A reference to the newest row grows too, because sequences are not restored.
             is_key = any(str(third.value_at(place)) in ids for ids in third.new_ids.values())
-            is_id = is_key and place.column.lower().endswith("id")
+            is_id = is_key and is_reference(place.column)
             if a != b and c - b == a and not is_id:
                 return True
         elif isinstance(b, str) and isinstance(c, str) and b != c and b[1:-1] in c:

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field, replace
 
 from planc_runtime.engine.overlaps.changes import Aspect
 from planc_runtime.engine.overlaps.invariants import Violation
+from planc_runtime.engine.overlaps.pair_trials import Pair
 from planc_runtime.engine.overlaps.runs import Runner
 from planc_runtime.engine.overlaps.services import Services
 from planc_runtime.engine.overlaps.session import NoFreshRecords, RestoreFailed
@@ -53,6 +54,7 @@ class Search:
         try:
             await self._run_rounds(began, seconds)
         except RestoreFailed:
+            self._further_trials = 0
             await self._run_rounds(began, seconds)
 
     async def _run_rounds(self, began: float, seconds: float | None) -> None:
@@ -121,12 +123,17 @@ class Search:
                 self._subjects.remove(subject)
 
     def _loses_own_updates(self, entry: Entry) -> bool:
-        """Such a write would also exceed its limit, which is no second finding."""
+        """Such a write would also exceed its limit, which is no second finding.
+
+        A line that accepts the lost update does not accept that, so the limit is then tried.
+        """
+        losses = [each for each in self.alarms if each.kind is Harm.LOST_UPDATE]
+        accepted = [each for each in losses if each.acceptance(self.block.known)]
         return any(
-            alarm.kind is Harm.LOST_UPDATE
+            not any(map(alarm.has_cause_of, accepted))
             and alarm.places[0].aspect is Aspect.CELL
             and all(write.entry is entry for write in alarm.run.writes)
-            for alarm in self.alarms
+            for alarm in losses
         )
 
     def _has_replayed(self) -> bool:
@@ -155,10 +162,13 @@ class Search:
         self.tally.done[trial.method] += 1
         if trial.method.is_overlap and len(set(subject.entries)) == 1:
             self.tally.overlapped.update(subject.entries)
-        if [each.kind for each in alarms] == [Advisory.NOT_SERIAL] and await subject.study():
-            # The second serial runs show which values are random.
+        is_doubtful = [each.kind for each in alarms] == [Advisory.NOT_SERIAL]
+        if is_doubtful and isinstance(subject, Pair) and await subject.study():
+            # The second serial runs show which values are random. Only that refutes the first
+            # attempt, because the second may miss the race.
+            alarms = [each for each in alarms if subject.differs(each.run)]
             with suppress(Void):
-                alarms = await self._attempt(subject, trial)
+                alarms = await self._attempt(subject, trial) or alarms
         if any(each.fails for each in alarms):
             alarms = await self._confirmed(subject, [each for each in alarms if each.fails])
         for alarm in alarms:

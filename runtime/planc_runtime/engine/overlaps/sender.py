@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
+from planc_runtime.clients.sql_rollback_analysis import analyze_query
 from planc_runtime.engine.calls.executor import CallExecutor, run_flow
 from planc_runtime.engine.calls.outcome_capture import outcome_of_reply
 from planc_runtime.engine.clients.factory import ClientFactory
@@ -18,6 +18,7 @@ from planc_runtime.errors import StepFailed
 from planc_runtime.interfaces.client import Connection, Reply
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.call_conditions import CallCondition
+from planc_runtime.plan.compound_expr import Text
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.expr import describe, evaluate
 from planc_runtime.plan.flows import Flow
@@ -25,7 +26,6 @@ from planc_runtime.plan.requests import Query
 from planc_runtime.plan.scope import Missing
 from planc_runtime.results.known_secrets import SECRETS
 
-_SELECT = re.compile(r"(?:\W|\\n)*select\b", re.IGNORECASE)
 _LANES = 2
 _MIN_TIMEOUT = 15.0
 """A held call waits for the whole of another one, which the client's timeout does not allow for."""
@@ -58,8 +58,14 @@ class Call:
         """Whether it is meant as a write even if it changes no table, which a SELECT is not."""
         action = self.client.operations[self.operation].action
         if isinstance(action, Query):
-            return not all(_SELECT.match(describe(text)) for text in action.texts)
+            return not all(map(_only_selects, action.texts))
         return not self.is_declared_read
+
+
+def _only_selects(text: Any) -> bool:
+    pieces = text.pieces if isinstance(text, Text) else (text,)
+    query = analyze_query("".join(each if isinstance(each, str) else "?" for each in pieces))
+    return query.first == "select" and not query.several
 
 
 class Sender:

@@ -48,8 +48,7 @@ class Subjects:
         stage = runner.session.last_stage()
         for entry in runner.session.reads:
             # Repeating a login or a logout would change the session of the other calls.
-            only_updates = all(place.aspect is Aspect.CELL for place in entry.change.facts)
-            if only_updates and entry.call.may_write:
+            if entry.change.only_updates and entry.call.may_write:
                 before = [await views.read(stage, only_declared=True) for _ in range(2)]
                 await runner.session.repeat_write(stage, entry)
                 if telltale_among(await views.read(stage, only_declared=True), before):
@@ -82,11 +81,13 @@ class Subjects:
             and other.earliest <= entry.home
             and not set(other.places).isdisjoint(entry.places)
         ]
-        with suppress(NoFreshRecords):
+        try:
             if rivals and (start := await last_accepting_start(self.runner, entry, self.tally)):
                 second_calls = (Write(e, e is entry and e.variant is not None) for e in rivals)
                 choices = ((Write(entry), each, start) for each in second_calls)
                 return [self._pair([each], Distance.SAME_ROWS) for each in choices]
+        except NoFreshRecords:
+            self.tally.unreached_limits[entry] = "no fresh records could be made"
         return []
 
     def _is_selected(self, *entries: Entry) -> bool:

@@ -191,6 +191,8 @@ class Tally:
     """The calls that change what a read shows, but no record."""
     without_limit: dict[Place, Entry] = field(default_factory=dict)
     """The numbers that a write has lowered without reaching a limit."""
+    unreached_limits: dict[Entry, str] = field(default_factory=dict)
+    """The other writes that may have a limit at which they were not tried, each with the reason."""
     allowed: list[Alarm] = field(default_factory=list)
     single_workers: set[str] = field(default_factory=set)
     """The clusters that have answered nothing while one request was held."""

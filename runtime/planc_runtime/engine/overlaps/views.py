@@ -13,6 +13,8 @@ from planc_runtime.interfaces.client import Reply
 
 View = Mapping[Entry, Reply]
 Order = tuple[Write, ...]
+_STATUS: Path = ("the status",)
+_GONE = (404, 410)
 
 
 class Telltale(NamedTuple):
@@ -58,15 +60,21 @@ class Views:
 def telltale_among(view: View, equal_runs: Sequence[View]) -> Telltale | None:
     """Return a read that differs in a value on which some equal runs agree."""
     for read, reply in view.items():
-        stable, leaves = _stable_leaves(each[read] for each in equal_runs), leaves_of(reply)
+        stable, leaves = _stable_leaves(each[read] for each in equal_runs), _shown_by(reply)
         for path, values in stable.items():
             if leaves and leaves.get(path) != values:
                 return Telltale(read, reply, path, leaves.get(path, []), values)
     return None
 
 
+def _shown_by(reply: Reply) -> dict[Path, list[str]]:
+    """That a record is gone is an answer too. Any other refusal says nothing about the data."""
+    leaves, status = leaves_of(reply), (reply.last_step or reply).fields.get("status")
+    return {_STATUS: [str(status)], **leaves} if leaves or status in _GONE else {}
+
+
 def _stable_leaves(replies: Iterable[Reply]) -> dict[Path, list[str]]:
-    first, *others = map(leaves_of, replies)
+    first, *others = map(_shown_by, replies)
     return {
         path: values
         for path, values in first.items()

@@ -1,0 +1,128 @@
+"""What `explore together` takes from reads, mocks and repeated trials, without a real service."""
+
+import asyncio
+from types import SimpleNamespace
+from unittest.mock import AsyncMock, MagicMock, Mock
+
+import pytest
+
+from planc_runtime.engine.overlaps.mock_effects import MockEffects
+from planc_runtime.engine.overlaps.observer import LateWork, Observer
+from planc_runtime.engine.overlaps.pair_trials import Pair
+from planc_runtime.engine.overlaps.points import Distance
+from planc_runtime.engine.overlaps.search import Search
+from planc_runtime.engine.overlaps.sender import Call
+from planc_runtime.engine.overlaps.session import RestoreFailed
+from planc_runtime.engine.overlaps.stages import Write
+from planc_runtime.engine.overlaps.trials import Advisory, Alarm, Method, Rank, Round, Tally, Trial
+from planc_runtime.engine.overlaps.views import telltale_among
+from planc_runtime.engine.startup.mock_server import MockServer
+from planc_runtime.plan.compound_expr import Text
+from planc_runtime.plan.expr import var
+from planc_runtime.plan.requests import Query
+
+TRIAL = Trial(Method.HOLD, Rank(Round.FURTHER))
+
+
+def view(status):
+    fields = {"status": status, "json": {"title": "Emma"}}
+    return {"read": Mock(fields=fields, succeeded=status == 200, last_step=None)}
+
+
+@pytest.mark.parametrize(
+    ("in_series", "now", "tells"),
+    [(200, 404, True), (404, 200, True), (404, 404, False), (200, 429, False), (429, 200, False)],
+)
+def test_a_missing_record_is_compared_but_no_other_refusal(in_series, now, tells):
+    assert bool(telltale_among(view(now), [view(in_series)] * 2)) == tells
+
+
+@pytest.mark.parametrize(
+    ("text", "may_write"),
+    [
+        ("-- the stock\nSELECT ';' from books", False),
+        (Text(("select 1 from books where id = ", var("id"))), False),
+        ("select 1; delete from books", True),
+    ],
+)
+def test_only_a_single_select_is_no_write(text, may_write):
+    client = Mock(operations={"ask": Mock(action=Query((text,)))})
+
+    assert Call(client, "ask", (), (), "").may_write == may_write
+
+
+def post(server, path, status=200):
+    server.requests.append(
+        {"method": "POST", "path": path, "json": None, "headers": {}, "status": status}
+    )
+
+
+def test_refused_and_periodic_requests_are_no_effects(monkeypatch):
+    server = Mock(MockServer, requests=[], route_of=lambda request: request["path"])
+    server.has_refused = lambda request: request["status"] >= 400
+    effects = MockEffects([server])
+    post(server, "/charges", 503)
+    post(server, "/charges")
+    monkeypatch.setattr(asyncio, "sleep", AsyncMock(side_effect=lambda _: post(server, "/metrics")))
+
+    asyncio.run(Observer(None, None, None, effects, None).learn_periodic_requests())
+
+    assert {place.column: count for place, count in effects.count().items()} == {"/charges": 1}
+
+
+@pytest.mark.parametrize(
+    ("late_tables", "has_written", "waits"),
+    [({"mails"}, True, True), ({"mails"}, False, False), (set(), True, False)],
+)
+def test_a_hold_after_a_change_outlasts_the_worker(monkeypatch, late_tables, has_written, waits):
+    late, hold, pauses = LateWork(frozenset(late_tables), 7.0), AsyncMock(), []
+    watch = Mock(hold=AsyncMock(return_value=hold), statements=[Mock(changes=has_written)])
+    runner = Mock(observer=Mock(watch=watch, statements=[], now=lambda: 0.0))
+    write = Write(Mock(trace=(), statements=(), late=late))
+    pair = Pair(runner, None, Tally(), [(write, write, None)], Distance.SAME_ROWS, 1)
+    pair._serial = [SimpleNamespace(began=0.0, answered=1.0)] * 2
+    trial = TRIAL._replace(point=Mock(statement=Mock(time=0.5)))
+
+    async def send(stage, write, lane):
+        if lane == trial.first:
+            await asyncio.Event().wait()
+
+    async def pause(seconds):
+        hold.release.assert_not_called()
+        pauses.append(seconds)
+
+    runner.send = send
+    monkeypatch.setattr(asyncio, "sleep", pause)
+
+    asyncio.run(pair._hold(None, trial, {}, []))
+
+    assert (sum(pauses) > late.seconds) == waits
+
+
+def new_search():
+    return Search(MagicMock(observer=Mock(now=lambda: 0.0)), None, (), Mock(rules=(), known=()))
+
+
+@pytest.mark.parametrize("still_differs", [True, False])
+def test_only_random_values_refute_an_advisory(still_differs):
+    search, pair = new_search(), Mock(Pair, entries=(), differs=lambda _: still_differs)
+    advisory = Alarm(Advisory.NOT_SERIAL, Mock(), TRIAL, Mock(), [], {})
+    pair.attempt.side_effect = [[advisory], []]
+
+    asyncio.run(search._try(pair, TRIAL))
+
+    assert search.alarms == [advisory] * still_differs
+
+
+def test_the_search_after_a_failed_restore_gets_all_its_further_trials(monkeypatch):
+    first, second = (Mock(Pair, entries=(), pending=[TRIAL] * 30) for _ in range(2))
+    first.attempt.side_effect = [[], [], RestoreFailed]
+    second.attempt.return_value = []
+    subjects = AsyncMock()
+    subjects.repeatable_writes.return_value = {}
+    subjects.of.side_effect = [[first], [second]]
+    monkeypatch.setattr("planc_runtime.engine.overlaps.search.Subjects", lambda *_: subjects)
+
+    asyncio.run(new_search().run(0.0, None))
+
+    assert second.attempt.call_count == 24
