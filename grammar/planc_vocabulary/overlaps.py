@@ -8,6 +8,21 @@ DEFAULT_SECONDS = 45.0
 """The usual time of a block without `for`, whose trials are counted instead of timed."""
 UNTESTED, ADVISORY = "untested", "advisory"
 """What `allow` names besides a harm, and what `expect no` names."""
+SKIPPED = "skipped"
+"""What `allow` names for a call that only runs in order, such as a login."""
+
+
+class Incident(StrEnum):
+    """The faults that a block may have. Each write meets each of them in a trial of its own."""
+
+    CRASH = "crash"
+    """The nodes crash right after the write is answered."""
+    PAUSE = "pause"
+    """The nodes stall while the write is sent."""
+    RESTART = "restart"
+    """The nodes are down while the write is sent."""
+    UPGRADE = "upgrade"
+    """The nodes are replaced after the write is answered."""
 
 
 class Harm(StrEnum):
@@ -22,9 +37,9 @@ class Harm(StrEnum):
     LOST_DATA = "lost-data"
     """A write stops half-way, and data is gone that exists both before and after all of it."""
     PARTIAL_WRITE = "partial-write"
-    """A write loses an answer of its database and is acknowledged, but a part is missing."""
+    """A write meets a fault and is acknowledged, but it is missing, or a part of it is."""
     DOUBLE_WRITE = "double-write"
-    """A write loses an answer of its database and is acknowledged, but it is stored twice."""
+    """A write meets a fault and is acknowledged, but it is stored twice."""
     BOTH_SUCCEED = "both-succeed"
     """Two calls that exclude each other in series both succeed, and the tables show it."""
     NOT_SERIAL = "not-serial"
@@ -33,3 +48,5 @@ class Harm(StrEnum):
     """Two calls overlap, and a mock gets more requests than in either serial order."""
     LOST_AMOUNT = "lost-amount"
     """A write stops half-way and destroys an amount, or its retry takes the amount again."""
+    NO_RECOVERY = "no-recovery"
+    """A write keeps failing after an incident has ended."""

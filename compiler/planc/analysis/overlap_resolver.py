@@ -9,9 +9,9 @@ from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.known_bug_resolver import reason_of
 from planc.analysis.scope import Scope
 from planc.syntax import nodes as n
-from planc_vocabulary.overlaps import UNTESTED, Harm
+from planc_vocabulary.overlaps import SKIPPED, UNTESTED, Harm, Incident
 
-_STEPS = (n.Let, n.CallStatement, n.Expect, n.Broken)
+_STEPS = (n.Let, n.CallStatement, n.Expect, n.Fault, n.Broken)
 
 
 def explore_together(
@@ -32,8 +32,11 @@ def explore_together(
     for step in body:
         if isinstance(step, m.Expect):
             _check_invariant(resolver, step)
-    block = m.ExploreTogether(span=node.span, seconds=seconds, body=body)
-    if len(body) < len(steps):
+    incidents = tuple(each for each in resolved if isinstance(each, m.FaultInjection))
+    for incident in incidents:
+        _check_incident(resolver, incident, body)
+    block = m.ExploreTogether(span=node.span, seconds=seconds, body=body, incidents=incidents)
+    if len(body) + len(incidents) < len(steps):
         return block  # A step with an error may be the call that the checks below would miss.
     if not any(each.call for each in block.steps):
         message = "`explore together` has no call to explore"
@@ -50,14 +53,39 @@ def _check_step(resolver: ExpressionResolver, step: n.Statement) -> None:
             if not isinstance(call, n.HttpCall | n.ExecCall | n.PythonCall):
                 return
             help = "declare it as an operation of a client, or put it before the block"
-        case n.Broken() | n.Expect():
+        case n.Broken() | n.Expect() | n.Fault():
             return
         case _:
             help = "put it before or after the block"
     message = (
-        "only `call`, `let`, `expect`, `allow` and `xfail` are allowed inside `explore together`"
+        "only `call`, `let`, `expect`, `allow`, `xfail` and faults "
+        "are allowed inside `explore together`"
     )
     resolver.problems.report("misplaced-step", step.span, message, help=help)
+
+
+def _check_incident(
+    resolver: ExpressionResolver, fault: m.FaultInjection, body: tuple[m.Statement, ...]
+) -> None:
+    bound = {step.name for step in body if isinstance(step, m.Bind)}
+    uses_result = any(
+        isinstance(part, m.Reference) and part.name in bound for part in m.walk(fault)
+    )
+    has_right_time = (fault.duration is not None) == (fault.name == Incident.PAUSE)
+    if (
+        fault.name not in tuple(Incident)
+        or fault.every
+        or fault.trigger
+        or uses_result
+        or not has_right_time
+    ):
+        resolver.problems.report(
+            "misplaced-step",
+            fault.span,
+            "the writes of `explore together` cannot meet this fault",
+            help="write `crash NODES`, `restart NODES`, `pause NODES for 3s` or "
+            "`upgrade NODES ...`, or put it before or after the block",
+        )
 
 
 def _check_invariant(resolver: ExpressionResolver, step: m.Expect) -> None:
@@ -74,7 +102,7 @@ def _known_harm(
 ) -> m.KnownHarm | None:
     harm, operation, harms = node.harm.id, node.operation.id, [each.value for each in Harm]
     if node.verb == "allow":
-        harms.append(UNTESTED)
+        harms += [UNTESTED, SKIPPED]
     if harm not in harms and node.verb != "expect":
         message, help = f"there is no harm `{harm}`", f"the harms are {', '.join(harms)}"
         resolver.problems.unknown("unknown-harm", node.harm.span, message, harm, harms, help=help)

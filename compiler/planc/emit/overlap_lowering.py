@@ -6,7 +6,7 @@ The engine runs a step many times, so each one is a function of the block's name
 from __future__ import annotations
 
 from planc import model as m
-from planc.emit.action_lowering import expectation
+from planc.emit.action_lowering import Actions, expectation
 from planc.emit.call_lowering import in_action, marked
 from planc.emit.expression_lowering import Expressions
 from planc.emit.python_names import Names, identifier
@@ -37,6 +37,9 @@ def explore_together(
             options.append(keyword("name", Constant(bound[step.name])))
         code = planc("explored", Lambda(parameters, body), *options)
         arguments.append(Argument(code, comment=marks.comment(step)))
+    for incident in node.incidents:
+        fault = Actions(exprs, marks).lower(incident)
+        arguments.append(Argument(fault, comment=marks.comment(incident)))
     arguments += [Argument(_known_harm(exprs, e), comment=marks.comment(e)) for e in node.known]
     if node.seconds is not None:
         arguments.append(keyword("seconds", Constant(node.seconds)))

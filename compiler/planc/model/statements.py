@@ -157,7 +157,7 @@ class Explore(Markable):
 class KnownHarm(Markable):
     """A line of `explore together` about one call. Without `xfail`, it is an `allow`.
 
-    `harm` is a value of `Harm`, `UNTESTED`, or `ADVISORY` for `expect no advisory`.
+    `harm` is a value of `Harm`, `UNTESTED`, `SKIPPED`, or `ADVISORY` for `expect no advisory`.
     """
 
     kind: Literal["known_harm"] = "known_harm"
@@ -172,6 +172,7 @@ class ExploreTogether(Item):
     seconds: float | None
     body: tuple[Bind | Invoke | Expect, ...]
     known: tuple[KnownHarm, ...] = ()
+    incidents: tuple[FaultInjection, ...] = ()
 
     @property
     def limit(self) -> float:

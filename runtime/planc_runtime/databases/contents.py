@@ -27,6 +27,10 @@ class DatabaseError(Exception):
     """A database did not answer, or refused a request."""
 
 
+Counters = Mapping[str, int | None]
+"""The state of each sequence of one database, or None if it has given no id yet."""
+
+
 class Databases(Protocol):
     """All databases of a scenario. A name has its schema or database only where it needs one."""
 
@@ -70,6 +74,12 @@ class Databases(Protocol):
 
     async def restore(self, contents: Contents) -> None:
         """Bring back what `read` returned. Sequences do not go back. Raises DatabaseError."""
+
+    async def counters(self) -> Sequence[Counters]:
+        """Return the states of the sequences of each database. Raises DatabaseError."""
+
+    async def rewind(self, counters: Sequence[Counters]) -> None:
+        """After a restore, let new rows get the same ids again. Raises DatabaseError."""
 
     async def has_lock_wait(self) -> bool:
         """Return whether a statement waits for a lock."""

@@ -13,7 +13,7 @@ from contextlib import AbstractContextManager, suppress
 from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
-from planc_runtime.databases.contents import DatabaseError, Row
+from planc_runtime.databases.contents import Counters, DatabaseError, Row
 from planc_runtime.databases.ownership import Ownership
 from planc_runtime.databases.servers import Host, Login, Server
 from planc_runtime.databases.tables import (
@@ -102,6 +102,12 @@ class Database(ABC):
     def _write(self, changes: Sequence[Change], verify: Callable[[], None]) -> None:
         """Apply changes. Where they may have side effects, call `verify` before the commit."""
 
+    def _counters(self) -> Counters:
+        return {}
+
+    def _set_counters(self, counters: Counters) -> None:
+        raise DatabaseError("it has no sequences")
+
     def _has_lock_wait(self) -> bool:
         return False
 
@@ -125,6 +131,28 @@ class Database(ABC):
 
     def restore(self, states: Mapping[Table, bytes]) -> None:
         self._attempt("restore", lambda: self._restore(states))
+
+    def counters(self) -> Counters:
+        def read() -> Counters:
+            with self._transaction(writes=False):
+                return self._counters()
+
+        return self._attempt("read", read)
+
+    def rewind(self, counters: Counters) -> None:
+        present = self.counters()
+        moved = {
+            name: counters.get(name) for name in present if present[name] != counters.get(name)
+        }
+
+        def write() -> None:
+            if self._doubt is not None:
+                raise DatabaseError(self._doubt)
+            with self._transaction(writes=True):
+                self._set_counters(moved)
+
+        if moved:
+            self._attempt("rewind", write)
 
     def has_lock_wait(self) -> bool:
         return self._attempt("ask", self._has_lock_wait)

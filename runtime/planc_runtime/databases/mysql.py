@@ -10,7 +10,7 @@ from typing import Any
 
 import pymysql
 
-from planc_runtime.databases.contents import DatabaseError, Row
+from planc_runtime.databases.contents import Counters, DatabaseError, Row
 from planc_runtime.databases.database import LOCK_TIMEOUT, ServerDatabase
 from planc_runtime.databases.servers import TIMEOUT, Login, RefusedLogin, Server, Unreadable
 from planc_runtime.databases.tables import (
@@ -214,6 +214,20 @@ class MysqlDatabase(ServerDatabase):
         escape = self._connection.escape
         texts = (f"x'{each.hex()}'" if isinstance(each, bytes) else escape(each) for each in cells)
         return f"({', '.join(texts)})"
+
+    def _counters(self) -> Counters:
+        # MySQL 8 would answer from a cache. MariaDB skips a comment with its version.
+        self._fetch("set @planc = 0 /*!80003 , information_schema_stats_expiry = 0 */")
+        return dict(
+            self._fetch(
+                "select table_name, auto_increment from information_schema.tables "
+                "where table_schema = database() and auto_increment > 1"
+            )
+        )
+
+    def _set_counters(self, counters: Counters) -> None:
+        for name, next_id in counters.items():
+            self._fetch(f"alter table {_quoted(name)} auto_increment = {next_id or 1}")
 
     def _fetch(self, query: str, *values: str) -> list[Any]:
         with self._connection.cursor() as cursor:

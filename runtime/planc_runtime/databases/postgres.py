@@ -11,7 +11,7 @@ import psycopg
 from psycopg.sql import Literal
 
 from planc_runtime.clients.driver_addresses import pinned
-from planc_runtime.databases.contents import Row
+from planc_runtime.databases.contents import Counters, Row
 from planc_runtime.databases.database import LOCK_TIMEOUT, ServerDatabase
 from planc_runtime.databases.servers import TIMEOUT, Login, RefusedLogin, Server, Unreadable
 from planc_runtime.databases.tables import (
@@ -213,6 +213,18 @@ class PostgresDatabase(ServerDatabase):
 
     def _constant(self, value: object) -> str:
         return Literal(value).as_string(self._connection)
+
+    def _counters(self) -> Counters:
+        name = "format('%I.%I', schemaname, sequencename)"
+        return dict(self._fetch(f"select {name}, last_value from pg_sequences"))
+
+    def _set_counters(self, counters: Counters) -> None:
+        for name, last in counters.items():
+            self._connection.execute(
+                "select setval(seqrelid, coalesce(%s::bigint, seqstart), %s) from pg_sequence "
+                "where seqrelid = %s::regclass",
+                (last, last is not None, name),
+            )
 
     def _fetch(self, *statements: str) -> list[Any]:
         """Send statements in one round trip, and return the rows of the last."""

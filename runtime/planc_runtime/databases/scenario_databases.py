@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from planc_runtime.backend_support.node_inspector import FoundFile
-from planc_runtime.databases.contents import DatabaseError, Row
+from planc_runtime.databases.contents import Counters, DatabaseError, Row
 from planc_runtime.databases.database import Database
 from planc_runtime.databases.discovery import Discovery
 from planc_runtime.databases.ownership import Ownership
@@ -140,6 +140,13 @@ class ScenarioDatabases(Discovery[Database]):
             wanted[database][table] = states.get(number, b"")
         for database in self._databases:
             database.restore(wanted[database])
+
+    def counters(self) -> list[Counters]:
+        return [database.counters() for database in self._databases]
+
+    def rewind(self, counters: Sequence[Counters]) -> None:
+        for at, database in enumerate(self._databases):
+            database.rewind(counters[at] if at < len(counters) else {})
 
     def has_lock_wait(self) -> bool:
         return any(each.has_lock_wait() for each in self._databases)

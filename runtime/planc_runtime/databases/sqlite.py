@@ -11,7 +11,7 @@ from pathlib import PurePosixPath
 from typing import Any
 
 from planc_libraries import sqlite_copy
-from planc_runtime.databases.contents import DatabaseError, Row
+from planc_runtime.databases.contents import Counters, DatabaseError, Row
 from planc_runtime.databases.database import LOCK_TIMEOUT, Database
 from planc_runtime.databases.ownership import Ownership
 from planc_runtime.databases.servers import Host
@@ -126,7 +126,20 @@ class SqliteDatabase(Database):
             for record in added:
                 columns, marks, values = _bound(table.written, _cells(table, record))
                 statements.append((f"insert into {name} ({columns}) values ({marks})", values))
-        request = marshal.dumps((LOCK_TIMEOUT, [each.table.name for each in changes], statements))
+        self._execute([each.table.name for each in changes], statements)
+
+    def _counters(self) -> Counters:
+        exists = self._fetch("select 1 from sqlite_master where name = 'sqlite_sequence'")
+        return (
+            dict(self._fetch("select name, seq from sqlite_sequence where seq")) if exists else {}
+        )
+
+    def _set_counters(self, counters: Counters) -> None:
+        update = "update sqlite_sequence set seq = ? where name = ?"
+        self._execute([], [(update, [last or 0, name]) for name, last in counters.items()])
+
+    def _execute(self, tables: list[str], statements: list[tuple[str, list[Any]]]) -> None:
+        request = marshal.dumps((LOCK_TIMEOUT, tables, statements))
         self.host.inspector.write_database(
             self.path, self._ownership.folders_of(self.host), request
         )

@@ -7,12 +7,12 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from planc_runtime.plan.actions import Step
+from planc_runtime.plan.actions import Action, Fault, Step
 from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.expr import Expr, var
 from planc_runtime.plan.location import SourceLocation, caller_location, marked
-from planc_vocabulary.overlaps import ADVISORY, Harm
+from planc_vocabulary.overlaps import ADVISORY, SKIPPED, Harm
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -53,7 +53,7 @@ class CallRule:
     """An `allow` line or an `expect no advisory` line of a block."""
 
     subject: str
-    """A `Harm`, `UNTESTED` or `ADVISORY`."""
+    """A `Harm`, `UNTESTED`, `SKIPPED` or `ADVISORY`."""
     call: str
     table: str | None
 
@@ -72,7 +72,7 @@ class Invariant:
         return isinstance(condition, Step | CallCondition)
 
 
-BlockEntry = ExploredStep | KnownHarm | CallRule | Invariant
+BlockEntry = ExploredStep | KnownHarm | CallRule | Invariant | Action
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -83,6 +83,12 @@ class ExploreTogether:
     location: SourceLocation
     rules: tuple[CallRule, ...] = ()
     invariants: tuple[Invariant, ...] = ()
+    incidents: tuple[Fault, ...] = ()
+
+    @property
+    def skipped(self) -> set[str]:
+        """The calls that only run in order."""
+        return {rule.call for rule in self.rules if rule.subject == SKIPPED}
 
     @classmethod
     def of(
@@ -96,7 +102,8 @@ class ExploreTogether:
                 invariants.append(Invariant(each.step, len(steps)))
         known = tuple(each for each in entries if isinstance(each, KnownHarm))
         rules = tuple(each for each in entries if isinstance(each, CallRule))
-        return cls(tuple(steps), seconds, known, location, rules, tuple(invariants))
+        incidents = tuple(each for each in entries if isinstance(each, Fault))
+        return cls(tuple(steps), seconds, known, location, rules, tuple(invariants), incidents)
 
 
 def explored(build: Callable[..., Any], *, name: str | None = None) -> ExploredStep:

@@ -5,22 +5,20 @@ from __future__ import annotations
 import os
 import shlex
 from argparse import Namespace
-from functools import partial
 from pathlib import Path
 
-from planc.cli.init.learned_plan import describe, save, suggest_runs
+from planc.cli.init.learned_plan import suggest_runs
+from planc.cli.init.plan_writer import PlanWriter, announce
 from planc.cli.output.progress import NoticeDisplay
 from planc.commands.init.init_command import init_command
 from planc.commands.init.printable_text import printable
-from planc.commands.init.project_files import observe_project
-from planc.commands.init.recording.recorded_command import RecordedCommand
-from planc.commands.init.recording.sources import has_person, recorder_for
-from planc.commands.init.recording_again import record_again
+from planc.commands.init.recording.sources import has_person, source_of
 from planc.commands.init.starting.service.proposal import Proposal, unused_options
 from planc.commands.init.starting.service.service_project import BACKEND, ServiceProject
 from planc.commands.init.starting.service.start_options import StartOptions, variables_of
 from planc.commands.init.starting.service.wiring import suggested
 from planc.commands.init.starting.stack_session import NotObserved
+from planc.commands.init.story.story_session import StorySession
 from planc.errors import UsageError
 from planc.exit_status import CANNOT_RUN, CLEAN, FINDINGS
 from planc.project.host_capabilities import HostCapabilities
@@ -67,23 +65,24 @@ def propose(folder: Path, proposal: Proposal | None, given: Namespace) -> int:
 
 def init_service(folder: Path, options: StartOptions, given: Namespace) -> int:
     """Without a command, the library of an earlier call starts the service."""
-    root, announce = Path(os.path.abspath(folder)), partial(print, flush=True)
+    root = Path(os.path.abspath(folder))
     if not root.is_dir():
         raise UsageError(f"there is no folder `{folder}`", "name the folder of the service")
     options.check()
-    if given.record is not None:
-        RecordedCommand(root, given.record)
-    may_record = bool(given.har) or given.record is not None or has_person()
-    service = ServiceProject(root, options, may_add=may_record)
+    service = ServiceProject(root, options)
+    project, is_update = service.project, service.is_added and not options.commands
+    source = source_of(root, given.har or (), given.record, is_update=is_update)
+    if service.is_added and source is None:
+        raise UsageError(
+            f"`{project.plan_path}` already exists; nothing was written",
+            "run it with `planc run`, update it with --record or --har, or delete it",
+        )
     _require_sandbox(root)
+    session = StorySession(root, source, announce) if source else None
     try:
-        sessions = service.start(NoticeDisplay(), announce)
-        project = service.project
-        assert project.plan is not None
-        recorder = recorder_for(root, project.plan.stack, given.har or (), given.record)
-        observe_project(sessions, project, {}, recorder, announce)
-        if service.is_added:
-            record_again(sessions, project, announce)
+        sessions = service.start(NoticeDisplay(), announce, session.attend if session else None)
+        writer = PlanWriter(folder, sessions, project, {}, service)
+        writer.write(session)
     except NotObserved as error:
         problem = str(error).replace("\n", "\n    ")
         raise UsageError(
@@ -91,16 +90,12 @@ def init_service(folder: Path, options: StartOptions, given: Namespace) -> int:
             _other_options(root, options)
             or "add what it lacks with --build, --setup, --with or --env, and run this again",
         ) from error
-    service.take_replaced()
-    save(folder, project)
-    service.remember(project.files | project.replaced)
-    describe(folder, project)
-    if project.plan.gaps and (more := _other_options(root, options)):
+    has_gaps = project.plan and project.plan.facts.is_observed and project.plan.gaps
+    has_refusals = session and session.story and session.story.refused_writes
+    if (has_gaps or has_refusals) and (more := _other_options(root, options)):
         print(f"note: {more}")
     is_default = project.config.backend == BACKEND
-    suggest_runs(
-        folder, project, "" if is_default else f" {shlex.quote(project.plan_path)} --on {BACKEND}"
-    )
+    suggest_runs(folder, "" if is_default else f" {shlex.join(writer.plans)} --on {BACKEND}")
     return FINDINGS if project.has_broken_lines else CLEAN
 
 

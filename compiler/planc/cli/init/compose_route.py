@@ -7,24 +7,26 @@ import shlex
 import sys
 from argparse import Namespace
 from collections.abc import Sequence
-from functools import partial
 from pathlib import Path
 
 from planc.cli import engine_options
 from planc.cli.console import colored
 from planc.cli.init import command_route
-from planc.cli.init.learned_plan import IF_EXISTS, describe, save, suggest_runs
+from planc.cli.init.learned_plan import IF_EXISTS, conclude, describe, save, suggest_runs
 from planc.cli.init.new_files import refuse_to_overwrite
+from planc.cli.init.plan_writer import PlanWriter, announce
 from planc.cli.output.progress import NoticeDisplay
 from planc.commands.init.init_command import init_command
-from planc.commands.init.project_files import StackProject, observe_project, stack_project
-from planc.commands.init.recording.sources import Recorder, recorder_for
-from planc.commands.init.recording.survey.api_discovery import is_database
-from planc.commands.init.recording_again import record_again
+from planc.commands.init.project_files import StackProject, stack_project
+from planc.commands.init.recording.entrances import entrances
+from planc.commands.init.recording.sources import Source, source_of
+from planc.commands.init.recording.survey.api_discovery import is_database, published_entries
 from planc.commands.init.starting.compose_files import origin_of_files
 from planc.commands.init.starting.service.declared_commands import looks_like_service
 from planc.commands.init.starting.service.proposal import proposal_for
+from planc.commands.init.starting.stack_facts import long_running
 from planc.commands.init.starting.stack_session import NotObserved, StackSessions, naming_drivers
+from planc.commands.init.story.story_session import StorySession
 from planc.diagnostics.render import render
 from planc.errors import UsageError
 from planc.exit_status import CANNOT_RUN, CLEAN, FINDINGS
@@ -51,19 +53,12 @@ def init_stack(folder: Path, compose_files: Sequence[str], again: str, given: Na
             "a recording needs a container engine; nothing was written",
             f"{remedies[0]}; or start the service without containers: {other}",
         )
-    recorder = None
-    if project.plan and not project.errors and not failure:
-        recorder = recorder_for(root, project.plan.stack, given.har or (), given.record)
-    is_added = recorder is not None and (root / project.plan_path).is_file()
+    session = None if project.errors or failure else _story_session(root, project, given)
+    is_added = session is not None and (root / project.plan_path).is_file()
     if not is_added:
         refuse_to_overwrite(folder, list(project.files), IF_EXISTS)
-    if not project.errors and not failure:
-        failure = _observe(root, project, place, given, recorder)
-        if failure and (is_asked or is_added):
-            help = "fix that, and run the command again"
-            raise UsageError(f"nothing was learned or written, because {failure}", help)
-    save(folder, project)
     if project.errors or project.plan is None:
+        save(folder, project)
         print(render(project.errors, project.sources, color=colored(sys.stdout)), end="")
         print("fix that, then run `planc run`" if project.files else "nothing was written")
         return CANNOT_RUN
@@ -71,8 +66,14 @@ def init_stack(folder: Path, compose_files: Sequence[str], again: str, given: Na
     print(
         f"read {', '.join(project.compose_files)}{origin} (services: {len(project.plan.services)})"
     )
-    describe(folder, project)
+    failure = failure or _observe(folder, project, place, given, session)
+    if failure and (is_asked or is_added):
+        help = "fix that, and run the command again"
+        raise UsageError(f"nothing was learned or written, because {failure}", help)
     if failure:
+        save(folder, project)
+        describe(folder, project)
+        conclude(folder, project)
         path = shlex.quote(str(folder / project.plan_path))
         print(f"warning: could not observe the stack, because {failure}")
         print("  the plan has only what the files show, and guesses which requests succeed")
@@ -80,7 +81,7 @@ def init_stack(folder: Path, compose_files: Sequence[str], again: str, given: Na
     for remedy in remedies:
         print(f"before the first run: {remedy}")
     on = "" if project.config.backend == "docker" else " --on docker"
-    suggest_runs(folder, project, on + f" {engine_options.OPT_IN}" * given.allow_remote_engine)
+    suggest_runs(folder, on + f" {engine_options.OPT_IN}" * given.allow_remote_engine)
     if offer:
         print(f"\n{offer}; to test your service without containers:")
         print(f"  {command_route.command_line(folder, proposal, given)}")
@@ -101,24 +102,37 @@ def _has_own_code(root: Path, project: StackProject) -> bool:
     return any("build" in each.settings for each in services) or looks_like_service(root)
 
 
+def _story_session(root: Path, project: StackProject, given: Namespace) -> StorySession | None:
+    """Return None if there is nothing to record. Raises UsageError before anything starts."""
+    assert project.plan is not None
+    stack, exists = project.plan.stack, (root / project.plan_path).is_file()
+    source = source_of(root, given.har or (), given.record, is_update=exists)
+    has_port = any(entry.port for entry in published_entries(stack, long_running(stack)))
+    if source is None or (source == Source() and not has_port):
+        return None
+    entrances(stack)  # It raises the error for a stack without an HTTP port.
+    session = StorySession(root, source, announce)
+    session.recording = source.existing(stack)
+    return session
+
+
 def _observe(
-    root: Path,
+    folder: Path,
     project: StackProject,
     place: engine_options.Place,
     given: Namespace,
-    recorder: Recorder | None,
+    session: StorySession | None,
 ) -> str:
-    """Base the project's plan on the running stack. Return the reason if that fails."""
+    """Write the plans for the running stack. Return the reason if that fails."""
     missing = missing_on_engine(given.allow_remote_engine)
-    announce = partial(print, flush=True)
+    root = Path(os.path.abspath(folder))
     sessions = StackSessions(root, project.config, NoticeDisplay())
+    writer = PlanWriter(folder, sessions, project, missing)
     try:
         with naming_drivers(root, project.config) as config, place.sessions(root, config):
-            observe_project(sessions, project, missing, recorder, announce)
-            if (root / project.plan_path).is_file():
-                record_again(sessions, project, announce)
+            writer.write(session)
     except UsageError as error:
-        if given.record is not None:
+        if given.record is not None or writer.plans:
             raise
         return f"that ended with an error: {error.message}\n    help: {error.help}"
     except NotObserved as error:

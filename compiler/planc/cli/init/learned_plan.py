@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import posixpath
+from collections.abc import Iterable
 from pathlib import Path
 
 from planc.atomic_write import write_atomically
@@ -53,10 +54,7 @@ def _checks_nothing(project: StackProject) -> bool:
     return is_new and project.plan is not None and is_unlearned(project.plan)
 
 
-def suggest_runs(folder: Path, project: StackProject, options: str) -> None:
-    if _checks_nothing(project):
-        print("\nthe plan checks no write, so a run of it cannot pass")
-        return
+def suggest_runs(folder: Path, options: str) -> None:
     next_steps(
         folder,
         {
@@ -72,15 +70,26 @@ def describe(folder: Path, project: StackProject) -> None:
     print(*summary_lines(plan), sep="\n")
     library = posixpath.join(posixpath.dirname(project.plan_path), *project.named[:1])
     notes = plan_notes(plan, project.plan_path, library)
-    for note in (*project.left_out.values(), *plan.facts.notes, *notes):
+    print_notes([*project.left_out.values(), *plan.facts.notes, *notes])
+    text = "\n".join(map(str, plan.trial_lines(use="")))
+    steps = [step for lesson in plan.facts.lessons for step in lesson.script.steps]
+    keep_secrets(Path(os.path.abspath(folder)), project, text, plan.draft.variables, steps)
+
+
+def print_notes(notes: Iterable[str]) -> None:
+    for note in dict.fromkeys(notes):
         print(f"note: {printable(note)}")
+
+
+def conclude(folder: Path, project: StackProject) -> None:
+    """Print what the user has to do about a plan that has just been saved."""
+    assert project.plan is not None
     advise_on_gitignore(folder, project.config.reports)
-    for warning in plan.facts.warnings:
-        print(f"warning: {printable(warning)}")
-    keep_secrets(Path(os.path.abspath(folder)), project)
+    while project.plan.facts.warnings:
+        print(f"warning: {printable(project.plan.facts.warnings.pop(0))}")
     for line in project.report:
         print(printable(line))
-    names = [str(folder / each) for each in (*project.files, *project.replaced)]
-    if names and not _checks_nothing(project):
-        generated = folder / project.config.generated
-        print(f"commit {', '.join(names)} and {generated}/")
+    if _checks_nothing(project):
+        print(f"{project.plan_path} checks no write, so a run of it cannot pass")
+    elif names := [str(folder / each) for each in (*project.files, *project.replaced)]:
+        print(f"commit {', '.join(names)} and {folder / project.config.generated}/")

@@ -9,17 +9,19 @@ from functools import partial
 from pathlib import Path
 from typing import TypeVar
 
+from planc.commands.init.learning.file_facts import declared_links, file_facts
+from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.learning.stack_observer import StackObserver
 from planc.commands.init.printing.stack_plan import StackPlan
 from planc.commands.init.recording.exchanges import Recording
-from planc.commands.init.recording.sources import Recorder
 from planc.commands.init.recording.survey.api_discovery import is_database
 from planc.commands.init.recording.survey.entries import Guesses
 from planc.commands.init.starting.compose_files import use_statement
 from planc.commands.init.starting.exiting_services import doubts_about, is_tool
-from planc.commands.init.starting.file_facts import declared_links, file_facts
-from planc.commands.init.starting.stack_facts import StackFacts, has_containers, long_running
+from planc.commands.init.starting.held_stack import hold
+from planc.commands.init.starting.stack_facts import has_containers, long_running
 from planc.commands.init.starting.stack_session import NotObserved, StackSessions
+from planc.commands.init.story.story_session import StorySession
 from planc.commands.init.trying.compiling_operations import without_broken_operations
 from planc.commands.init.trying.plan_trial import try_plan
 from planc.config import CONFIG, CONFIGS, FOLDERS, Config, ConfigError, load_config
@@ -73,6 +75,7 @@ class StackProject:
     """The library that the plan uses, until it is written."""
     start_variables: dict[str, str] = field(default_factory=dict)
     """The secrets that this library takes from the environment."""
+    recorded_secrets: dict[str, str] = field(default_factory=dict)
     replaced: dict[str, str] = field(default_factory=dict)
     """The files that are written even if they exist."""
     has_broken_lines: bool = False
@@ -162,37 +165,55 @@ def _without_tools(
             project.plan = StackPlan(_remainder(sessions.root, project, stack), facts)
 
 
+def complete_story(
+    sessions: StackSessions,
+    project: StackProject,
+    session: StorySession,
+    announce: Callable[[str], None],
+) -> None:
+    """Start a stack as often as a story needs, which is once if its data can be restored."""
+
+    def start(observer: StackObserver) -> None:
+        attend = partial(session.attend, observer.stack)
+        hold(sessions, observer.declarations, observer.stack, attend)
+
+    while session.next_start:
+        announce(f"starting the stack in a test network {session.next_start}")
+        _without_tools(sessions, project, start)
+
+
 def observe_project(
     sessions: StackSessions,
     project: StackProject,
     missing: Mapping[str, str],
-    record: Recorder | None,
+    recording: Recording | None,
     announce: Callable[[str], None],
-) -> None:
+) -> Recording:
     """Replace the plan by one that is learned from a recording, or else from guessed requests.
 
     `missing` are the capabilities that the engine lacks, which also limit the plan from the files.
-    Raises NotObserved.
+    Return the requests. Raises NotObserved.
     """
     assert project.plan is not None
     if missing:
         guessed = replace(project.plan.facts, missing=dict(missing))
         _set_plan(sessions.root, project, project.plan.stack, guessed)
     observed = replace(project, left_out=dict(project.left_out))
-    recording = _without_tools(sessions, observed, record) if record else Recording("")
     guesses = Guesses()
-    if is_guessed := not recording.exchanges:
+    if recording is None:
         announce("starting the stack in a test network, with fresh data, to guess its requests")
         guesses = _without_tools(sessions, observed, StackObserver.guess)
         exchanges = [each for entry in guesses.entries for each in entry.exchanges]
-        recording = Recording("the guesses", exchanges, guesses.notes)
+        recording = Recording("the guesses", exchanges, guesses.notes, is_guessed=True)
     announce(f"replaying {recording.source} on a fresh stack, to see where the writes land")
     facts = _without_tools(
-        sessions, observed, lambda e: e.learn(recording.exchanges, missing, is_guessed=is_guessed)
+        sessions,
+        observed,
+        lambda e: e.learn(recording.exchanges, missing, is_guessed=recording.is_guessed),
     )
     assert observed.plan is not None
     stack = observed.plan.stack
-    facts.entries, facts.notes = guesses.entries, [*recording.notes, *facts.notes]
+    facts.entries, facts.notes = guesses.entries, [*guesses.notes, *facts.notes]
     facts.doubts += observed.plan.facts.doubts
     if not facts.links and (links := declared_links(stack, long_running(stack, facts.jobs))):
         facts.links, facts.lasting = links, {server for _, server in links}
@@ -206,6 +227,7 @@ def observe_project(
     announce("running the plan without faults on a fresh stack")
     try_plan(sessions, observed.use, plan, plan_of)
     project.plan, project.files, project.left_out = observed.plan, observed.files, observed.left_out
+    return recording
 
 
 def _set_plan(root: Path, project: StackProject, stack: Stack, facts: StackFacts) -> StackPlan:

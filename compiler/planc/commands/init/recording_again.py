@@ -78,7 +78,7 @@ class _Update:
         project, sums = self._project, self._files.checksums()
         for is_strict in (False, True):
             merge = PlanMerge(self._existing, sums, self._learned, failing, is_strict=is_strict)
-            texts = {e: _in_style(text, self._existing[e]) for e, text in merge.texts.items()}
+            texts = {e: in_style(text, self._existing[e]) for e, text in merge.texts.items()}
             edited = replace(project, unsaved=project.unsaved | texts)
             if not (errors := errors_in(self._sessions.root, edited, texts[project.plan_path])[0]):
                 return merge, texts
@@ -100,7 +100,7 @@ class _Update:
         return [each.words for each in lines if each.words != self._files.use]
 
 
-def _in_style(text: str, original: str) -> str:
+def in_style(text: str, original: str) -> str:
     """Keep the format of a file, its line endings and its byte order mark."""
     before = original.removeprefix("\ufeff").replace("\r\n", "\n")
     if text == before:

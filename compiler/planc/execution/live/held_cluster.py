@@ -163,7 +163,17 @@ class HeldCluster:
     def release(self) -> None:
         self._channel.release()
 
+    def ask(self, kind: str, **fields: object) -> Any:
+        """Return the result of a request about the tables. Raises UsageError."""
+        reply = self._reply_to(kind, **fields)
+        if reply.get("result") is None:
+            raise UsageError("\n".join(reply["problems"]), "check that the database stays up")
+        return reply["result"]
+
     def _request(self, kind: str, **fields: object) -> list[str]:
+        return list(self._reply_to(kind, **fields)["problems"])
+
+    def _reply_to(self, kind: str, **fields: object) -> dict[str, Any]:
         self._channel.send(kind, **fields)
         self._last_heard = time.monotonic()
         while (reply := self.poll(POLL)) is None:
@@ -172,7 +182,7 @@ class HeldCluster:
                     f"the process that holds the cluster has not responded for {SILENCE:g} s",
                     "check that the host is not out of memory or CPU, and run it again",
                 )
-        return list(reply.fields["problems"])
+        return reply.fields
 
     def _apply(self, kind: str, fields: dict[str, Any]) -> None:
         self._last_heard = time.monotonic()

@@ -21,6 +21,7 @@ def compare_overlaps(
     verdict, texts = by_size(old.limit, new.limit, STRONGER), (f"{old.limit:g}s", f"{new.limit:g}s")
     differ.add(verdict, "load", "the time for trials", texts=texts, lines=(old.span, new.span))
     _compare_steps(differ, old, new, scope)
+    compare_blocks(differ, old.incidents, new.incidents, scope)
     before, after = _accepted(differ.old, old), _accepted(differ.new, new)
     for key, mark in (before | after).items():
         other = before if key in after else after

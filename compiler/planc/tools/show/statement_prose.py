@@ -188,9 +188,11 @@ class StatementDescriber:
             f" ({'a known bug is accepted: ' if each.xfail else ''}{self.code(each)})"
             for each in part.known
         )
+        faults = ", ".join(self.code(fault) for fault in part.incidents)
+        incidents = f", and let each write meet {faults}" if faults else ""
         return (
             f"{self.block(part.body)}; for up to {part.limit:g}s, make these calls overlap and "
-            f"stop half-way, which must do no harm{known}"
+            f"stop half-way{incidents}, which must do no harm{known}"
         )
 
     def play(self, part: m.Play) -> str:

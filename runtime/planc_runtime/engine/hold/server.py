@@ -41,6 +41,7 @@ class HoldServer:
     callers: CallerHosts
     runner: StatementRunner
     certificates: Certificates
+    table_requests: Mapping[str, Callable[..., Awaitable[object]]]
     _tunnel: Tunnel = field(init=False)
     _blocks: FaultBlocks = field(init=False)
 
@@ -101,7 +102,8 @@ class HoldServer:
                 task.cancel()
 
     async def _answer(self, requests: asyncio.Queue[Message], feed: NodeFeed) -> None:
-        methods: dict[str, Callable[..., Awaitable[None]]] = {
+        methods: dict[str, Callable[..., Awaitable[object]]] = {
+            **self.table_requests,
             "execute": self.runner.execute,
             "enter": self._blocks.enter,
             "leave": self._blocks.leave,
@@ -109,9 +111,9 @@ class HoldServer:
             "flush": partial(asyncio.sleep, 0),
         }
         while True:
-            request, problems = await requests.get(), []
+            request, problems, result = await requests.get(), [], None
             try:
-                await methods[request.kind](**request.fields)
+                result = await methods[request.kind](**request.fields)
             except PlancError as error:
                 problems.append(error.message + (error.help and f"\nhelp: {error.help}"))
             except Exception as error:
@@ -120,7 +122,7 @@ class HoldServer:
             feed.update()
             if request.kind == "check":
                 self.exits.forget_healed_faults()
-            self._send("reply", problems=[*problems, *self.runner.take_problems()])
+            self._send("reply", result=result, problems=[*problems, *self.runner.take_problems()])
 
     def _open(self, number: int, host: str, port: int) -> None:
         """Connect from the host of the steps, so that faults on the links of clients apply."""

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import shlex
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from functools import partial
 from itertools import zip_longest
@@ -33,6 +34,8 @@ if TYPE_CHECKING:
 
 SETUP_TIMEOUT = 1200.0
 """The time limit of each setup command in seconds. No other limit has started yet."""
+_SLOW_SETUP = 5.0
+"""The seconds after which a progress line names a setup command."""
 _ONE_BY_ONE_HELP = (
     "later nodes have not started yet; if `ready` needs a quorum, remove `start one by one`"
 )
@@ -130,6 +133,14 @@ class NodeStarter:
             must_run = is_under_test or step.reuse is Reuse.NEVER
             await self._run_setup(node, command, scope, None if must_run else step)
 
+    @contextmanager
+    def _reporting_slow_setup(self, line: str) -> Iterator[None]:
+        with ExitStack() as undo:
+            if (report := self.waiter.report) is not None:
+                timer = asyncio.get_running_loop().call_later(_SLOW_SETUP, report, line, True)
+                undo.callback(timer.cancel)
+            yield
+
     async def _run_setup(
         self, node: ClusterNode, command: object, scope: Scope, step: SetupStep | None
     ) -> None:
@@ -148,7 +159,8 @@ class NodeStarter:
             argv = (program, *rest)
             argv = with_user(node.service, argv, node, scope, self.topology.world) or argv
             async with asyncio.timeout(SETUP_TIMEOUT):
-                result = await self.commands.run_on_node(node, argv, setup=step)
+                with self._reporting_slow_setup(f"running {subject}, {shown}"):
+                    result = await self.commands.run_on_node(node, argv, setup=step)
         except StepFailed as error:
             raise CannotRun(f"{subject}: {error.message}") from None
         except TimeoutError:

@@ -111,6 +111,7 @@ def build_hold(
         return None
     from planc_runtime.engine.hold.server import HoldServer
     from planc_runtime.engine.hold.statement_runner import StatementRunner
+    from planc_runtime.engine.overlaps.table_states import TableStates
 
     runner = StatementRunner(
         config,
@@ -123,6 +124,7 @@ def build_hold(
         statements.commands,
     )
     exits, callers = monitoring.exits, requests.callers
+    tables = TableStates(requests.client_factory)
     return HoldServer(
-        config, topology, recorder, exits, callers, runner, requests.certificates
+        config, topology, recorder, exits, callers, runner, requests.certificates, tables.requests
     ).hold

@@ -40,18 +40,22 @@ class PlanFiles:
     def fresh(self, text: str, *, is_recorded: bool) -> dict[str, str]:
         """Return the files of a new plan. One from guesses is short, and soon replaced."""
         index = PlanIndex({self.plan: text})
-        files = {self.plan: text}
         checksums = Checksums.of(index.declared(), topics(index).values())
-        if is_recorded and (clients := index.declared(n.Client)) and self._may_write_requests():
-            plan = index.files[self.plan]
-            plan.children = [each for each in plan.children if each not in clients]
-            index.declared(n.Use)[-1].mark = f"\n{self.use}"
-            body = "".join(map(str, clients)).lstrip()
-            library = f'library "The recorded requests and their queries"\n\n{body}\n'
-            files = {self.plan: str(plan), self.requests: library}
+        is_split = is_recorded and index.declared(n.Client) and self.may_write_requests()
+        files = self.split(text) if is_split else {self.plan: text}
         return {**files, self.sums: str(checksums)}
 
-    def _may_write_requests(self) -> bool:
+    def split(self, text: str) -> dict[str, str]:
+        """Return a plan without its clients, and the library that has them."""
+        index = PlanIndex({self.plan: text})
+        plan, clients = index.files[self.plan], index.declared(n.Client)
+        plan.children = [each for each in plan.children if each not in clients]
+        uses = [each for each in plan.children if isinstance(each.node, n.Use | n.UseStack)]
+        uses[-1].mark = f"\n{self.use}"
+        body = "".join(map(str, clients)).lstrip()
+        return {self.plan: str(plan), self.requests: f'library "The recorded requests"\n\n{body}\n'}
+
+    def may_write_requests(self) -> bool:
         """The library of a deleted plan may be replaced, unless it is edited or still in use."""
         path = self._root / self.requests
         if not os.path.lexists(path):

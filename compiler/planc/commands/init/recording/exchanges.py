@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from datetime import UTC, datetime
 
 Headers = tuple[tuple[str, str], ...]
 """Names in lower case, with their values. A name can occur several times."""
@@ -69,6 +70,8 @@ class Recording:
     """In the order in which they began, without assets, streams and other hosts."""
     notes: list[str] = field(default_factory=list)
     """One sentence for each thing that the source lacks, or that was left out."""
+    made_at: datetime = field(default_factory=lambda: datetime.now(UTC))
+    is_guessed: bool = False
 
 
 def header(headers: Headers, name: str) -> str:

@@ -6,7 +6,7 @@ import re
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from datetime import datetime
+from datetime import UTC, datetime
 from pathlib import Path
 
 from planc.commands.init.recording.entrances import DoorFinder
@@ -43,7 +43,9 @@ def read_har(paths: Sequence[Path], stack: Stack) -> Recording:
     found = [each for path in paths for each in _read_file(path, finder, notes)]
     if all(started for started, _ in found):
         found.sort(key=lambda each: each[0] or datetime.min)
-    return Recording(", ".join(path.name for path in paths), [each for _, each in found], notes)
+    made_at = (found[0][0] or datetime.now(UTC)).astimezone(UTC)
+    source = ", ".join(path.name for path in paths)
+    return Recording(source, [exchange for _, exchange in found], notes, made_at)
 
 
 def _read_file(path: Path, finder: DoorFinder, notes: list[str]) -> list[_Timed]:

@@ -1,40 +1,49 @@
-"""Choice of where the recording comes from: HAR files, a command or a person."""
+"""Choice of where the recording comes from: HAR files, a command, an earlier call or a person."""
 
 from __future__ import annotations
 
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
+from dataclasses import dataclass
 from pathlib import Path
 
-from planc.commands.init.learning.stack_observer import StackObserver
 from planc.commands.init.recording.exchanges import Recording
 from planc.commands.init.recording.har_file import read_har
-from planc.commands.init.recording.live_recording import record
+from planc.commands.init.recording.kept_recording import KeptRecording, at_present_ports
 from planc.commands.init.recording.recorded_command import RecordedCommand
-from planc.commands.init.recording.survey.api_discovery import published_entries
-from planc.commands.init.starting.stack_facts import long_running
 from planc_formats.compose.stack import Stack
 
-Recorder = Callable[[StackObserver], Recording]
+
+@dataclass(frozen=True)
+class Source:
+    """Without any field, it is the person at the terminal."""
+
+    har_files: Sequence[str] = ()
+    command: str | None = None
+    kept: Recording | None = None
+
+    def existing(self, stack: Stack) -> Recording | None:
+        """Return None if the recording has yet to be made. Raises UsageError."""
+        if self.har_files:
+            return read_har([Path(file) for file in self.har_files], stack)
+        return self.kept and at_present_ports(self.kept, stack)
 
 
-def recorder_for(
-    root: Path, stack: Stack, har_files: Sequence[str], command: str | None
-) -> Recorder | None:
-    """Return None if there is nothing to record. Raises UsageError before anything starts."""
-    if har_files:
-        recording = read_har([Path(each) for each in har_files], stack)
-        return lambda _: recording
+def source_of(
+    root: Path, har_files: Sequence[str], command: str | None, *, is_update: bool
+) -> Source | None:
+    """Return None if there is nothing to record. Raises UsageError before anything starts.
+
+    `is_update` says that a plan exists and no option has changed, so a new recording is meant.
+    """
     if command is not None:
         RecordedCommand(root, command)
-    elif not has_person() or not any(e.port for e in published_entries(stack, long_running(stack))):
-        return None
-
-    def live(observer: StackObserver) -> Recording:
-        print("starting the stack in a test network, with fresh data, to record", flush=True)
-        return record(observer.sessions, observer.declarations, observer.stack, command)
-
-    return live
+    if har_files or command is not None:
+        return Source(har_files, command)
+    kept = KeptRecording(root)
+    if (kept.is_unused or not is_update) and (recording := kept.read()):
+        return Source(kept=recording)
+    return Source() if has_person() else None
 
 
 def has_person() -> bool:

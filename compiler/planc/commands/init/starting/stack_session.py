@@ -5,29 +5,27 @@ from __future__ import annotations
 import copy
 import os
 import shutil
-import time
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path, PurePath
 
-from planc.commands.init.learning import survey_exchange
+from planc.commands.init.starting import survey_exchange
 from planc.config import Config
 from planc.emit.module_renderer import emit
+from planc.execution.live.held_cluster import HeldCluster, Released
+from planc.execution.live.holder import Holder
 from planc.execution.runner.executor import Executor
-from planc.execution.runner.purposes import LEARN
-from planc.execution.runner.pytest_supervisor import RunObserver, SilentObserver, on_stop_signal
+from planc.execution.runner.purposes import HOLD, LEARN
+from planc.execution.runner.pytest_supervisor import RunObserver, on_stop_signal
 from planc.execution.runner.report_dir import LOG, scratch_dir
 from planc.execution.runner.request import RunRequest, new_run_id
-from planc.execution.runner.result import RunProgress
 from planc.pipeline.build import Build
 from planc.pipeline.lint_driver import EditedInputs
 from planc.syntax.printer import literal
 from planc_formats.compose.stack import Stack, plan_name
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.products import PRODUCTS
-
-_SILENT_SECONDS = 30
 
 
 class NotObserved(Exception):
@@ -60,18 +58,27 @@ class SessionResult:
         return NotObserved(self.reason, exits)
 
 
-class _SignsOfLife(SilentObserver):
-    """Adds a notice now and then, because the replays of a slow application take minutes."""
+class Attendant:
+    """Uses a held cluster, and keeps an error until the session has removed the stack."""
 
-    def __init__(self, display: RunObserver) -> None:
-        self._display = display
-        self._began = self._shown = time.monotonic()
+    def __init__(self, use: Callable[[HeldCluster], None]) -> None:
+        self._use = use
+        self._error: BaseException | None = None
+        self.has_begun = False
 
-    def tick(self, progress: RunProgress) -> None:
-        if (now := time.monotonic()) - self._shown >= _SILENT_SECONDS:
-            self._shown = now
-            progress.notices.append(f"  still running after {now - self._began:.0f} s")
-        self._display.tick(progress)
+    def __call__(self, cluster: HeldCluster) -> None:
+        self.has_begun, cluster.on_news = True, cluster.logs.clear
+        try:
+            self._use(cluster)
+        except Released:
+            stopped = NotObserved("the stack stopped while it was in use")
+            self._error = KeyboardInterrupt() if cluster.is_interrupted else stopped
+        except Exception as error:
+            self._error = error
+
+    def raise_error(self) -> None:
+        if self._error is not None:
+            raise self._error
 
 
 @dataclass(frozen=True)
@@ -92,9 +99,15 @@ class StackSessions:
         """The message of a failure names logs, which must outlast the command."""
         return self.root / ".planc" / "survey"
 
-    def run(self, plan: Callable[[PurePath], str], order: object = None) -> SessionResult:
+    def run(
+        self,
+        plan: Callable[[PurePath], str],
+        order: object = None,
+        then: Callable[[HeldCluster, object], None] | None = None,
+    ) -> SessionResult:
         """Run a plan's one scenario. `plan` gets the path of a file with the pickled order.
 
+        If it passes, `then` gets the running cluster and the answer.
         Raises NotObserved if it does not compile, and KeyboardInterrupt.
         """
         root, path = self.root, f"{self.config.plans}/survey.plan"
@@ -118,23 +131,33 @@ class StackSessions:
                 exchanged=[exchange],
                 run_id=self.run_id,
             )
-            executor = Executor(LEARN, root)
+            executor: Executor | Holder = Executor(LEARN, root)
+            attendant = None
+            if then is not None:
+                attendant = Attendant(
+                    lambda cluster: then(cluster, survey_exchange.loads(exchange.read_bytes()))
+                )
+                executor = Holder(Executor(HOLD, root), attendant)
             with on_stop_signal(executor.stop), exported(self.variables):
-                result = executor.run(request, _SignsOfLife(self.observer))
-            if result.interrupted:
-                raise KeyboardInterrupt
+                result = executor.run(request, self.observer)
             data = exchange.read_bytes()
-        answer = None if data == ordered else survey_exchange.loads(data)
+        answer = None if data == ordered or result.interrupted else survey_exchange.loads(data)
         files = [self.reports / each.folder / "summary.json" for each in result.outcomes]
         summaries = (
             ScenarioSummary.model_validate_json(e.read_bytes()) for e in files if e.is_file()
         )
         reasons = [each.because for each in result.outcomes] or [result.progress.error]
-        return SessionResult(
+        found = SessionResult(
             answer,
             next(summaries, None),
             reasons[0] or f"pytest could not run; see {self.reports / LOG}",
         )
+        if attendant and attendant.has_begun:
+            self.forget()  # The application may have logged a password.
+            attendant.raise_error()
+        if result.interrupted:
+            raise KeyboardInterrupt
+        return found
 
     def forget(self) -> None:
         shutil.rmtree(self.reports, ignore_errors=True)

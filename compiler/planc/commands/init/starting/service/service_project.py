@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import os
 import posixpath
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path, PurePath
+from typing import cast
 
+from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.printable_text import printable
 from planc.commands.init.printing.stack_plan import StackPlan
 from planc.commands.init.project_files import StackProject, project_settings
@@ -24,11 +26,12 @@ from planc.commands.init.starting.service.library_secrets import secrets_of, wit
 from planc.commands.init.starting.service.library_stack import library_stack
 from planc.commands.init.starting.service.start_options import StartOptions
 from planc.commands.init.starting.service.wiring import wire
-from planc.commands.init.starting.stack_facts import StackFacts
 from planc.commands.init.starting.stack_session import NotObserved, StackSessions, python_step
 from planc.errors import UsageError
+from planc.execution.live.held_cluster import HeldCluster
 from planc.execution.live.statement_compiler import CompileError
 from planc.execution.runner.pytest_supervisor import RunObserver
+from planc_formats.compose.stack import Stack
 from planc_host.kept_secrets import kept_secrets
 from planc_runtime.results.summary import ExitSummary
 
@@ -37,10 +40,16 @@ _LIBRARY, _PLAN = "start.plan", "service.plan"
 _COPIES = Path(".planc", "written")
 """The files that the same command would write again. They may be replaced until they are edited."""
 _PORT = {"PORT": "8000"}
+_Ports = Mapping[str, Sequence[OpenPort]]
+_Use = Callable[[Stack, HeldCluster], None]
 
 
 class _NoPort(NotObserved):
     """The service has started, but has exited or does not listen."""
+
+
+class _RandomPort(NotObserved):
+    """The service may listen on another port at its next start."""
 
 
 def has_library(root: Path) -> bool:
@@ -57,8 +66,8 @@ def has_library(root: Path) -> bool:
 
 
 class ServiceProject:
-    def __init__(self, root: Path, options: StartOptions, *, may_add: bool) -> None:
-        """`may_add` allows a plan that exists. Raises UsageError before anything starts."""
+    def __init__(self, root: Path, options: StartOptions) -> None:
+        """Raises UsageError before anything starts."""
         self._root, self._options = root, options
         self._secrets = secrets_of(options)
         config, files = project_settings(root, BACKEND)
@@ -75,11 +84,6 @@ class ServiceProject:
                 "to start the service as that file says, leave out --command and its options; "
                 "to replace the file, delete it",
             )
-        if self.is_added and not may_add:
-            raise UsageError(
-                f"`{plan}` already exists; nothing was written",
-                "run it with `planc run`, update it with --record or --har, or delete it",
-            )
 
     def _must_stay(self, path: str) -> bool:
         with suppress(OSError):
@@ -87,8 +91,13 @@ class ServiceProject:
             return (self._root / path).read_bytes() != copy.read_bytes()
         return os.path.lexists(self._root / path)
 
-    def start(self, observer: RunObserver, announce: Callable[[str], None]) -> StackSessions:
-        """Complete the library, and return the sessions that use it. Raises NotObserved."""
+    def start(
+        self, observer: RunObserver, announce: Callable[[str], None], use: _Use | None
+    ) -> StackSessions:
+        """Complete the library, and return the sessions that use it. Raises NotObserved.
+
+        If the service must be started for that, `use` gets it while it runs.
+        """
         project = self.project
         sessions = StackSessions(
             self._root, project.config, observer, BACKEND, variables=self.project.start_variables
@@ -98,7 +107,7 @@ class ServiceProject:
                 announce(f"note: {printable(each)}")
             library = StartLibrary(self._options, self._wiring)
             try:
-                library = self._observed(sessions, library, announce)
+                library = self._observed(sessions, library, announce, use)
             except NotObserved as error:
                 lines = [str(error), *map(printable, self._wiring.addresses)]
                 raise NotObserved("\n".join(lines)) from error
@@ -118,7 +127,11 @@ class ServiceProject:
         return text
 
     def _observed(
-        self, sessions: StackSessions, library: StartLibrary, announce: Callable[[str], None]
+        self,
+        sessions: StackSessions,
+        library: StartLibrary,
+        announce: Callable[[str], None],
+        use: _Use | None,
     ) -> StartLibrary:
         options, wiring = library.options, library.wiring
         lacks_port = wiring.port is None and "PORT" not in options.variables
@@ -126,34 +139,47 @@ class ServiceProject:
         # A platform that reads a Procfile sets the variable, and the service may rely on that.
         is_expected = "PORT" in " ".join(options.commands) or (self._root / "Procfile").exists()
         library = with_port if lacks_port and is_expected else library
-        announce("starting the service in a test network, on a copy of its files, to find its port")
+        may_set_port = lacks_port and not is_expected
+
+        def with_ports(started: StartLibrary) -> StartLibrary:
+            def when_up(cluster: HeldCluster, answer: object) -> None:
+                ports = cast(_Ports, answer)
+                number = main_port(ports).number
+                if may_set_port and started is not with_port and number >= FIRST_RANDOM_PORT:
+                    raise _RandomPort(f"port {number} may be random")
+                for line in _listeners(ports):
+                    announce(line)
+                if use is not None:
+                    unsaved = {self._library: self._text(replace(started, ports=ports))}
+                    use(library_stack(self._root, self._library, unsaved), cluster)
+
+            return replace(started, ports=self._ports(sessions, started, when_up))
+
+        announce("starting the service in a test network, on a copy of its files")
         try:
-            ports = self._ports(sessions, library)
+            return with_ports(library)
+        except _RandomPort as reason:
+            announce(f"{reason}, so trying again with PORT set")
         except _NoPort:
-            if not lacks_port or is_expected:
+            if not may_set_port:
                 raise
             # It is not set at first, because a recorded command may rely on the default port.
             announce("the service opened no port, so trying again with PORT set")
-            library, ports = with_port, self._ports(sessions, with_port)
-        if lacks_port and library is not with_port and main_port(ports).number >= FIRST_RANDOM_PORT:
-            announce(f"port {main_port(ports).number} may be random, so trying again with PORT set")
-            library, ports = with_port, self._ports(sessions, with_port)
-        for name, some in ports.items():
-            for each in some[:1]:
-                answer = f"and answers GET {each.path} with {each.status}" * bool(each.path)
-                announce(f"{name} listens on port {each.number} {answer}".strip())
-        return replace(library, ports=ports)
+        return with_ports(with_port)
 
     def _ports(
-        self, sessions: StackSessions, library: StartLibrary
-    ) -> Mapping[str, Sequence[OpenPort]]:
+        self,
+        sessions: StackSessions,
+        library: StartLibrary,
+        when_up: Callable[[HeldCluster, object], None],
+    ) -> _Ports:
         def plan(file: PurePath) -> str:
             step = python_step(first_start.observe, file, library.names)
             scenario = f'scenario "the service starts" {{\ntimeout 30min\nexpect {step}\n}}'
             return f'plan "Survey"\n{self.project.use}\n{scenario}\n'
 
         unsaved = {self._library: self._text(library)}
-        result = replace(sessions, unsaved=unsaved).run(plan, library.names)
+        result = replace(sessions, unsaved=unsaved).run(plan, library.names, when_up)
         ports, logs = result.answer, f"its log is below {sessions.reports}"
         if not result.has_passed and result.summary and result.summary.exits:
             raise _NoPort(_described(result.summary.exits[0], logs))
@@ -177,7 +203,7 @@ class ServiceProject:
         """Take the files that replace unedited ones out of the project's new files."""
         self._hide_secrets()
         files, plan = self.project.files, self.project.plan_path
-        paths = [self._library, *[plan] * (not self.is_added)]
+        paths = [self._library, plan]
         existing = [e for e in paths if e in files and os.path.lexists(self._root / e)]
         self.project.replaced |= {each: files.pop(each) for each in existing}
 
@@ -186,7 +212,7 @@ class ServiceProject:
         project, path = self.project, self._library
         assert project.plan is not None
         text = project.files.get(path) or (self._root / path).read_text(encoding="utf-8-sig")
-        secrets = kept_secrets(self._root) | project.start_variables | project.plan.facts.secrets
+        secrets = kept_secrets(self._root) | project.start_variables | project.recorded_secrets
         hidden, variables = without_secrets(text, secrets)
         if variables and self._must_stay(path):
             names = ", ".join(f"{{env.{each}}}" for each in variables)
@@ -197,20 +223,25 @@ class ServiceProject:
             project.files[path] = project.unsaved[path] = hidden
         project.start_variables |= variables
 
-    def remember(self, written: Mapping[str, str]) -> None:
+    def remember(self, written: Mapping[str, str], *, is_guessed: bool) -> None:
         """Keep copies, by which a later call with other options can see that nothing is edited."""
-        assert self.project.plan is not None
+        paths = [self._library]
         # A recording cannot be made again from the command line alone.
-        is_guessed = bool(self.project.plan.facts.entries) or not self.project.plan.checks
+        if is_guessed and not self.is_added:
+            paths.append(self.project.plan_path)
         with suppress(OSError):
             (self._root / _COPIES).mkdir(parents=True, exist_ok=True)
-            for path in (
-                self._library,
-                *[self.project.plan_path] * (is_guessed and not self.is_added),
-            ):
+            for path in paths:
                 if path in written:
                     copy = self._root / _COPIES / posixpath.basename(path)
                     copy.write_bytes(written[path].encode())
+
+
+def _listeners(ports: _Ports) -> Iterator[str]:
+    for name, found in ports.items():
+        for port in found[:1]:
+            answer = f" and answers GET {port.path} with {port.status}" if port.path else ""
+            yield f"{name} listens on port {port.number}{answer}"
 
 
 def _described(ended: ExitSummary, logs: str) -> str:

@@ -1,0 +1,85 @@
+"""The stack against which a story is replayed: its ports, and the states of its tables."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from typing import Any, NamedTuple, Protocol
+
+from planc.commands.init.recording.exchanges import Answer, Door, SentRequest
+from planc.commands.init.recording.plan_client import send_to
+from planc.commands.init.starting.held_stack import first_node, service_of
+from planc.execution.live.held_cluster import HeldCluster
+from planc.execution.live.loopback_port import LOOPBACK
+
+
+class Touch(NamedTuple):
+    """A change of a table, regardless of its values."""
+
+    table: str
+    aspect: str
+    column: str
+
+
+Effect = frozenset[Touch]
+
+
+@dataclass(frozen=True)
+class Stores:
+    """What planc can read and restore. Services have their names in a plan."""
+
+    has_tables: bool = False
+    sql_servers: Sequence[str] = ()
+    restore_obstacle: str | None = None
+    unread: Sequence[str] = ()
+    """A sentence for each database or table that is not compared."""
+    session_tables: Sequence[str] = ()
+
+
+class NotRestored(Exception):
+    """The tables cannot be brought back to an earlier state."""
+
+
+class RunningStack(Protocol):
+    def send(self, door: Door, request: SentRequest) -> Answer: ...
+
+    def save(self) -> int:
+        """Return the number of the present state of the tables."""
+
+    def effect(self, before: int, after: int) -> Effect: ...
+
+    def restore(self, state: int) -> None:
+        """Also rewind the counters of ids. Raises NotRestored."""
+
+    def stores(self, cookies: Sequence[str] = ()) -> Stores:
+        """Look for databases. A table that has held one of the cookies is one of sessions."""
+
+
+class HeldStack:
+    """The `RunningStack` of a held cluster."""
+
+    def __init__(self, cluster: HeldCluster) -> None:
+        self._cluster = cluster
+
+    def send(self, door: Door, request: SentRequest) -> Answer:
+        self._cluster.poll()
+        if (node := first_node(self._cluster, door.service)) is None:
+            return Answer(0)
+        port = self._cluster.forward(node, door.port)
+        return send_to(LOOPBACK, replace(door, port=port), request)
+
+    def save(self) -> int:
+        return int(self._cluster.ask("save_tables"))
+
+    def effect(self, before: int, after: int) -> Effect:
+        touches = self._cluster.ask("compare_tables", before=before, after=after)
+        return frozenset(Touch(*touch) for touch in touches)
+
+    def restore(self, state: int) -> None:
+        if obstacle := self._cluster.ask("restore_tables", state=state):
+            raise NotRestored(obstacle)
+
+    def stores(self, cookies: Sequence[str] = ()) -> Stores:
+        found: dict[str, Any] = self._cluster.ask("describe_tables", cookies=list(cookies))
+        servers = (service_of(self._cluster.on_host(host)) for host in found.pop("servers"))
+        return Stores(sql_servers=list(dict.fromkeys(servers)), **found)

@@ -1,0 +1,72 @@
+"""A recording, with what its replays have shown about each request."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from enum import Enum, auto
+
+from planc.commands.init.binding.offers import Page
+from planc.commands.init.binding.steps import Given, JarCookie, Script, Step
+from planc.commands.init.story.running_stack import Effect, Stores
+
+
+class Purpose(Enum):
+    READ = auto()
+    WRITE = auto()
+    SESSION_WRITE = auto()
+    """It changes only a table of sessions, as one step of a checkout may."""
+    LOGIN = auto()
+    """It opens or closes a session."""
+
+
+@dataclass(eq=False)
+class Request:
+    step: Step
+    user: int | None
+    """The number of its cookie jar, or None if its client ignores cookies."""
+    purpose: Purpose
+    leads_back: bool = False
+    """Whether it was redirected to its `Referer`, which a plan does not send."""
+    refusal: str = ""
+    """Why it does not replay."""
+    page: Page | None = None
+    """The response to its last accepted replay."""
+    effect: Effect = frozenset()
+    must_wait: bool = False
+    """Whether it needs the late work of an earlier write."""
+    own_pages: list[int] = field(default_factory=list)
+    """The reads that go with each attempt, because their tokens work only once."""
+
+    @property
+    def givens(self) -> list[Given]:
+        """The values that it takes from earlier responses, except those in its cookie jar."""
+        origins = dict.fromkeys(slot.origin for slot in self.step.slots)
+        return [
+            origin
+            for origin in origins
+            if isinstance(origin, Given) and not isinstance(origin.source, JarCookie)
+        ]
+
+
+@dataclass
+class Story:
+    script: Script
+    requests: list[Request]
+    notes: list[str]
+    stores: Stores = field(default_factory=Stores)
+
+    @property
+    def writes(self) -> list[Request]:
+        return [request for request in self.requests if request.purpose is not Purpose.READ]
+
+    @property
+    def refused_writes(self) -> list[Request]:
+        return [request for request in self.writes if request.refusal]
+
+    @property
+    def secrets(self) -> dict[str, str]:
+        """The recorded secrets by their variables, including those that no request needs."""
+        return {secret.variable: secret.recorded for secret in self.script.credentials}
+
+    def request_at(self, index: int) -> Request:
+        return next(request for request in self.requests if request.step.index == index)

@@ -1,0 +1,186 @@
+"""Printer of the plan for a story: one scenario, whose one block has the calls and incidents."""
+
+from __future__ import annotations
+
+import json
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+
+from planc.commands.init.binding.credentials import LONG
+from planc.commands.init.binding.shapes import is_trivial
+from planc.commands.init.binding.steps import Fixed, MadeUp
+from planc.commands.init.starting.stack_facts import has_containers, long_running
+from planc.commands.init.starting.stack_names import StackNames
+from planc.commands.init.story.call_printer import CallPrinter
+from planc.commands.init.story.story import Purpose, Request, Story
+from planc.syntax.printer import comment
+from planc.tools.format import NotFormatted, format_source
+from planc_formats.compose.stack import Stack, plan_name
+from planc_vocabulary.faults import FAULTS
+from planc_vocabulary.overlaps import SKIPPED, UNTESTED
+
+_ALIKE = 3
+"""How many writes of one kind get trials. The number of pairs grows with its square."""
+_ALL_STALLS, _SHORTEST_STALL, _LONGEST_STALL = 18, 3, 6
+"""Seconds. A stall finds the retries after a timeout that is shorter."""
+
+
+class StoryPlan:
+    """`jobs` are meant to exit, and `exited` did. The engine lacks the capabilities `missing`."""
+
+    def __init__(
+        self,
+        story: Story,
+        stack: Stack,
+        jobs: Sequence[str],
+        exited: Sequence[str],
+        missing: Mapping[str, str],
+        *,
+        is_guessed: bool = False,
+    ) -> None:
+        self.story, self._stack, self._jobs, self._missing = story, stack, jobs, missing
+        self._exited, self._is_guessed = exited, is_guessed
+        self._names = StackNames(stack)
+        self._printer = CallPrinter(story, self._names)
+        self.variables = self._printer.variables
+        self._doors = list(dict.fromkeys(plan_name(e.step.door.service) for e in story.requests))
+        self.blind_spot = self._find_blind_spot()
+        """Why the trials cannot judge the whole stack, so that it needs a load. It may be empty."""
+        self._exemptions = self._find_exemptions()
+
+    def _find_blind_spot(self) -> str:
+        stores = self.story.stores
+        services = map(plan_name, long_running(self._stack, self._jobs))
+        if not stores.has_tables:
+            return "planc found no table to compare"
+        if others := [each for each in services if each not in (*self._doors, *stores.sql_servers)]:
+            return f"the trials cannot judge {', '.join(others)}"
+        if self._is_guessed:
+            return "its requests are guessed"
+        if stores.restore_obstacle:
+            return stores.restore_obstacle
+        for request in self.story.writes:
+            if request.purpose is Purpose.WRITE and not request.effect and self._is_shown(request):
+                return f"{request.step.label} leaves its data in no table before it answers"
+        return ""
+
+    def _is_shown(self, write: Request) -> bool:
+        """Return whether a text first appears after a write, so that it is not just a search."""
+        at = self.story.requests.index(write)
+        pages = [request.page.text if request.page else "" for request in self.story.requests]
+        known = {slot.origin for request in self.story.requests[:at] for slot in request.step.slots}
+        origins = {slot.origin for slot in write.step.body_slots} - known
+        texts = [str(origin.value) for origin in origins if isinstance(origin, MadeUp)]
+        return any(
+            text in page for text in texts if len(text) >= LONG // 2 for page in pages[at + 1 :]
+        )
+
+    def _find_exemptions(self) -> dict[str, tuple[str, str]]:
+        """Return what an `allow` line accepts for each call, and why."""
+        found, tested, kinds = {}, set(), Counter[object]()
+        for request, call in self._printer.calls.items():
+            kind = request.user, request.step.form, request.effect
+            kinds[kind] += 1
+            if request.purpose is Purpose.READ:
+                if request.refusal:
+                    found[call] = UNTESTED, "this read did not replay"
+            elif request.purpose is Purpose.LOGIN:
+                found[call] = SKIPPED, "it only opens or closes a session"
+            elif request.purpose is Purpose.SESSION_WRITE:
+                found[call] = UNTESTED, "it changes only its session, which may not be compared"
+            elif not (request.effect or request.refusal or self.blind_spot):
+                found[call] = UNTESTED, "it changes no table, as a search does"
+            elif kinds[kind] > _ALIKE and request.effect:
+                found[call] = SKIPPED, f"{_ALIKE} writes like it come before it"
+            else:
+                tested.add(call)
+        return {call: exemption for call, exemption in found.items() if call not in tested}
+
+    def _incidents(self) -> Iterator[str]:
+        stores, group = self.story.stores, self._names.group
+        if not stores.has_tables or stores.restore_obstacle or self._is_guessed:
+            return
+        yield from (f"crash {group(service)}" for service in self._doors)
+        if self.blind_spot:
+            return  # A worker may take minutes to repeat a job, for which the load's checks wait.
+        writes = sum(request.purpose is Purpose.WRITE for request in self.story.writes)
+        seconds = min(max(_ALL_STALLS // max(writes, 1), _SHORTEST_STALL), _LONGEST_STALL)
+        servers = [each for each in stores.sql_servers if each not in self._doors]
+        for server in map(group, servers):
+            if FAULTS["pause"].capability not in self._missing:
+                yield f"pause {server} for {seconds}s"
+            yield from (f"restart {server}", f"crash {server}")
+        if has_containers(self._stack):
+            for service in map(group, servers or self._doors):
+                yield f'upgrade {service} with env PLANC_REPLACED = "1"  # It gets a new container.'
+
+    def text(self, use: str) -> str:
+        """`use` is the plan's `use` statement, without an alias."""
+        lines = ['plan "The recorded requests do no harm"', "", self._names.aliased(use), ""]
+        if self.variables:
+            lines += [f"# A run takes {' and '.join(self.variables)} from the environment.", ""]
+        lines += self._scenario()
+        for job in dict.fromkeys([*self._jobs, *self._exited]):
+            lines.append(comment(f"Delete this if {job} is not meant to exit."))
+            lines += [f"extend {self._names.group(job)} {{", "job", "}", ""]
+        lines += (line for client in self._printer.clients.values() for line in client.lines())
+        with suppress(NotFormatted):  # The compiler says better what is wrong.
+            return format_source("\n".join(lines))
+        return "\n".join(lines)
+
+    def _scenario(self) -> Iterator[str]:
+        has_tables = self.story.stores.has_tables
+        title = (
+            "writes that overlap or meet an incident do no harm"
+            if has_tables
+            else "the recorded requests work in order"
+        )
+        yield f'scenario "{title}" {{'
+        if self.blind_spot:
+            yield 'allow idle-faults "the trials see only tables, so another plan has a load"'
+        yield "explore together {" if has_tables else "explore together for 0s {"
+        yield from self._printer.lines
+        if incidents := list(self._incidents()):
+            yield from ("", "# The writes meet these incidents, one at a time.", *incidents)
+        yield ""
+        for call, (subject, reason) in self._exemptions.items():
+            yield f'allow {subject} by {call} "{reason}"'
+        yield from ("}", "}", "")
+
+    def summary(self) -> Iterator[str]:
+        """Yield what the plan tests, and what its user has to look at."""
+        tested, others, refused = [], [], []
+        for request, call in self._printer.calls.items():
+            title = f"{request.step.label} ({call})"
+            if request.refusal:
+                refused.append(f"{title}: {request.refusal}")
+            elif call in self._exemptions:
+                others.append(f"{title}: {self._exemptions[call][1]}")
+            elif request.purpose is Purpose.WRITE and request.effect:
+                tables = sorted({touch.table for touch in request.effect})
+                tested.append(f"{title} changes {', '.join(tables)}")
+            elif request.purpose is Purpose.WRITE:
+                others.append(f"{title}: it changed no table before its answer")
+        sections = {
+            "the plan tests these writes:": tested,
+            "it also sends:": others,
+            "these requests did not replay; correct their lines, or each run names them:": refused,
+            "it keeps these recorded values, so check them before a commit:": [*self._remaining()],
+        }
+        for heading, lines in sections.items():
+            if lines:
+                yield from (heading, *(f"  {line}" for line in dict.fromkeys(lines)))
+
+    def _remaining(self) -> Iterator[str]:
+        seen: set[str] = set()
+        for step in (request.step for request in self.story.requests):
+            fields = dict.fromkeys(
+                f"{slot.name} {json.dumps(slot.recorded, ensure_ascii=False)}"
+                for slot in step.slots
+                if slot.origin == Fixed(slot.recorded) and not is_trivial(str(slot.recorded))
+                if slot.name not in step.routing
+            )
+            if new := [field for field in fields if field not in seen]:
+                seen.update(new)
+                yield f"in {step.label}: {', '.join(new)}"

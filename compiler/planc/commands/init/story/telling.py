@@ -1,0 +1,161 @@
+"""The making of a story from a recording, by replays against a stack that is running."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from functools import partial
+
+from planc.commands.init.binding.credentials import Credentials
+from planc.commands.init.binding.nouns import ID, USER, VERBS, path_words, short_name
+from planc.commands.init.binding.offers import Page
+from planc.commands.init.binding.shapes import is_plain, is_trivial
+from planc.commands.init.binding.steps import Credential, Fixed, FormField, Given, Slot, as_constant
+from planc.commands.init.recording.exchanges import Recording
+from planc.commands.init.story.first_draft import first_draft
+from planc.commands.init.story.made_up_replay import MadeUpReplay
+from planc.commands.init.story.player import Moment, Player
+from planc.commands.init.story.private_values import PrivateValues
+from planc.commands.init.story.reference_replay import ReferenceReplay
+from planc.commands.init.story.running_stack import RunningStack
+from planc.commands.init.story.story import Purpose, Request, Story
+from planc_host.secret_variables import PASSWORD_FIELD, SECRET_FIELD
+
+
+def tell(
+    recording: Recording,
+    stack: RunningStack,
+    first_state: int | None,
+    variables: dict[str, str],
+    show: Callable[[str], None],
+) -> Story:
+    """Replay from `first_state`, or else only once, on a stack that must be unused.
+
+    `variables` are the secrets of earlier recordings. Raises NotRestored.
+    """
+    credentials = Credentials(dict(variables))
+    story = first_draft(recording, credentials)
+    player, values = Player(story, stack), PrivateValues(story, credentials)
+    if recording.is_guessed:
+        _publish(story)
+    start = None if first_state is None else Moment(first_state, {}, {})
+    if start is not None:
+        player.return_to(start)
+        ReferenceReplay(story, player).run(partial(_show_progress, show, "recorded"))
+        player.return_to(start)
+    MadeUpReplay(story, player, values, start).run(partial(_show_progress, show, "made-up"))
+    for slot in story.script.slots:
+        _spell_out_default(slot, player)
+    values.finish()
+    for request in story.requests:
+        for slot in request.step.slots:
+            player.bind(slot)
+        request.step.path = [as_constant(part) for part in request.step.path]
+        request.user = request.user if player.cookies or story.refused_writes else None
+    story.stores = stack.stores(sorted(player.cookies))
+    _find_purposes(story, values)
+    story.requests = list(_without_idle_reads(story))
+    return story
+
+
+def _show_progress(show: Callable[[str], None], kind: str, request: Request) -> None:
+    if not request.step.is_read:
+        # A label spells out the constant parts of a path, one of which may be a secret.
+        parts = (part if isinstance(part, str) else "{id}" for part in request.step.path)
+        show(f"  replaying {request.step.method} /{'/'.join(parts)} with {kind} values")
+
+
+def _publish(story: Story) -> None:
+    """The values of guessed requests are planc's own."""
+    for slot in story.script.slots:
+        if isinstance(slot.origin, Fixed | Credential):
+            slot.choose(Fixed(slot.recorded))
+            slot.is_choice = True
+
+
+def _spell_out_default(slot: Slot, player: Player) -> None:
+    """A form has many fields that its page fills in, and most are neither ids nor tokens."""
+    given, value = slot.origin, str(slot.recorded)
+    if not (isinstance(given, Given) and isinstance(given.source, FormField)):
+        return
+    is_made = ID.fullmatch(short_name(slot.name)) or SECRET_FIELD.search(slot.name)
+    is_word = (is_plain(value) or is_trivial(value) or value.isdigit()) and sum(
+        map(str.isdigit, value)
+    ) < 5
+    if is_word and not is_made and player.value_of(given) == value:
+        slot.choose(Fixed(slot.recorded))
+        slot.is_choice = True
+
+
+def _find_purposes(story: Story, values: PrivateValues) -> None:
+    sessions = set(story.stores.session_tables)
+    for at, request in enumerate(story.requests):
+        if request.purpose is not Purpose.WRITE:
+            continue
+        tables = {touch.table for touch in request.effect}
+        known = values.made_up_in(story.requests[:at])
+        new = [
+            slots[0] for value, slots in values.made_up_in([request]).items() if value not in known
+        ]
+        if _is_login(story, request, new):
+            request.purpose = Purpose.LOGIN
+        elif tables and tables <= sessions:
+            request.purpose = Purpose.SESSION_WRITE
+    written = {
+        touch.table
+        for each in story.writes
+        if each.purpose is Purpose.WRITE
+        for touch in each.effect
+    }
+    pages = [each for each in story.requests if each.step.is_read and not _may_write(each)]
+    records = written - sessions - {touch.table for page in pages for touch in page.effect}
+    for request in story.requests:
+        if request.purpose is Purpose.READ and any(e.table in records for e in request.effect):
+            request.purpose = Purpose.WRITE
+        if request.purpose is not Purpose.READ and request.step.method == "GET":
+            request.step.is_writing_link = True
+
+
+def _is_login(story: Story, request: Request, new: list[Slot]) -> bool:
+    """A request that accepts a made-up user or password creates an account instead."""
+    step, script = request.step, story.script
+    has_password = any(PASSWORD_FIELD.search(slot.name) for slot in step.slots)
+    creates = any(USER.search(slot.name) or PASSWORD_FIELD.search(slot.name) for slot in new)
+    is_entry = step.index in script.account and step.index not in script.sign_ups
+    gives_token = any(
+        isinstance(slot.origin, Given)
+        and slot.origin.step == step.index
+        and SECRET_FIELD.search(slot.name)
+        for slot in script.slots
+    )
+    opens = (
+        gives_token or step.index in script.logins or bool(request.page and request.page.cookies)
+    )
+    return has_password and is_entry and opens and not creates
+
+
+def _may_write(request: Request) -> bool:
+    """Return whether a GET is like a link "Close". A page may count its views."""
+    step = request.step
+    words = path_words([*step.path, *step.selectors, step.action])
+    has_verb = any(VERBS.get(word, "get") != "get" for word in words)
+    return step.answer.status in (204, 302, 303) or (has_verb and "<" not in Page(step.answer).text)
+
+
+def _without_idle_reads(story: Story) -> Iterator[Request]:
+    """Each trial sends all reads, so one that only repeats another would add nothing but time."""
+    origins = (slot.origin for request in story.requests for slot in request.step.slots)
+    givers = {origin.step for origin in origins if isinstance(origin, Given)}
+    seen = set()
+    for request in story.requests:
+        step, cookies = request.step, request.page.cookies if request.page else {}
+        kind = (
+            request.user,
+            step.door,
+            step.label,
+            *(slot.recorded for slot in step.slots),
+            *cookies,
+        )
+        is_needed = request.purpose is not Purpose.READ or step.index in givers or request.effect
+        if is_needed or kind not in seen:
+            yield request
+        seen.add(kind)

@@ -1,0 +1,92 @@
+"""Choice of the files for a story, and for a load beside it, among those that a project has."""
+
+from __future__ import annotations
+
+import itertools
+import os
+from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import replace
+from pathlib import Path
+
+from planc.commands.init.printing.merging.plan_index import PlanIndex
+from planc.commands.init.printing.merging.plan_items import NotMerged
+from planc.commands.init.printing.plan_files import PlanFiles
+from planc.commands.init.project_files import StackProject, errors_in
+from planc.commands.init.recording_again import in_style
+from planc.commands.init.starting.stack_session import NotObserved
+from planc.commands.init.story.story_update import (
+    checksums_of,
+    is_story,
+    keep_edits,
+    lacking_writes,
+)
+
+
+class StoryFiles:
+    """`may_take_main` says whether a new story may have the project's main path."""
+
+    def __init__(
+        self, root: Path, project: StackProject, text: str, *, may_take_main: bool
+    ) -> None:
+        """Raises NotObserved if the text does not compile."""
+        self._root, self._project, self._text = root, project, text
+        if errors := errors_in(root, project, text)[0]:
+            raise NotObserved(f"its plan does not compile: {next(iter(errors)).message}")
+        self.notes: list[str] = []
+        main, stem = project.plan_path, project.plan_path.removesuffix(".plan")
+        self.path, self.texts = next(self._choices(main, stem, may_take_main=may_take_main))
+
+    def _choices(
+        self, main: str, stem: str, *, may_take_main: bool
+    ) -> Iterator[tuple[str, dict[str, str]]]:
+        further = (f"{stem}_recording_{number}.plan" for number in itertools.count(2))
+        for path in itertools.chain([main, f"{stem}_recording.plan"], further):
+            files = PlanFiles(self._root, path)
+            if old := _story_in(files):
+                try:
+                    yield path, self._updated(files, old)
+                except NotMerged as reason:
+                    self.notes.append(f"{path} is unchanged, because {reason}")
+            elif may_take_main if path == main else not os.path.lexists(self._root / path):
+                texts = (
+                    files.split(self._text) if files.may_write_requests() else {path: self._text}
+                )
+                yield path, {**texts, files.sums: str(checksums_of(PlanIndex(texts)))}
+
+    def _updated(self, files: PlanFiles, old: PlanIndex) -> dict[str, str]:
+        existing, earlier_sums = files.existing(), files.checksums()
+        if not earlier_sums.authors:
+            raise NotMerged(
+                f"without {files.sums}, planc cannot tell your edits from its own lines"
+            )
+        earlier_sums.attribute(old.declared())
+        new = PlanIndex(
+            files.split(self._text) if files.requests in existing else {files.plan: self._text}
+        )
+        if lacking := lacking_writes(old, new):
+            raise NotMerged(
+                f"the recording lacks {', '.join(lacking)}; delete the plan if that is gone"
+            )
+        sums = checksums_of(new)
+        keep_edits(old, new, earlier_sums.offered)
+        texts = {path: str(file) for path, file in new.files.items()}
+        project = replace(
+            self._project, plan_path=files.plan, unsaved=self._project.unsaved | texts
+        )
+        if errors := errors_in(self._root, project, texts[files.plan])[0]:
+            raise NotMerged(f"your edits do not fit the recording: {next(iter(errors)).message}")
+        styled = {path: in_style(text, existing[path]) for path, text in texts.items()}
+        return {**styled, files.sums: str(sums)}
+
+
+def load_path(root: Path, main: str) -> str:
+    has_story = _story_in(PlanFiles(root, main)) is not None
+    return f"{main.removesuffix('.plan')}_load.plan" if has_story else main
+
+
+def _story_in(files: PlanFiles) -> PlanIndex | None:
+    with suppress(NotMerged):
+        if is_story(plan := PlanIndex(files.existing())):
+            return plan
+    return None
