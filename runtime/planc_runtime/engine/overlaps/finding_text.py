@@ -71,9 +71,9 @@ def _occasion(alarm: Alarm) -> str:
 
 def _consequence(alarm: Alarm) -> str:
     place = _name_of(alarm.places[0]) if alarm.places else "a read"
-    match alarm.kind:
-        case Violation(measured=measured):
-            return f"the invariant is false: {measured}"
+    if isinstance(kind := alarm.kind, Violation):
+        return f"the invariant is false: {kind.measured}"
+    match kind:
         case Harm.LOST_UPDATE if alarm.places[0].aspect is Aspect.SENT:
             return f"both succeed, but a request to {place} is missing"
         case Harm.DOUBLE_EFFECT:
