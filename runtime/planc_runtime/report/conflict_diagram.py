@@ -61,8 +61,7 @@ class Step:
 
 @dataclass(frozen=True, slots=True)
 class Conflict:
-    expectation: str
-    measured: str
+    expectation: ExpectationSummary
     steps: Sequence[Step]
 
 
@@ -72,7 +71,7 @@ def first_conflict(summary: ScenarioSummary) -> Conflict | None:
         # The summary does not hold the faults of the scenario's other run.
         is_shown = each.result is Result.FAILED and each.run is None
         if is_shown and (steps := _steps(each, summary.faults)):
-            return Conflict(each.text, each.measured, steps)
+            return Conflict(each, steps)
     return None
 
 

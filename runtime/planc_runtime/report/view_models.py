@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 from urllib.parse import quote
 
+from planc_runtime.history.verdict import Result
 from planc_runtime.report import (
     annotated_source,
     counterexample_diagram,
@@ -80,6 +81,8 @@ class ScenarioView:
     simulated: str
     """The duration in virtual time, on the simulator."""
     conflict: Conflict | None
+    drawn_story: ReportedStory | None
+    """The story that the conflict already tells, so that its text is collapsed."""
     sentences: Explanation
     stories: Sequence[ReportedStory]
     reason: Sequence[Row]
@@ -116,8 +119,9 @@ class PlanView:
 
     @property
     def lead(self) -> ScenarioView | None:
-        """The first scenario with a conflict, which a page shows above its lists."""
-        return next((each for each in self.scenarios if each.conflict), None)
+        """The failure that a page shows above its lists, which has a conflict if any does."""
+        failed = (each for each in self.scenarios if each.summary.verdict is ScenarioVerdict.FAILED)
+        return min(failed, key=lambda each: each.conflict is None, default=None)
 
 
 def view(plan: PlanReport, measured: Coverage | None) -> PlanView:
@@ -167,6 +171,8 @@ def _scenario(
     scenario_events = read_events(folder, summary)
     states = annotated_source.states(summary, scenario_events.reached)
     virtual = summary.backend == "sim" and summary.duration > 0
+    conflict, stories = _conflict(summary), stories_of(summary)
+    drawn = conflict.expectation if conflict else None
     return ScenarioView(
         summary=summary,
         anchor=quote(scenario.name, safe=""),
@@ -174,9 +180,10 @@ def _scenario(
         open=scenario.name in shares.opened,
         wall=seconds(summary.wall),
         simulated=seconds(summary.duration) if virtual else "",
-        conflict=_conflict(summary),
+        conflict=conflict,
+        drawn_story=next((each for each in stories if each.rounds[0] is drawn), None),
         sentences=explain_verdict(summary),
-        stories=stories_of(summary),
+        stories=stories,
         reason=reason_rows(summary),
         background=[] if summary.verdict is ScenarioVerdict.PASSED else background_rows(summary),
         proofs=[
@@ -244,7 +251,9 @@ def _notes(summaries: Sequence[ScenarioSummary]) -> dict[str, list[str]]:
     for summary in summaries:
         for expectation in summary.expectations:
             line_notes = notes.setdefault(expectation.line, [])
-            if expectation.measured and expectation.measured not in line_notes:
+            # The top of the scenario tells its failures.
+            is_reported = expectation.result is Result.FAILED
+            if expectation.measured and not is_reported and expectation.measured not in line_notes:
                 line_notes.append(expectation.measured)
         for fault in summary.faults:
             line_notes = notes.setdefault(fault.line, [])

@@ -98,6 +98,7 @@ def open_page(page: Any, path: Path) -> Any:
 def test_the_verdict_comes_first_and_the_counterexample_is_drawn(page: Any, found: Path) -> None:
     open_page(page, found)
     first = page.locator("details[open]").first
+    first.get_by_text("This failure as text").click()
     words = first.locator("dl.sentences").first.inner_text()
     assert "Expected" in words
     assert "Measured" in words
@@ -107,6 +108,23 @@ def test_the_verdict_comes_first_and_the_counterexample_is_drawn(page: Any, foun
     assert first.locator("svg .culprit").count() == 1
     assert first.locator("svg path.before").count() == 1
     assert first.locator(".source .failed, .failed").count() >= 1
+
+
+def test_each_page_tells_a_failure_once(page: Any, tmp_path: Path) -> None:
+    fields = failure(CASES["stale read"], fault("crash n1", 10.0))
+    (expectation,) = fields["expectations"]
+    fields["because"] = f"{expectation.line}: {expectation.text}: {expectation.measured}"
+    for scenario in (summary(test="test_passes"), summary(test="test_stale", **fields)):
+        scenario.write(tmp_path / scenario.plan / "scenarios" / scenario.test)
+    assemble(tmp_path)
+
+    for path in (tmp_path / "index.html", tmp_path / scenario.plan / "index.html"):
+        page.goto(path.as_uri())
+        assert page.locator("body").inner_text().count(expectation.measured) == 1
+        assert page.locator("figure:visible").count() == 1
+
+    page.get_by_text("Counterexample:").click()
+    assert page.locator("svg .culprit").is_visible()
 
 
 def first_screen(page: Any, path: Path) -> list[str]:
@@ -156,7 +174,7 @@ def test_long_texts_and_many_scenarios_leave_the_conflict_on_the_first_screen(
         shown = first_screen(page, path)
         assert ["<img src=x>" in text for text in shown] == [True] * 3
         page.set_viewport_size({"width": 390, "height": 844})
-        for step in page.locator(".lead .step code").all():
+        for step in page.locator(".conflict .step code").all():
             box = step.bounding_box()
             assert box["x"] + box["width"] <= 390
 
@@ -230,6 +248,7 @@ def test_the_next_operation_that_was_not_ok_is_a_key_away(page: Any, found: Path
 
 def test_a_bar_of_the_counterexample_leads_to_its_operation(page: Any, found: Path) -> None:
     open_page(page, found)
+    page.locator("details[open] .proof > summary").first.click()
     bar = page.locator("details[open] svg [data-operation]").first
     number = bar.get_attribute("data-operation")
     bar.focus()

@@ -65,7 +65,7 @@ def page(leave: Leave, reports: Path) -> Callable[..., Any]:
 
 def explanation(document: Any) -> dict[str, str]:
     """Return the sentences of the verdict's explanation by their headings."""
-    [box] = document.xpath("//dl[contains(@class, 'sentences')]")
+    [box] = document.xpath("//dl[contains(@class, 'sentences')][dt='Expected']")
     names = [each.text_content() for each in box.xpath("dt")]
     return dict(
         zip(
