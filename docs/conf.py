@@ -52,7 +52,7 @@ highlight_language = "text"
 copybutton_prompt_text = "$ "
 copybutton_only_copy_prompt_lines = True
 
-CONTRIBUTORS = ("internals/README", "decisions/README")
+CONTRIBUTORS = ("internals/README",)
 """Overview pages that stand for their whole folder, which has no reading order."""
 
 _FOLDER = Path(__file__).parent

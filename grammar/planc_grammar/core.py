@@ -57,12 +57,16 @@ EXTENSIONS = (
     _extension(
         "cluster settings", "clusters", "addresses after alias loss retransmit set spare zone"
     ),
-    _extension("mocks", "clusters", "mock"),
-    _extension("Kubernetes clusters", "clusters", "chart deployment manifests statefulset"),
+    _extension("mocks", "clusters", "mock text"),
+    _extension(
+        "Kubernetes clusters",
+        "clusters",
+        "chart container deployment manifests selector statefulset",
+    ),
     _extension(
         "client and workload settings",
         "clients",
-        "absent operations route size unique",
+        "absent lease operations processes route size unique",
     ),
     _extension(
         "control flow",
@@ -117,14 +121,8 @@ EXTENSIONS = (
     _extension("HTTP", "http", "body multipart ok"),
     _extension("gRPC", "grpc", "grpc"),
     _extension("streams", "streams", "reconnect subscribers"),
-    _extension("databases", "databases", "transaction"),
-    _extension(
-        "rarely needed forms",
-        "rare-forms",
-        """arg container dockerfile entrypoint image isolation lease processes profiles selector
-        target""",
-    ),
-    _extension("other spellings", "other-spellings", "text"),
+    _extension("databases", "databases", "isolation transaction"),
+    _extension("containers", "compose", "arg dockerfile entrypoint image profiles target"),
 )
 
 

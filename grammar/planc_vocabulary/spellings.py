@@ -1,7 +1,7 @@
 """The words that mean exactly the same as a preferred word.
 
 planc accepts both, and writes and suggests only the preferred one. The lint rule `other-spelling`
-rewrites plans by this table, and docs/reference/other-spellings.md shows it.
+rewrites plans by this table, and docs/reference/README.md#other-spellings shows it.
 """
 
 from __future__ import annotations

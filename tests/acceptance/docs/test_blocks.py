@@ -32,9 +32,10 @@ SLOW = {"docs/mutation.md"}
 SIMULATED = {
     "README.md",
     "docs/how-to/read-a-report.md",
-    "docs/how-to/use-in-ci.md",
+    "docs/how-to/recipes.md",
     "docs/mutation.md",
     "docs/reference/faults.md",
+    "docs/tutorial.md",
 }
 """Pages that run scenarios, but only on the simulator."""
 MARKS = ((pytest.mark.nightly, SLOW), (pytest.mark.deterministic, SIMULATED))
@@ -87,9 +88,8 @@ def test_ci_configurations_are_valid(block: Block, tmp_path: Path) -> None:
     )
 
 
-def test_the_scenario_of_the_readme_is_formatted() -> None:
-    (scenario,) = (block.text for block in pages()["README.md"] if block.language == "plan")
-    plan = f'plan "example"\n\n{scenario}'
+def test_the_plan_of_the_readme_is_formatted() -> None:
+    (plan,) = (block.text for block in pages()["README.md"] if block.language == "plan")
 
     assert format_source(plan) == plan
 

@@ -1,7 +1,7 @@
 """Each keyword that the reading order shows is used by an example that CI executes.
 
-An example that is only parsed or compiled does not count. The documentation of any other keyword
-belongs in docs/reference/rare-forms.md, which is outside the reading order.
+An example that is only parsed or compiled does not count. The few other keywords are listed here,
+and only the reference page of their topic shows them.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from functools import cache
 
 from markdown_it import MarkdownIt
 
-from planc_grammar.core import EXTENSIONS
+from planc_grammar.core import extension_of
 from planc_grammar.keywords import load_keywords
 from support.core_keywords import keywords_in, keywords_in_fragment
 from support.documents.blocks import ROOT, Block, pages, read, reading_order
@@ -32,6 +32,10 @@ SUITES = (
 ONLY_WHEN_COMPILED = {"without"}
 """`use ... without` removes services from a stack while the plan is compiled, so a run has nothing
 of it to execute. tests/runtime/compose/test_plans.py checks the result."""
+WITHOUT_EXAMPLE = {
+    "arg", "container", "dockerfile", "entrypoint", "image", "isolation", "lease", "processes",
+    "profiles", "selector", "target", "text",
+}  # fmt: skip
 _RUNS_PLANS = re.compile(r"\bplanc (?:run|hunt|mutate)\b(?!.*--dry-run)")
 
 
@@ -86,19 +90,18 @@ def shown(page: str, text: str, words: frozenset[str]) -> set[str]:
 
 
 def test_the_reading_order_shows_only_keywords_that_run() -> None:
-    found = {
-        page: shown(page, (ROOT / page).read_text("utf-8"), never_executed())
+    misplaced = [
+        (page, word)
         for page in reading_order()
-    }
+        for word in shown(page, (ROOT / page).read_text("utf-8"), never_executed())
+        if page != f"docs/{extension_of(word).page}"
+    ]
 
-    assert {page: words for page, words in found.items() if words} == {}
+    assert misplaced == []
 
 
-def test_the_keywords_that_run_are_documented_in_the_reading_order() -> None:
-    order = reading_order()
-    for_look_up = (each for each in EXTENSIONS if f"docs/{each.page}" not in order)
-
-    assert {word for each in for_look_up for word in each.keywords} == never_executed()
+def test_only_the_listed_keywords_lack_an_example_that_runs() -> None:
+    assert never_executed() == WITHOUT_EXAMPLE
 
 
 def test_a_keyword_is_found_in_a_block_and_in_a_table() -> None:

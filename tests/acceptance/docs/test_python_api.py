@@ -25,7 +25,8 @@ def test_each_listed_name_is_current(module, names):
 def test_the_manual_imports_only_public_names():
     whole = {module for module, names in ROWS if names == "*"}
     listed = {(module, name) for module, names in ROWS for name in re.findall(r"`(\w+)`", names)}
-    manual = "\n".join(page.read_text(encoding="utf-8") for page in DOCS.rglob("*.md"))
+    files = [*DOCS.rglob("*.md"), *DOCS.glob("examples/**/*.py")]
+    manual = "\n".join(file.read_text(encoding="utf-8") for file in files)
     imports = re.findall(r"^ *from (planc[\w.]*) import (.+)$", manual, re.MULTILINE)
 
     used = {(module, name) for module, names in imports for name in names.split(", ")}

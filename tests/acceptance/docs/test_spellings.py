@@ -11,8 +11,9 @@ from planc.pipeline.lint_driver import lint_files
 from planc_vocabulary.spellings import PREFERRED
 from support.documents.blocks import ROOT
 
-PAGE = ROOT / "docs/reference/other-spellings.md"
-FOR_CONTRIBUTORS = (ROOT / "docs/internals", ROOT / "docs/decisions")
+PAGE = ROOT / "docs/reference/README.md"
+SECTION = PAGE.read_text("utf-8").split("\n## Other spellings\n")[1].split("\n## ")[0]
+FOR_CONTRIBUTORS = ROOT / "docs/internals"
 IN_PYTHON = r"\b(?:node|peer|endpoint|placement)\.address6?\b"
 ACCEPTED = re.compile(
     "|".join(
@@ -34,7 +35,7 @@ CANDIDATE = re.compile(r'(?m)^[^#\n]*\S *\bstatus\b(?![.(])|\btext +"|hang up|mo
 def test_the_page_lists_every_spelling() -> None:
     rows = (f"| `{a}` | `{b}` |" for words in PREFERRED.values() for a, b in words.items())
 
-    assert [each for each in rows if each not in PAGE.read_text("utf-8")] == []
+    assert [each for each in rows if each not in SECTION] == []
 
 
 def test_the_other_pages_use_only_preferred_spellings() -> None:
@@ -46,9 +47,9 @@ def test_the_other_pages_use_only_preferred_spellings() -> None:
     found = [
         f"{page.relative_to(ROOT)}:{number}: {line}"
         for page in pages
-        if page != PAGE and not any(map(page.is_relative_to, FOR_CONTRIBUTORS))
+        if not page.is_relative_to(FOR_CONTRIBUTORS)
         for number, line in enumerate(page.read_text("utf-8").splitlines(), 1)
-        if ACCEPTED.search(line)
+        if ACCEPTED.search(line) and not (page == PAGE and line in SECTION)
     ]
 
     assert found == []

@@ -42,7 +42,6 @@ def test_every_entry_is_in_the_manual_once() -> None:
 
 def test_the_core_comes_first_on_each_page() -> None:
     pages = {path.name: text for path, text in marked_pages(FOLDER).items()}
-    del pages["rare-forms.md"]
     for name, text in pages.items():
         places = {text.find(render(entry)): entry for entry in ENTRIES if render(entry) in text}
         in_extension = [places[each].extension is not None for each in sorted(places)]

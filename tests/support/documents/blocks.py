@@ -31,7 +31,7 @@ GENERATED = re.compile("<!-- Made from |This page is made from")
 
 _FOR_LOOK_UP = ("Look up a message", "For contributors")
 """The parts of the index that are outside the reading order."""
-_WITH_FIGURES = ("docs/internals/", "docs/decisions/")
+_WITH_FIGURES = "docs/internals/"
 _REMARK = re.compile(
     r"<!--\s*(status|needs|brings|before|appends|digits|not run):\s*(.+?)\s*-->", re.DOTALL
 )

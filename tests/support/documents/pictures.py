@@ -61,12 +61,12 @@ class Picture:
 
 
 PICTURES = (
-    Picture("counterexample", "README.md", "reports/first/index.html", (_HEADING, _CONFLICT), 2),
+    Picture("counterexample", "README.md", "reports/power/index.html", (_HEADING, _CONFLICT), 2),
     Picture(
         "found-bug",
         "docs/tutorial.md",
         "reports/power/index.html",
-        (_HEADING, _CONFLICT, "//dl", "//div[@class='replay']"),
+        (_HEADING, _CONFLICT, "//div[@class='body']/dl", "//div[@class='replay']"),
     ),
     Picture(
         "timeline",

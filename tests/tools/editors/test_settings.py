@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 import tomllib
 
 import pytest
@@ -10,12 +9,12 @@ import pytest
 from tools.editors.project import SETTINGS
 
 PAGE = (SETTINGS.parents[1] / "docs" / "editors.md").read_text("utf-8")
-BLOCKS = {text for _, text in re.findall(r"```(\w+)\n(.*?)```", PAGE, re.DOTALL)}
 
 
 @pytest.mark.parametrize("name", ["neovim/planc.lua", "emacs/planc.el", "helix/languages.toml"])
-def test_the_documentation_shows_the_file(name: str) -> None:
-    assert (SETTINGS / name).read_text("utf-8") in BLOCKS
+def test_the_documentation_links_the_file(name: str) -> None:
+    assert (SETTINGS / name).is_file()
+    assert f"](../grammar/editors/{name})" in PAGE
 
 
 def test_the_helix_settings_parse() -> None:

@@ -32,7 +32,7 @@ _STRING = re.compile(r'"[^"{]*"')
 _REACH = """\
 The line `reached:` after a pass counts the conditions that the run produced, such as operations
 that overlapped on one key or were in flight at a fault. A zero means that the pass says nothing
-about bugs that need that condition. See docs/reference/evidence.md#reach.
+about bugs that need that condition. See docs/reference/passes.md#reach.
 
 For the statement `expect reached`, run `planc explain reached`.
 """
