@@ -1,11 +1,12 @@
-"""The scenarios of recovery of releases 0.6.0 to 0.8.0 keep their verdicts, loads and reports.
+"""The scenarios of recovery of releases 0.6.0 to 0.9.0 keep their verdicts, loads and reports.
 
 In 0.6.0, `plans/recovery` has faults, flows, `tags serves-again`, and clusters whose nodes have the
 same name. Release 0.7.0 adds its new forms. The plan of 0.8.0 has only what is new: `steps`, the
-side probes of simulator 9, and a failure with a story.
+side probes of simulator 9, and a failure with a story. That of 0.9.0 has a module of version 5, a
+bundled library without a copy, the promises of a cluster, and the confirmations of simulator 10.
 
 `stored/recovery_reports` is the run with seed 5, without the pages and the files that only join
-those of the scenarios. The run of 0.8.0 also omits the trends and the messages between nodes.
+those of the scenarios. From 0.8.0 on, it also omits the trends and the messages between nodes.
 """
 
 import json
@@ -27,11 +28,22 @@ TOTALS = {
     "sixth_release": "4 failed, 4 passed",
     "seventh_release": "4 failed, 1 xfailed, 5 passed",
     "eighth_release": "1 failed, 1 passed",
+    "ninth_release": "1 failed, 1 passed",
 }
-SIMULATORS = {"sixth_release": "8", "seventh_release": "8", "eighth_release": "9"}
+SIMULATORS = {
+    "sixth_release": "8",
+    "seventh_release": "8",
+    "eighth_release": "9",
+    "ninth_release": "10",
+}
 OUTAGES = ("14 got 500", "still ends with timeout")
 STORY = ("POST /write/traffic-0", "during the request; n1 was the leader")
-FAILURE_TEXTS = {"sixth_release": OUTAGES, "seventh_release": OUTAGES, "eighth_release": STORY}
+FAILURE_TEXTS = {
+    "sixth_release": OUTAGES,
+    "seventh_release": OUTAGES,
+    "eighth_release": STORY,
+    "ninth_release": ("n1 was the leader",),
+}
 REPORTS = Path("stored/recovery_reports")
 SCENARIOS = Path("recovery/stores/scenarios")
 
@@ -58,6 +70,7 @@ def digests(release: Path) -> dict[str, str]:
         ("sixth_release", "recompiled"),
         ("seventh_release", "recompiled"),
         pytest.param("eighth_release", "recompiled", marks=pytest.mark.nightly),
+        pytest.param("ninth_release", "recompiled", marks=pytest.mark.nightly),
     ],
     indirect=["release"],
 )
