@@ -2,25 +2,42 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
+from planc_runtime.clients.exchange_text import exchange_of
 from planc_runtime.engine.overlaps.search import Search
 from planc_runtime.engine.overlaps.sql_traces import named_in
 from planc_runtime.engine.overlaps.stages import Entry
+from planc_runtime.plan.excerpts import excerpt
+from planc_runtime.plan.location import SourceLocation
 
 
 class Gap(NamedTuple):
-    entry: Entry
+    call: str
     reason: str
     is_idle: bool = False
     """Whether `allow idle-faults` accepts it, because the service lets no run try it."""
     table: str | None = None
 
 
+def calls_without_a_run(search: Search, line_of: Callable[[SourceLocation], str]) -> Iterator[Gap]:
+    session = search.runner.session
+    for entry in session.refused:
+        response = excerpt(exchange_of(entry.reply).response)
+        line = line_of(entry.location)
+        reason = f"it does not work at {line}, where it gets {response}: correct the request"
+        yield Gap(entry.call.name, reason)
+    for position, cause in session.unsent.items():
+        if call := session.steps[position].call:
+            yield Gap(call, f"it needs the result of {cause.call.name}")
+
+
 def gaps_of(search: Search) -> Iterator[Gap]:
     session = search.runner.session
     for entry in session.entries.values():
+        if entry.call.name in session.skipped:
+            continue
         is_selected = not search.selection or entry.call.name in search.selection
         if is_selected and (entry in session.writes or entry.call.may_write):
             yield from _unread_data(search, entry)
@@ -35,17 +52,26 @@ def _unread_data(search: Search, entry: Entry) -> Iterator[Gap]:
     if not (changes and all(each.sql for each in changes)):
         tables = set(databases.unread_tables)
     for table in sorted(tables):
-        yield Gap(entry, f"it may change {table}, which planc has not read", table=table)
+        yield Gap(entry.call.name, f"it may change {table}, which planc has not read", table=table)
     has_no_effect = entry.change.is_repeatable and not (entry.places or tables)
     writes_elsewhere = any(e.changes and not (e.sql or e.is_embedded) for e in entry.trace)
     if databases.has_unread_database and (has_no_effect or writes_elsewhere):
-        yield Gap(entry, "it may change a database that planc has not read")
+        yield Gap(entry.call.name, "it may change a database that planc has not read")
     elif entry in search.tally.outside_tables and not tables:
-        yield Gap(entry, "a read shows its effect, but no record does", is_idle=True)
+        yield Gap(entry.call.name, "a read shows its effect, but no record does", is_idle=True)
     elif _only_updates_session(search, entry):
-        yield Gap(entry, "it changes only its session, which is not compared", is_idle=True)
+        yield Gap(
+            entry.call.name, "it changes only its session, which is not compared", is_idle=True
+        )
     elif databases.has_other_store and has_no_effect:
-        yield Gap(entry, "it changes no table, and planc cannot read the other store", is_idle=True)
+        yield Gap(
+            entry.call.name,
+            "it changes no table, and planc cannot read the other store",
+            is_idle=True,
+        )
+    elif search.block.incidents and not (entry.places or tables):
+        reason = "it changes no record that an incident could harm: see whether it is refused"
+        yield Gap(entry.call.name, reason, is_idle=True)
 
 
 def _only_updates_session(search: Search, entry: Entry) -> bool:
@@ -62,18 +88,26 @@ def _missing_trials(search: Search, entry: Entry) -> Iterator[Gap]:
             "it works neither after a restore nor on fresh records: "
             "create its records with `unique_number()` in the scenario"
         )
-        yield Gap(entry, reason, is_idle=True)
+        yield Gap(entry.call.name, reason, is_idle=True)
     elif (cluster := entry.call.nodes[0].cluster) in tally.single_workers:
         reason = (
             f"requests to {cluster} could not overlap, because it answered nothing while one "
             "was held, so no race is ruled out: start it with several workers or threads"
         )
-        yield Gap(entry, reason, is_idle=True)
+        yield Gap(entry.call.name, reason, is_idle=True)
     elif entry in tally.out_of_time:
-        yield Gap(entry, "the time ended before its first trials: write a longer time after `for`")
+        yield Gap(
+            entry.call.name,
+            "the time ended before its first trials: write a longer time after `for`",
+        )
     elif entry not in tally.overlapped and not search.selection:
-        yield Gap(entry, "each overlap was refused: if the service has a rate limit, turn it off")
+        yield Gap(
+            entry.call.name,
+            "each overlap was refused: if the service has a rate limit, turn it off",
+        )
+    if fault := tally.unmet.get(entry):
+        yield Gap(entry.call.name, f"it was refused in the trial of `{fault.describe()}`")
     if entry.change.facts and not entry.statements:
         has_no_sql = bool(databases.nodes) and not databases.servers
         reason = "planc saw no SQL, so it was neither held nor stopped half-way"
-        yield Gap(entry, reason, is_idle=has_no_sql)
+        yield Gap(entry.call.name, reason, is_idle=has_no_sql)

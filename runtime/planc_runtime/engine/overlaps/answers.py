@@ -50,6 +50,12 @@ def is_broken(reply: Reply) -> bool:
     return is_error or reply.reply_class in UNANSWERED
 
 
+def is_refusal(reply: Reply) -> bool:
+    """Return whether a server has declined a request, which shows no fault of that server."""
+    last = reply.last_step or reply
+    return _kind(reply) is not None and not (is_served(last) or is_broken(reply))
+
+
 def is_throttled(reply: Reply) -> bool:
     return (reply.last_step or reply).fields.get("status") in THROTTLED_STATUSES
 

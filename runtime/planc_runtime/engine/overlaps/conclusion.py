@@ -6,15 +6,17 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from planc_runtime.checkers.operation_formatting import plural
+from planc_runtime.clients.exchange_text import error_text, exchange_of
 from planc_runtime.engine import replay_command
 from planc_runtime.engine.overlaps import finding_text
-from planc_runtime.engine.overlaps.accounting import Gap, gaps_of
+from planc_runtime.engine.overlaps.accounting import Gap, calls_without_a_run, gaps_of
+from planc_runtime.engine.overlaps.answers import is_refusal
 from planc_runtime.engine.overlaps.invariants import Violation
 from planc_runtime.engine.overlaps.search import Search
 from planc_runtime.engine.overlaps.trials import Advisory, Alarm, Method, findings_among
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.recorder import Recorder
-from planc_runtime.history.verdict import Result, Verdict
+from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.overlaps import ExploreTogether, KnownHarm
 from planc_vocabulary.overlaps import ADVISORY, UNTESTED, Harm
@@ -26,6 +28,7 @@ _METHODS = {
     Method.NO_HOLD: "without a hold",
     Method.LOST_ANSWER: "with a lost answer",
     Method.CRASH: "between two commits",
+    Method.INCIDENT: "under an incident",
 }
 _LISTED = 6
 _TESTED = "tested"
@@ -43,6 +46,16 @@ class Conclusion:
         for alarm, _ in () if self.block.known else self._findings():
             self.recorder.announce(_location_of(alarm), TEXT, finding_text.headline(alarm))
 
+    def record_broken_calls(self) -> None:
+        for entry in self.search.runner.session.refused:
+            if is_refusal(entry.reply) or self._is_accepted(Gap(entry.call.name, "")):
+                continue
+            error = error_text(entry.reply.last_step or entry.reply) or entry.reply.error
+            measured = f"{entry.call.name} does not work even without an overlap: {error}"
+            examples = [exchange_of(entry.reply)]
+            verdict = Verdict(Result.FAILED, measured, kind=ResultKind.STEP, examples=examples)
+            self.recorder.record_expectation(entry.location, TEXT, verdict, Concern.STEP)
+
     def record_findings(self) -> None:
         for location, measured in self.search.runner.invariants.in_series:
             self.recorder.record_expectation(location, TEXT, Verdict(Result.FAILED, measured))
@@ -58,7 +71,8 @@ class Conclusion:
         self._record_invariants()
         findings, has_failed = self._findings(), self.recorder.has_failed
         tally, doubts = self.search.tally, list(self._doubts())
-        untested = [] if is_dry else list(gaps_of(self.search))
+        untested = list(calls_without_a_run(self.search, self.recorder.line_of))
+        untested += [] if is_dry else gaps_of(self.search)
         unaccepted = [each for each in untested if not self._is_accepted(each)]
         remarks = [
             *_gap_texts([each for each in untested if each not in unaccepted], with_line=False),
@@ -76,13 +90,14 @@ class Conclusion:
         kinds = (f"{tally.done[e]:,} {text}" for e, text in _METHODS.items() if tally.done[e])
         measured = f"{plural(tally.done.total(), 'trial')}: {', '.join(kinds)}".removesuffix(": ")
         writes = (each.call.name for each in self.search.runner.session.writes)
-        account = dict.fromkeys(writes, _TESTED) | {e.entry.call.name: e.reason for e in untested}
+        account = dict.fromkeys(writes, _TESTED) | {e.call: e.reason for e in untested}
         data = {"trials": tally.done.total(), "trials_left": tally.left_out, "writes": account}
         tested = [name for name, state in account.items() if state is _TESTED]
         if tested and tally.done and not self.search.selection:
             remarks.insert(0, Routine(f"tested: {', '.join(tested)}"))
         reasons = [*_gap_texts(unaccepted, with_line=True), *doubts]
-        if reasons and not (has_failed or (is_dry and self.config.declaration.idle_faults)):
+        is_excused = is_dry and self.config.declaration.idle_faults and not unaccepted
+        if reasons and not (has_failed or is_excused):
             verdict = Verdict(Result.INCONCLUSIVE, "; ".join(reasons), data=data, remarks=remarks)
         else:
             remarks = [Routine(f"`{TEXT}` ran {measured}"), *reasons, *remarks]
@@ -147,7 +162,7 @@ class Conclusion:
     def _is_accepted(self, gap: Gap) -> bool:
         if gap.is_idle and self.config.declaration.idle_faults:
             return True
-        own = (each for each in self.block.rules if each.call == gap.entry.call.name)
+        own = (each for each in self.block.rules if each.call == gap.call)
         return any(each.subject == UNTESTED and each.table in (None, gap.table) for each in own)
 
     def _record_invariants(self) -> None:
@@ -182,6 +197,8 @@ class Conclusion:
         elif not tally.done:
             selected = " and ".join(self.search.selection)
             yield f"no trial has run for {selected}" if selected else "no trial has run"
+        elif self.block.incidents and not (tally.done[Method.INCIDENT] or self.search.selection):
+            yield "no write has met an incident: write a longer time after `for`"
         elif tally.void > tally.done.total():
             yield "most trials tested nothing: if the service has a rate limit, turn it off"
 
@@ -214,6 +231,8 @@ class Conclusion:
             yield f"tried on fresh records ({cause}): {_listed(fresh)}"
         if idle := [each.call.name for each in session.reads if each.call.may_write]:
             yield f"taken for reads, because they changed no record: {_listed(idle)}"
+        if session.skipped:
+            yield f"only sent in order, as the plan allows: {_listed(sorted(session.skipped))}"
         if tally.apart:
             yield f"not paired, because they work in no common state: {_listed(tally.apart)}"
         if omitted := sorted(observer.relevance.omitted):
@@ -238,7 +257,7 @@ def _symptom(alarm: Alarm) -> str:
 
 def _gap_texts(gaps: Sequence[Gap], *, with_line: bool) -> Iterator[str]:
     for reason in dict.fromkeys(each.reason for each in gaps):
-        names = list(dict.fromkeys(e.entry.call.name for e in gaps if e.reason == reason))
+        names = list(dict.fromkeys(e.call for e in gaps if e.reason == reason))
         text = f"not tested: {', '.join(names)}, because {reason}"
         line = f'`allow {UNTESTED} by {names[0]} "REASON"` in the block accepts that'
         yield f"{text} ({line})" if with_line else text

@@ -2,18 +2,14 @@
 
 from __future__ import annotations
 
-from planc_runtime.clients.exchange_text import error_text, exchange_of
 from planc_runtime.databases.contents import DatabaseError
-from planc_runtime.engine.overlaps.conclusion import TEXT, Conclusion
+from planc_runtime.engine.overlaps.conclusion import Conclusion
 from planc_runtime.engine.overlaps.runs import Runner
 from planc_runtime.engine.overlaps.search import Search
-from planc_runtime.engine.overlaps.session import NeverWorks
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.errors import StepFailed
-from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.plan.overlaps import ExploreTogether
-from planc_vocabulary.result_kinds import ResultKind
 
 
 async def explore(
@@ -26,17 +22,14 @@ async def explore(
     search.on_alarm = conclusion.announce_findings
     try:
         await session.run()
-        await _check_run_in_order(search.runner)
-        if seconds != 0:
+        conclusion.record_broken_calls()
+        # An invariant may need the result of any call.
+        is_usable = not (session.refused and block.invariants)
+        if is_usable:
+            await _check_run_in_order(search.runner)
+        if is_usable and seconds != 0:
             await search.run(began, seconds)
         await session.finish()
-    except NeverWorks as failure:
-        for entry in failure.entries:
-            error = error_text(entry.reply.last_step or entry.reply) or entry.reply.error
-            measured = f"{entry.call.name} does not work even without an overlap: {error}"
-            examples = [exchange_of(entry.reply)]
-            verdict = Verdict(Result.FAILED, measured, kind=ResultKind.STEP, examples=examples)
-            recorder.record_expectation(entry.location, TEXT, verdict, Concern.STEP)
     except (DatabaseError, StepFailed):
         conclusion.record_findings()
         raise

@@ -17,7 +17,7 @@ from planc_runtime.engine.overlaps.sql_traces import mentions
 from planc_runtime.engine.overlaps.trials import Advisory, Alarm, Method
 from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.plan.excerpts import EXAMINED, excerpt
-from planc_vocabulary.overlaps import Harm
+from planc_vocabulary.overlaps import Harm, Incident
 
 _WIDTH = 74
 """What a terminal of 80 columns leaves for evidence."""
@@ -42,6 +42,11 @@ _REMEDIES = {
     Harm.DOUBLE_EFFECT: "read the row {lock}, and send an idempotency key",
     Harm.LOST_AMOUNT: "make the whole write one transaction",
 }
+_INCIDENT_REMEDIES = {
+    Harm.PARTIAL_WRITE: "answer only after a commit that is durable",
+    Harm.LOST_DATA: "keep the data where a restart finds it, and let no start delete it",
+    Harm.NO_RECOVERY: "connect again after an error, or exit so that the service is restarted",
+}
 _EVENTS = {
     Method.HOLD: "(held here, so that the other request overtakes it)",
     Method.LOST_ANSWER: "(the connection is lost before the answer)",
@@ -58,6 +63,11 @@ def headline(alarm: Alarm) -> str:
 
 def _occasion(alarm: Alarm) -> str:
     name = alarm.culprit.call.name
+    if (fault := alarm.trial.incident) is not None:
+        if fault.kind in (Incident.CRASH, Incident.UPGRADE):
+            return f"when `{fault.describe()}` follows the answer to {name}"
+        start = " and its service starts meanwhile" if alarm.trial.is_thorough else ""
+        return f"when {name} is sent during `{fault.describe()}`{start}"
     if alarm.trial.method is Method.CRASH:
         return f"when the service crashes between two commits of {name}"
     if alarm.trial.method is Method.LOST_ANSWER:
@@ -100,7 +110,7 @@ def _consequence(alarm: Alarm) -> str:
             return f"an acknowledged change of {place} is lost"
         case Harm.DUPLICATE:
             return f"both are stored in {place}, although in series only the first is"
-        case Harm.BROKEN_READ | Harm.BROKEN_REMAINDER:
+        case Harm.BROKEN_READ | Harm.BROKEN_REMAINDER | Harm.NO_RECOVERY:
             return f"{next(iter(alarm.broken)).call.name} fails from then on"
         case Harm.LOST_DATA:
             return f"data in {place} is gone that exists both before and after the whole write"
@@ -216,6 +226,8 @@ def rows(alarm: Alarm) -> Iterator[str]:
 
 
 def _remedy(alarm: Alarm, harm: Harm) -> str:
+    if alarm.trial.incident is not None and harm in _INCIDENT_REMEDIES:
+        return _INCIDENT_REMEDIES[harm]
     remedy = _REMEDIES[harm]
     if harm is Harm.LOST_UPDATE and _outlives_deletion(alarm):
         remedy = "add a foreign key, or read the record {lock} before the write"

@@ -7,6 +7,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 
 from planc_runtime.engine.overlaps.changes import Aspect
+from planc_runtime.engine.overlaps.incidents import Incidents
 from planc_runtime.engine.overlaps.invariants import Violation
 from planc_runtime.engine.overlaps.pair_trials import Pair
 from planc_runtime.engine.overlaps.runs import Runner
@@ -32,8 +33,9 @@ _REPETITIONS, _REPETITIONS_WITHOUT_HOLD = 3, 40
 _FURTHER_TRIALS = 24
 """The size of the round `FURTHER` without `for`. Unlike a time, it is the same on every host."""
 _LONGEST_SEARCH = 1200.0
-_SHARES = {Round.FIRST: 1.0, Round.SECOND: 0.7, Round.FURTHER: 0.7, Round.LIMITS: 0.85}
+_SHARES = {Round.SECOND: 0.7, Round.FURTHER: 0.7, Round.LIMITS: 0.85}
 """The share of the time after which each round leaves the rest to the later ones."""
+_INCIDENT_SHARE = 0.3
 
 
 @dataclass(slots=True)
@@ -43,6 +45,7 @@ class Search:
     selection: Sequence[str]
     """The names of the one or two calls of a replay."""
     block: ExploreTogether
+    incidents: Incidents
     tally: Tally = field(default_factory=Tally)
     alarms: list[Alarm] = field(default_factory=list)
     on_alarm: Callable[[], None] = lambda: None
@@ -62,10 +65,14 @@ class Search:
         subjects = Subjects(self.runner, self.services, self.tally, self.selection)
         await subjects.find_writes_outside_tables()
         runs = await subjects.repeatable_writes()
-        self._subjects = await subjects.of(runs)
+        self._subjects = await subjects.of(runs) + subjects.under(self.incidents, runs)
         # The first runs of a slow service must not leave the trials without any time.
         end = max(began + time, now() + time / 2)
-        ends = {each: end - time * (1 - _SHARES.get(each, 1.0)) for each in Round}
+        reserve = time * _INCIDENT_SHARE if self.block.incidents else 0.0
+        ends = {
+            each: end - reserve - (time - reserve) * (1 - share) for each, share in _SHARES.items()
+        }
+        ends[Round.FIRST] = end
         is_counted = seconds is None and not self.selection
         for each in (Round.FIRST, Round.SECOND):
             await self._try_rounds([each], ends[each])
@@ -77,7 +84,7 @@ class Search:
             await self._try_rounds([Round.FIRST], end)
             await self._try_rounds([Round.SECOND], ends[Round.LIMITS])
         await self._try_rounds([Round.SECOND, Round.FURTHER], ends[Round.LIMITS], most)
-        await self._try_rounds([Round.CRASHES], end)
+        await self._try_rounds([Round.INCIDENTS, Round.CRASHES, Round.RESTARTS], end)
         if not is_counted:
             await self._try_rounds(list(Round), end)
         if not self._has_replayed():
@@ -85,8 +92,9 @@ class Search:
 
     def _count_left_out(self, unwalked: Sequence[Entry], *, is_counted: bool) -> None:
         """A time in the plan accepts that trials are left out, except those of the first round."""
-        self.tally.left_out = len(unwalked) + sum(len(each.pending) for each in self._subjects)
-        needed = set(Round) - {Round.FURTHER} if is_counted else {Round.FIRST}
+        rounds = [trial.rank.round for subject in self._subjects for trial in subject.pending]
+        self.tally.left_out = len(unwalked) + len(rounds) - rounds.count(Round.MORE_RESTARTS)
+        needed = set(Round) - {Round.FURTHER, Round.MORE_RESTARTS} if is_counted else {Round.FIRST}
         self.tally.out_of_time.update(unwalked if is_counted else ())
         for subject in self._subjects:
             if any(trial.rank.round in needed for trial in subject.pending):
@@ -118,9 +126,15 @@ class Search:
                     self._subjects.remove(subject)
             except Void:
                 self.tally.void += 1
+                self._note_unmet(subject, trial)
             except NoFreshRecords:
                 self.tally.void += len(subject.pending)
+                self._note_unmet(subject, trial)
                 self._subjects.remove(subject)
+
+    def _note_unmet(self, subject: Subject, trial: Trial) -> None:
+        if trial.incident is not None:
+            self.tally.unmet[subject.entries[0]] = trial.incident
 
     def _loses_own_updates(self, entry: Entry) -> bool:
         """Such a write would also exceed its limit, which is no second finding.

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
+from planc_runtime.clients.http_cookies import CookieJar
 from planc_runtime.clients.sql_rollback_analysis import analyze_query
 from planc_runtime.engine.calls.executor import CallExecutor, run_flow
 from planc_runtime.engine.calls.outcome_capture import outcome_of_reply
@@ -92,7 +93,8 @@ class Sender:
         return Call(client, operation, values, tuple(nodes), host)
 
     async def log_in(self, call: Call) -> None:
-        """Log in before a snapshot is taken, so that it has the rows of the sessions."""
+        """Log in before a snapshot is taken, so that it has the cookie jar and the sessions."""
+        self._connection(call, 0)
         if call.client.token is not None:
             for lane in range(_LANES):
                 await self._executor.as_tester(self._connection(call, lane).prepare(), call.host)
@@ -116,6 +118,11 @@ class Sender:
         """Return the functions that bring back the present cookies and logins."""
         jars, logins = self._executor.jars.values(), self._factory.shared_logins.values()
         return [each.checkpoint() for each in jars] + [each.checkpoint() for each in logins]
+
+    def forget_cookies(self) -> None:
+        """A checkpoint does not know the jars of the users who came after it."""
+        for jar in self._executor.jars.values():
+            jar.start_from(CookieJar())
 
     async def return_to(self, checkpoint: Sequence[Callable[[], None]]) -> None:
         for restore in checkpoint:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import time
 from collections.abc import Collection
 from dataclasses import dataclass
 
@@ -17,14 +18,17 @@ from planc_runtime.errors import CannotRun, StepFailed
 
 _PROBE = HttpRequest("GET", "/planc-probe")
 _PROBE_TIMEOUT = 0.5
+_SHORTEST_START = 2.0
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class Services:
     topology: Topology
     factory: ClientFactory
     waiter: StartWaiter
     stores: Collection[str]
+    longest_start: float = 0.0
+    """The most seconds that a restart has taken."""
 
     @property
     def nodes(self) -> list[ClusterNode]:
@@ -60,6 +64,7 @@ class Services:
 
     async def restart(self, nodes: Collection[ClusterNode]) -> None:
         """Start nodes again at once, without the back-off of their restart policy."""
+        began = time.monotonic()
         for node in nodes:
             if not node.killed:
                 await node.kill()
@@ -69,3 +74,10 @@ class Services:
         except CannotRun as error:
             message = f"after a write was interrupted, {error.message}"
             raise StepFailed(message, help=error.help) from None
+        self.longest_start = max(self.longest_start, time.monotonic() - began)
+
+    async def start_alone(self, nodes: Collection[ClusterNode]) -> None:
+        """Start nodes, and let them get far enough to miss a database that is down."""
+        for node in nodes:
+            await node.start()
+        await asyncio.sleep(max(_SHORTEST_START, 1.2 * self.longest_start))

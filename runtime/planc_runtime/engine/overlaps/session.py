@@ -24,7 +24,7 @@ from planc_runtime.errors import StepFailed
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.expr import Expr, NamedValue, var
-from planc_runtime.plan.overlaps import ExploredStep
+from planc_runtime.plan.overlaps import ExploreTogether
 
 _QUIET, _WORKER_QUIET = 0.15, 1.2
 """Seconds for which a write's late work is awaited. Many workers poll once a second."""
@@ -38,26 +38,19 @@ class NoFreshRecords(Exception):
     """A step that makes the records has failed when it was repeated."""
 
 
-class NeverWorks(Exception):
-    """Some calls of the block fail without any overlap."""
-
-    def __init__(self, *entries: Entry) -> None:
-        super().__init__()
-        self.entries = entries
-
-
 class Session:
     def __init__(
         self,
-        steps: Sequence[ExploredStep],
+        block: ExploreTogether,
         earlier: Sequence[Definition],
         sender: Sender,
         observer: Observer,
         *,
         has_worker: bool,
     ) -> None:
-        self.steps = steps
-        unbound = [each.bound({name: var(name) for name in each.uses}) for each in steps]
+        self.steps, self.skipped = block.steps, block.skipped
+        self._has_incidents = bool(block.incidents)
+        unbound = [each.bound({name: var(name) for name in each.uses}) for each in block.steps]
         self._earlier = needed_by(unbound, earlier)
         self._sender = sender
         self._observer = observer
@@ -73,6 +66,10 @@ class Session:
         self.entries: dict[int, Entry] = {}
         self.writes: list[Entry] = []
         self.reads: list[Entry] = []
+        self.refused: list[Entry] = []
+        """The calls that work in no state of the run in order."""
+        self.unsent: dict[int, Entry] = {}
+        """The positions of the steps that need the result of such a call, each with that call."""
 
     @property
     def may_restore(self) -> bool:
@@ -87,15 +84,21 @@ class Session:
         return min(each for each in self._states if each > entry.position)
 
     async def run(self) -> None:
-        """Run the block in order. Raises NeverWorks."""
+        """Run the block in order, as far as its calls work."""
         available: dict[str, int] = {}
+        lacking: dict[str | None, Entry] = {}
         for position, step in enumerate(self.steps):
+            if cause := next((lacking[name] for name in step.uses if name in lacking), None):
+                self.unsent[position] = lacking[step.name] = cause
+                continue
             source = step.bound(self._results)
             earliest = max((available[name] for name in step.uses), default=0)
             if isinstance(source, Step):
                 entry = await self._first_run(position, earliest)
                 if not is_served(entry.reply) and any(step.name in e.uses for e in self.steps):
-                    raise NeverWorks(entry)
+                    lacking[step.name] = self.entries.pop(position)
+                    self.refused.append(entry)
+                    continue
                 result = result_of(entry.reply, step.name)
                 earliest = earliest if entry.call.is_declared_read else position + 1
             else:
@@ -107,8 +110,8 @@ class Session:
         self._learn_bookkeeping()
         for entry in list(self.entries.values()):
             await self._find_home(entry)
-        if failed := [each for each in self.entries.values() if not is_served(each.reply)]:
-            raise NeverWorks(*failed)
+        failed = [entry for entry in self.entries.values() if not is_served(entry.reply)]
+        self.refused += (self.entries.pop(entry.position) for entry in failed)
         self._classify()
 
     async def finish(self) -> None:
@@ -214,7 +217,7 @@ class Session:
         entry.acknowledgement = Acknowledgement(entry.reply)
         after = await observer.read()
         if is_served(entry.reply) and not entry.call.is_declared_read:
-            if quiet and after == stage.contents:
+            if quiet and after == stage.contents and entry.call.name not in self.skipped:
                 # The first write may create the database, or leave all of its work to a queue.
                 await self._databases.discover()
                 after, quiet = await observer.read(), _WORKER_QUIET
@@ -246,7 +249,7 @@ class Session:
             e for e in self.entries.values() if entry.earliest <= e.position < entry.position
         )
         positions = [each.position for each in earlier if each.change.facts]
-        if self._has_worked(entry):
+        if self._has_worked(entry) or entry.call.name in self.skipped:
             return
         was_served = is_served(entry.reply)
         while positions:
@@ -286,22 +289,32 @@ class Session:
     def _classify(self) -> None:
         relevance, candidates = self._observer.relevance, self._possible_writes()
         self._learn_bookkeeping()
-        relevance.bookkeeping.learn_purposes([each.change for each in candidates])
+        relevance.bookkeeping.learn_purposes(
+            [each.change for each in candidates if each.call.name not in self.skipped]
+        )
         relevance.omitted.clear()
         for each in candidates:
             each.places = [*relevance.of(each.change), *each.sent]
-        self.writes = [each for each in candidates if each.places]
-        self.reads = [each for each in self.entries.values() if each not in self.writes]
+        tried = [each for each in self.entries.values() if each.call.name not in self.skipped]
+        self.writes = [each for each in tried if each.places]
+        self.reads = [each for each in tried if not each.places]
 
     async def _fresh_records(self, start: Start) -> Stage:
         """Repeat the steps before a position. One that works only once keeps its first result."""
+        starts_over = self._may_start_over()
+        if starts_over:
+            self._sender.forget_cookies()
+            await self.return_to(self._states[min(self._states)])
         before = await self._databases.read()
         renewed: dict[int, Expr] = {}
         for result, source in self._earlier:
             renewed[id(result)] = await self._repeat(substituted(source, renewed), result)
         self._observer.effects.clear()
         results, calls = dict(self._results), {}
+        failed = {*self.unsent, *(entry.position for entry in self.refused)}
         for position, step in enumerate(self.steps):
+            if position in failed:
+                continue
             source, entry = substituted(step.bound(results), renewed), self.entries.get(position)
             is_read = entry is None or entry.call.is_declared_read
             if entry is not None:
@@ -309,7 +322,7 @@ class Session:
                 source = calls[entry][0]
             if step.name and (is_read or position < start.position):
                 results[step.name] = await self._repeat(source, results[step.name])
-            elif position < start.position and not is_read:
+            elif position < start.position and (starts_over or not is_read):
                 await self._sender.send(source)
         late = max(
             (e.late.seconds for e in self.entries.values() if e.position < start.position),
@@ -318,6 +331,14 @@ class Session:
         contents, _ = await self._observer.settle(await self._observer.read(), late * 1.5)
         sent, fresh = self._observer.effects.count(), names_of_new_rows(before, contents)
         return Stage(start, contents, results, sent, fresh, calls, renewed)
+
+    def _may_start_over(self) -> bool:
+        """Calls with constant values can make their accounts again only in the first tables.
+
+        Their logins then replace the sessions that a logout or an incident has ended.
+        """
+        is_constant = not (self._earlier or any(e.variant for e in self.entries.values()))
+        return (self._has_incidents or bool(self.skipped)) and is_constant and self.may_restore
 
     async def _repeat(self, source: Any, first: Expr) -> Expr:
         if isinstance(source, Step):

@@ -9,6 +9,8 @@ from itertools import combinations_with_replacement
 
 from planc_runtime.engine.overlaps.cache_trials import CacheFill
 from planc_runtime.engine.overlaps.changes import Aspect
+from planc_runtime.engine.overlaps.incident_trials import IncidentTrials
+from planc_runtime.engine.overlaps.incidents import Incidents
 from planc_runtime.engine.overlaps.interruption_trials import Interruptions
 from planc_runtime.engine.overlaps.limits import last_accepting_start
 from planc_runtime.engine.overlaps.pair_trials import Choice, Pair
@@ -71,6 +73,19 @@ class Subjects:
                 if self._is_selected(read, entry) and read.earliest <= entry.home:
                     subjects.append(CacheFill(self.runner, read, entry))
         return subjects
+
+    def under(self, incidents: Incidents, runs: dict[Entry, Run]) -> list[Subject]:
+        """The witness is the last write that adds a row, when the tables have the most to lose."""
+        writes = [entry for entry in runs if incidents.faults and self._is_selected(entry)]
+        witness = max(
+            writes, key=lambda entry: (bool(entry.change.added), entry.home), default=None
+        )
+        return [
+            IncidentTrials(
+                self.runner, incidents, self.tally, runs[entry], is_witness=entry is witness
+            )
+            for entry in writes
+        ]
 
     async def at_limit(self, entry: Entry, writes: Sequence[Entry]) -> list[Subject]:
         """Return the pairs that compete for the last of what a write uses up."""

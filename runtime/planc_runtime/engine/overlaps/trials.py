@@ -18,6 +18,7 @@ from planc_runtime.engine.overlaps.stages import Entry
 from planc_runtime.engine.overlaps.views import Telltale
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.sql_statements import AnswerHold, SqlStatement
+from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.expr import describe
 from planc_runtime.plan.overlaps import CallRule, KnownHarm
 from planc_runtime.plan.requests import Http
@@ -33,6 +34,7 @@ class Method(Enum):
     NO_HOLD = auto()
     LOST_ANSWER = auto()
     CRASH = auto()
+    INCIDENT = auto()
 
     @property
     def is_overlap(self) -> bool:
@@ -48,8 +50,13 @@ class Round(IntEnum):
     """The only round of which a block without `for` may leave trials out."""
     LIMITS = auto()
     """It is late, because its many calls may set off a rate limit."""
+    INCIDENTS = auto()
     CRASHES = auto()
-    """It is last, because a crash may end a login."""
+    """It is later still, because a crash may end a login."""
+    RESTARTS = auto()
+    """The slow incidents, for one write."""
+    MORE_RESTARTS = auto()
+    """The same for the other writes, if a block has time to spare."""
 
 
 class Rank(NamedTuple):
@@ -68,6 +75,9 @@ class Trial(NamedTuple):
     """The call of a pair that is sent first."""
     head_start: float = 0.0
     """Without a hold, the share of that call's duration after which the other one is sent."""
+    incident: Fault | None = None
+    is_thorough: bool = False
+    """Whether the incident ends a process even if the write seems safe from that."""
 
 
 class Advisory(Enum):
@@ -187,6 +197,8 @@ class Tally:
     """The writes that have overlapped themselves."""
     out_of_time: set[Entry] = field(default_factory=set)
     """The writes that have not had a trial which a pass needs."""
+    unmet: dict[Entry, Fault] = field(default_factory=dict)
+    """The writes that were refused in the trial of an incident."""
     outside_tables: set[Entry] = field(default_factory=set)
     """The calls that change what a read shows, but no record."""
     without_limit: dict[Place, Entry] = field(default_factory=dict)

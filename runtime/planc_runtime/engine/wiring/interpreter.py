@@ -55,7 +55,7 @@ async def _explore_together(
     # Imported late, because few scenarios have such a block.
     from planc_runtime.engine.wiring.overlaps import explore_together
 
-    await explore_together(run, requests, checks.evaluator, statements.waiter, block, earlier)
+    await explore_together(run, requests, checks.evaluator, statements, block, earlier)
 
 
 def _variant(

@@ -11,6 +11,7 @@ from planc_runtime.engine.overlaps.conclusion import TEXT
 from planc_runtime.engine.overlaps.database_access import open_databases
 from planc_runtime.engine.overlaps.earlier_steps import Definition
 from planc_runtime.engine.overlaps.exploration import explore
+from planc_runtime.engine.overlaps.incidents import Incidents
 from planc_runtime.engine.overlaps.invariants import Invariants
 from planc_runtime.engine.overlaps.mock_effects import MockEffects
 from planc_runtime.engine.overlaps.observer import Observer
@@ -21,10 +22,10 @@ from planc_runtime.engine.overlaps.sender import Sender
 from planc_runtime.engine.overlaps.services import Services
 from planc_runtime.engine.overlaps.session import Session
 from planc_runtime.engine.startup.mock_server import MockServer
-from planc_runtime.engine.startup.start_waiter import StartWaiter
 from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator
 from planc_runtime.engine.wiring.requests import Requests
 from planc_runtime.engine.wiring.state import RunState
+from planc_runtime.engine.wiring.statements import Statements
 from planc_runtime.errors import Inconclusive, NotSupported
 from planc_runtime.interfaces.sql_statements import WatchesStatements
 from planc_runtime.plan.overlaps import ExploreTogether
@@ -34,7 +35,7 @@ async def explore_together(
     run: RunState,
     requests: Requests,
     evaluator: ExpectationEvaluator,
-    waiter: StartWaiter,
+    statements: Statements,
     block: ExploreTogether,
     earlier: Sequence[Definition],
 ) -> None:
@@ -54,14 +55,14 @@ async def explore_together(
             mocks = [each for each in run.topology.mocks.values() if isinstance(each, MockServer)]
             effects = stack.enter_context(closing(MockEffects(mocks)))
             observer = Observer(databases, watch, Relevance(), effects, run.context.now)
-            services = Services(run.topology, factory, waiter, databases.nodes)
-            session = Session(
-                block.steps, earlier, sender, observer, has_worker=bool(services.workers)
-            )
+            services = Services(run.topology, factory, statements.waiter, databases.nodes)
+            session = Session(block, earlier, sender, observer, has_worker=bool(services.workers))
             evaluate = partial(evaluator.evaluate_expectation, window=None)
             invariants = Invariants(block.invariants, session, sender, observer, evaluate)
             runner = Runner(session, sender, observer, invariants)
-            search = Search(runner, services, run.config.options.calls, block)
+            versions = statements.upgrader.versions
+            incidents = Incidents(block.incidents, services, versions, run.context)
+            search = Search(runner, services, run.config.options.calls, block, incidents)
             await explore(run.config, run.recorder, block, search)
     except DatabaseError as error:
         raise Inconclusive(f"`{TEXT}` could not compare the tables: {error}") from None

@@ -48,6 +48,7 @@ class Statements:
     injectors: Callable[..., FaultInjector]
     launcher: ClusterLauncher
     waiter: StartWaiter
+    upgrader: Upgrader
     blocks: BlockRunner
     searches: Searches
     aborts: AbortMonitor
@@ -119,6 +120,7 @@ def build_statements(
         injectors,
         launcher,
         startup.waiter,
+        startup.upgrader,
         blocks,
         searches,
         aborts,

@@ -10,7 +10,7 @@ from urllib.parse import unquote, urlsplit
 
 from planc.commands.init.binding.binder import unfolded_script
 from planc.commands.init.binding.bodies import decoded
-from planc.commands.init.binding.credentials import Credentials
+from planc.commands.init.binding.credentials import LONG, Credentials
 from planc.commands.init.binding.nouns import path_noun
 from planc.commands.init.binding.offers import Page, loose_pattern
 from planc.commands.init.binding.shapes import is_plain, is_trivial
@@ -33,6 +33,7 @@ from planc.commands.init.story.users import users_of
 
 _LOGOUT = re.compile(r"(?i)(?<![a-z])(log|sign)[_-]?out(?![a-z])")
 _TOKEN = re.compile(r"[\w.~+=:-]{5,}")
+_FORGERY = re.compile(r"(?i)(?!x-).*([cx]srf|authenticity)")
 _CONTEXT = 80
 """The most characters before a value by which it is found in a response."""
 
@@ -91,6 +92,7 @@ def _before_last_logouts(requests: Sequence[Request], notes: list[str]) -> Itera
 def _open_paths(script: Script) -> None:
     """Turn into values the parts of paths that are no words, or that repeat a typed text."""
     typed, routes, opened = set[str](), set[str](), set[str]()
+    is_open = not any(isinstance(slot.origin, Credential) for slot in script.slots)
     for step in script.steps:
         for at, part in enumerate(step.path):
             if isinstance(part, Slot):
@@ -100,7 +102,15 @@ def _open_paths(script: Script) -> None:
             is_typed = (
                 part not in routes and {e for e in words_of(value) if not e.isdigit()} <= typed
             )
-            if not is_trivial(value) and (is_typed or not is_plain(value)):
+            # Without any other authorization, a long word may be a key, as in `/hooks/open-sesame`.
+            may_be_key = (
+                is_open
+                and at
+                and len(value) >= LONG
+                and part not in routes
+                and (part in opened or not step.is_read)
+            )
+            if not is_trivial(value) and (is_typed or may_be_key or not is_plain(value)):
                 name = path_noun(step.path[:at]) or "path"
                 step.path[at] = Slot(name, value, [Fixed(value)], spelling=part)
                 opened.add(part)
@@ -127,6 +137,9 @@ def _choose_origin(slot: Slot, earlier: Sequence[Step], typed: set[str], made_at
         givens = []
     elif not givens and _TOKEN.fullmatch(value) and not (is_plain(value) or value in typed):
         givens = list(_found_by_context(value, earlier))
+    page = next((step for step in reversed(earlier) if step.answer.status == 200), None)
+    if not givens and _FORGERY.match(slot.name) and page and page.answer.text is None:
+        givens = [Given(page.index, FormField(slot.name))]  # The recording lacks that page.
     constants = [option for option in slot.options if isinstance(option, Fixed | Credential)]
     as_recorded = relative_date(value, made_at) or next(iter(constants), Fixed(slot.recorded))
     slot.options = [option for option in slot.options if not isinstance(option, Given)]

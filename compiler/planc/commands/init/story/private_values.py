@@ -112,8 +112,10 @@ class PrivateValues:
         value, script = str(slot.recorded), self._story.script
         step = next(step for step in script.steps if slot in step.slots)
         is_in_path = slot in slots_of(step.path)
-        if slot.is_choice or (is_in_path and is_plain(value)):
+        if slot.is_choice:
             return True
+        if is_in_path and is_plain(value):
+            return bool(script.account) or not (refusal and refusal.is_denial)
         is_key = SECRET_FIELD.search(slot.name) or slot.name.lower().endswith("key")
         if refusal is None or is_key or value in self._credentials.found:
             return False

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
+from copy import deepcopy
 from functools import partial
 from itertools import islice
 
@@ -56,4 +57,5 @@ def _add_headers(story: Story, first: Request, headers: dict[str, Pieces], undo:
     for request in story.requests[story.requests.index(first) :]:
         if (request.user, request.step.door) == (first.user, first.step.door):
             undo.callback(setattr, request.step, "headers", request.step.headers)
-            request.step.headers = headers | request.step.headers
+            # Each request decides by itself whether it needs a recorded value.
+            request.step.headers = deepcopy(headers) | request.step.headers

@@ -1,0 +1,115 @@
+"""The plan of a recording tells a healthy service from those that an incident harms."""
+
+import re
+import shutil
+import sys
+from pathlib import Path
+
+import pytest
+from tests.commands.init.test_init_command import planc, require_sandbox
+
+from planc_runtime.results.summary import ScenarioSummary
+
+from . import ledger
+from .test_explore_together import findings
+
+pytestmark = pytest.mark.system
+
+USE = """
+import json, os, urllib.request
+opener = urllib.request.build_opener(urllib.request.HTTPCookieProcessor())
+def send(path, **body):
+    data = json.dumps(body).encode() if body else None
+    kind = {"Content-Type": "application/json"}
+    opener.open(urllib.request.Request(os.environ["PLANC_URL"] + path, data, kind))
+for path in ("/users", "/login"):
+    send(path, name="bookkeeper", password="correct-horse-7")
+send("/entries", text="Rent for March")
+send("/entries")
+"""
+COMMAND = ("init", "--command", f"{sys.executable} ledger.py")
+
+
+def record(project, *options):
+    require_sandbox(project)
+    shutil.copy(ledger.__file__, project)
+    (project / "use.py").write_text(USE)
+    status, output = planc(
+        project, *COMMAND, *options, "--env", "MODE=healthy", "--record", "python3 use.py"
+    )
+    assert (status, output.count("starting the")) == (0, 1), output
+    return project
+
+
+@pytest.fixture(scope="module")
+def on_postgres(tmp_path_factory):
+    if not (shutil.which("postgres") or any(Path("/usr/lib/postgresql").glob("*/bin/postgres"))):
+        pytest.skip("PostgreSQL is not installed")
+    return record(tmp_path_factory.mktemp("ledger"), "--with", "postgres")
+
+
+def edit(file, pattern, replacement):
+    text, count = re.subn(pattern, replacement, file.read_text())
+    assert count
+    file.write_text(text)
+
+
+def run(project, *options):
+    print(planc(project, "run", *options)[1])
+    (file,) = project.glob("reports/*/**/test_*/**/summary.json")
+    return ScenarioSummary.find(file.parent)
+
+
+def test_a_healthy_service_passes_although_a_crash_ends_its_sessions(on_postgres, tmp_path):
+    project = shutil.copytree(on_postgres, tmp_path / "ledger")
+    edit(project / "plans/service.plan", "for 6s", "for 500ms")
+
+    summary = run(project)
+
+    assert summary.verdict == "passed"
+    assert set(summary.expectations[-1].data["writes"].values()) == {"tested"}
+    assert "11 under an incident" in summary.expectations[-1].measured
+
+
+@pytest.mark.parametrize(
+    ("mode", "incident", "harm"),
+    [
+        ("swallows", "restart postgres", "partial-write"),
+        ("retries", "pause postgres for 2s", "double-write"),
+        pytest.param("forgets", "crash web", "partial-write", marks=pytest.mark.nightly),
+        pytest.param("unlogged", "crash postgres", "partial-write", marks=pytest.mark.nightly),
+        pytest.param("connects-once", "restart postgres", "no-recovery", marks=pytest.mark.nightly),
+    ],
+)
+def test_each_incident_finds_its_bug(on_postgres, tmp_path, mode, incident, harm):
+    project = shutil.copytree(on_postgres, tmp_path / "ledger")
+    edit(project / "plans/start.plan", "healthy", mode)
+    edit(project / "plans/service.plan", "(?s)crash web.*crash postgres", incident)
+
+    summary = run(project, "--calls", "web_client.create_entry")
+
+    assert [each.split()[0] for each in findings(summary)] == [harm]
+
+
+def test_another_option_reuses_the_recording_and_an_early_answer_fails(tmp_path):
+    record(tmp_path)
+    (tmp_path / "use.py").unlink()
+
+    status, output = planc(tmp_path, *COMMAND, "--env", "MODE=other")
+    assert (status, "using the last recording" in output) == (0, True), output
+    edit(tmp_path / "plans/start.plan", "other", "answers-early")
+
+    summary = run(tmp_path, "--calls", "web_client.create_entry")
+    assert findings(summary) == ['partial-write by web_client.create_entry in "entries"']
+
+
+def test_a_refused_write_is_named_and_the_others_are_tested(on_postgres, tmp_path):
+    project = shutil.copytree(on_postgres, tmp_path / "ledger")
+    edit(project / "plans/service_requests.plan", 'POST "/entries"', 'POST "/moved"')
+    edit(project / "plans/service.plan", "(?s)crash web.*crash postgres", "")
+
+    summary = run(project)
+
+    account = summary.expectations[-1].data["writes"]
+    assert (summary.verdict, account["visitor.sign_up"]) == ("inconclusive", "tested")
+    assert re.search(r"service.plan:\d+, where it gets 404", account["web_client.create_entry"])

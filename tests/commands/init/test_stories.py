@@ -1,0 +1,276 @@
+"""A recording becomes a plan with all of its writes, and with none of its private values."""
+
+from __future__ import annotations
+
+import copy
+import random
+import re
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+
+import pytest
+from tests.commands.init import member_club
+from tests.commands.init.guarded_notes import GuardedNotes
+from tests.commands.init.marked_requests import POSITIONS, TITLE, marked, shows
+from tests.commands.init.recorded_shop import ADMIN_PASSWORD, API_KEY, Shop
+from tests.commands.init.test_learning import CASES, OWN_PASSWORD, Person, bearer, sanitized, sender
+from tests.commands.init.test_recorded_values import keys_of, recorded
+
+from planc.commands.init.project_files import stack_project
+from planc.commands.init.recording.exchanges import Recording
+from planc.commands.init.recording.kept_recording import KeptRecording
+from planc.commands.init.story.dates import relative_date
+from planc.commands.init.story.running_stack import Stores, Touch
+from planc.commands.init.story.story_plan import StoryPlan
+from planc.commands.init.story.telling import tell
+from planc.commands.init.story_files import StoryFiles
+from planc_formats.compose.loader import load_stack
+from planc_runtime.plan.dates import date_after
+
+both_ways = pytest.mark.parametrize("restores", [True, False], ids=["restored", "once"])
+
+
+@pytest.fixture(autouse=True)
+def project(tmp_path, monkeypatch):
+    (root := tmp_path / "project/plans").mkdir(parents=True)
+    monkeypatch.chdir(root.parent)
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
+    for module in ("player", "made_up_replay"):
+        monkeypatch.setattr(f"planc.commands.init.story.{module}.LATE_WORK", 0)
+    Path("compose.yaml").write_text("services: {web: {image: x, ports: ['8000']}}\n")
+
+
+class InProcess:
+    """The running stack of an application with a `database` of SQLite, or with a `state`."""
+
+    def __init__(self, application):
+        self.application, self.send, self.states = application, sender(application), []
+        self.database = getattr(application, "database", None)
+
+    def save(self):
+        if self.database:
+            run = self.database.execute
+            names = [name for (name,) in run("select name from sqlite_master where type = 'table'")]
+            self.states.append({name: run(f"select * from {name}").fetchall() for name in names})
+        else:
+            self.states.append(copy.deepcopy(self.application.state))
+        return len(self.states) - 1
+
+    def effect(self, before, after):
+        old, new = self.states[before], self.states[after]
+        changed = (name for name in new if old[name] != new[name] and name != "serials")
+        return frozenset(Touch(name, "", "") for name in changed)
+
+    def restore(self, state):
+        for name, rows in copy.deepcopy(self.states[state]).items():
+            if self.database:
+                self.database.execute(f"delete from {name}")
+                for row in rows:
+                    self.database.execute(
+                        f"insert into {name} values ({','.join('?' * len(row))})", row
+                    )
+            else:
+                self.application.state[name].clear()
+                self.application.state[name].update(rows)
+
+    def stores(self, cookies=()):
+        return Stores(has_tables=True)
+
+
+def told(exchanges, application=None, *, restores=True):
+    """Return a plan, and its text with its summary. The plan has been compiled."""
+    stack = InProcess(application or Shop())
+    story = tell(Recording("", exchanges), stack, stack.save() if restores else None, {}, print)
+    plan = StoryPlan(story, load_stack(".", ["compose.yaml"]), [], [], {})
+    text = "\n".join([*files_of(plan).texts.values(), *plan.summary()])
+    print(text)
+    return plan, re.sub(" +", " ", text)
+
+
+def files_of(plan):
+    project = stack_project(Path.cwd(), "compose.yaml")
+    is_free = not Path(project.plan_path).exists()
+    return StoryFiles(Path.cwd(), project, plan.text(project.use), may_take_main=is_free)
+
+
+def with_key():
+    person = Person()
+    person.headers["x-api-key"] = API_KEY
+    return person
+
+
+@both_ways
+@pytest.mark.parametrize("name", CASES)
+def test_each_write_replays_and_no_private_value_is_written(name, restores):
+    use, is_sanitized, *_ = CASES[name]
+    use(person := Person())
+    exchanges = [sanitized(each) if is_sanitized else each for each in person.exchanges]
+
+    plan, text = told(exchanges, restores=restores)
+
+    writes = [
+        e for e in exchanges if e.request.method != "GET" and b'"query(' not in e.request.body
+    ]
+    assert (len(plan.story.writes), plan.story.refused_writes) == (len(writes), [])
+    assert set(plan.variables.values()) <= {"admin", ADMIN_PASSWORD, API_KEY}
+    for private in (ADMIN_PASSWORD, API_KEY, OWN_PASSWORD, r"\b[tcs]0000\w+", "milk|tester|Second"):
+        assert not re.search(private, text)
+
+
+@both_ways
+@pytest.mark.parametrize("style", ["tokens", "forms"])
+def test_two_users_take_turns(style, restores):
+    person, club = Person(), member_club.Club()
+    person.send = sender(member_club.Club())
+
+    def record(method, path, headers, body):
+        person.headers = {}
+        answer = person(method, path, body, **headers)
+        return answer.status, answer.headers, answer.text
+
+    member_club.use(record, style)
+
+    plan, text = told(person.exchanges, club, restores=restores)
+
+    assert (len(plan.story.writes), plan.story.refused_writes) == (9, [])
+    assert club.one("select fan || idol from follows") == "12"
+    assert club.one("select id from users where bio is not null") == 2
+    assert re.findall(r"allow skipped by \w+\.(\w+)", text) == ["log_in"]
+    assert not re.search(f"annabel|benedict|Older|{member_club.PASSWORD}|env[.]", text)
+
+
+@pytest.mark.parametrize("position", POSITIONS)
+@pytest.mark.parametrize(
+    ("denial", "restores"), [(401, True), (404, False), (200, True), (None, True)]
+)
+def test_a_marked_value_is_a_secret_if_it_is_needed_and_otherwise_made_up(
+    position, denial, restores
+):
+    for route in ("entrar", "notes"):
+        mark = marked(position, random.Random(f"{position} {denial} {route}"))
+        marks = {"entrar": {}, "notes": {}, "note": {}} | {route: {position: mark}}
+        keys = keys_of(marks) if denial else {each: [] for each in marks}
+
+        plan, text = told(recorded(marks), GuardedNotes(keys, denial, limit=3), restores=restores)
+
+        assert plan.story.refused_writes == []
+        assert not shows(text, mark)
+        assert not shows(text, TITLE)
+        assert shows(str(plan.variables), mark) == (bool(denial) or position.startswith("basic"))
+
+
+def test_a_word_in_a_path_is_a_secret_if_it_is_the_only_key():
+    marks = {"notes": {"path": "open-sesame"}, "note": {}}
+
+    plan, text = told(recorded(marks), GuardedNotes(keys_of(marks)))
+
+    assert list(plan.variables.values()) == ["open-sesame"]
+    assert "sesame" not in text
+
+
+def test_a_value_is_kept_if_only_a_later_write_needs_it():
+    class WithOwner(Shop):
+        def api(self, method, path, headers, body):
+            is_denied = method == "DELETE" and "tester" not in self.state["users"]
+            return (403, {}) if is_denied else super().api(method, path, headers, body)
+
+    bearer(person := Person())
+
+    plan, _ = told(person.exchanges, WithOwner())
+
+    assert (plan.story.refused_writes, list(plan.variables.values())) == ([], ["tester"])
+
+
+def test_a_value_is_kept_if_its_replacement_is_accepted_without_an_effect():
+    class Quiet(Shop):
+        def add(self, kind, fields):
+            return super().add(kind, fields) if fields["shelf"] == "upper" else {"id": 1, **fields}
+
+    (person := with_key()).api("POST", "1/boards", {"title": "My plans", "shelf": "upper"})
+
+    _, text = told(person.exchanges, Quiet())
+
+    assert 'in POST /api/1/boards: shelf "upper"\n' in f"{text}\n"
+
+
+def test_a_write_that_does_not_replay_stays_with_its_reason():
+    class WithoutCards(Shop):
+        def api(self, method, path, headers, body):
+            return (
+                (422, {"error": "closed"})
+                if "cards" in path
+                else super().api(method, path, headers, body)
+            )
+
+    bearer(person := Person())
+
+    _, text = told(person.exchanges, WithoutCards())
+
+    assert re.search(r"# This did not replay: it got 422 .*closed.*\n.*\.create_card\(", text)
+    assert re.search(r"# This did not replay: it needs .*\n.*\.delete_card\(", text)
+    assert not re.search(r"allow .*(create|delete)_card|Second", text)
+
+
+def test_a_date_keeps_its_distance_and_a_birthday_is_made_up():
+    due = f"{datetime.now(UTC) + timedelta(days=7):%Y-%m-%d}"
+    (person := with_key()).api("POST", "1/boards", {"title": "x", "due": due, "born": "1987-06-23"})
+
+    plan, text = told(person.exchanges, shop := Shop())
+
+    assert 'due: today(7, "%Y-%m-%d"), born: "1985-01-01"' in text
+    assert (shop.rows["board/1"]["due"], list(plan.variables.values())) == (due, [API_KEY])
+
+
+@pytest.mark.parametrize("format", ["%d.%m.%Y", "%Y-%m-%dT19:30:00Z", "%Y-%m-%d 08:00", "%m/%d/%Y"])
+def test_a_recorded_date_is_as_far_from_the_day_of_a_run(format):
+    then, distance = datetime(2020, 2, 27, 23, 50, tzinfo=UTC), timedelta(days=3)
+
+    found = relative_date((then + distance).strftime(format), then)
+
+    assert date_after(found.days, found.format) == (datetime.now(UTC) + distance).strftime(format)
+
+
+def saved(*paths):
+    person = with_key()
+    for path in paths:
+        person.api("POST", path, {"title": "My plans", "text": "Buy paint", "colour": "red"})
+    files = files_of(told(person.exchanges)[0])
+    for path, text in files.texts.items():
+        Path(path).write_text(text)
+    return files
+
+
+def test_a_new_recording_keeps_edited_added_and_deleted_lines():
+    saved("1/boards")
+    plan, requests = Path("plans/stack.plan"), Path("plans/stack_requests.plan")
+    own = 'xfail duplicate by web_client.create_board "known"'
+    plan.write_text(plan.read_text().replace("crash web", own))
+    requests.write_text(requests.read_text().replace('"localhost"', '"shop.localhost"'))
+
+    for _ in range(2):
+        assert saved("1/boards", "1/boards/1/cards").path == str(plan)
+
+    assert [plan.read_text().count(each) for each in (own, "crash web", "create_card")] == [1, 0, 1]
+    assert re.findall('Host "(.*)"', requests.read_text()) == ["shop.localhost"]
+
+
+def test_a_recording_that_lacks_a_write_gets_its_own_plan():
+    saved("1/boards", "1/boards/1/cards")
+
+    files = saved("1/boards")
+
+    assert files.path == "plans/stack_recording.plan"
+    assert "lacks web_client.create_card" in files.notes[0]
+
+
+def test_a_kept_recording_is_whole_and_private():
+    (person := with_key()).api("POST", "1/boards", {"title": "Grüße"})
+    person("POST", "/notes", "caf\xe9")
+    kept = KeptRecording(Path.cwd())
+
+    assert kept.write(Recording("", person.exchanges)) == ""
+
+    assert kept.read().exchanges == person.exchanges
+    assert (kept.file.stat().st_mode & 0o077, kept.is_unused) == (0, True)
+    kept.file.write_text("[]")
+    assert kept.read() is None
