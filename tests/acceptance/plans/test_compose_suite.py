@@ -61,10 +61,10 @@ def test_the_generated_plan_finds_a_pool_that_never_reconnects(stack: Path) -> N
     (stack / "compose.override.yaml").write_text(override)
     planc(stack, "init", "--record", "./use_shop.sh")
     # Each incident that the stack does not recover from costs a whole bound, so one must do.
-    plan = stack / "plans/stack.plan"
+    plan = stack / "plans/stack_load.plan"
     text = re.sub(r"for incident in \[.*\]", "for incident in [brief_outage]", plan.read_text())
     plan.write_text(re.sub(r"let patience = .*", "let patience = 20s", text))
-    output, verdicts = planc(stack, "run", "plans/stack.plan", "-k", "db")
+    output, verdicts = planc(stack, "run", "plans/stack_load.plan", "-k", "db")
     assert verdicts == ["failed"], output
     assert "after `brief_outage` of db" in " ".join(output.split())
 

@@ -10,10 +10,6 @@ import time
 from dataclasses import dataclass
 from pathlib import Path
 
-from planc.source import SourceFile
-from planc.syntax import nodes, parse
-from planc.syntax.traversal import walk
-
 from .project import RECORDING, VARIABLES
 
 
@@ -23,13 +19,6 @@ class Learned:
     seconds: float
     plan: str
     """It is empty if none was written."""
-
-    @property
-    def checked_writes(self) -> set[str]:
-        """Return the operations whose acknowledged calls a check looks for."""
-        tree, _ = parse(SourceFile("stack.plan", self.plan))
-        selections = (each for each in walk(tree) if isinstance(each, nodes.OperationSelection))
-        return {each.operation.id for each in selections if each.acknowledged}
 
 
 @dataclass(frozen=True)

@@ -24,6 +24,7 @@ class Finding:
     table: str
     """That of its `xfail` line."""
     replay: str
+    incident: str = ""
 
 
 @dataclass(frozen=True)
@@ -31,6 +32,8 @@ class Exploration:
     run: Run
     findings: Sequence[Finding]
     trials_left: int
+    tested: int = 0
+    """The number of operations that had all of their trials."""
 
     def surprises(self, races: Sequence[Race]) -> list[str]:
         found = Counter(f"{each.harm} in {each.table}" for each in self.findings)
@@ -48,9 +51,6 @@ class Exploration:
 
 
 def explore(project: Path) -> Exploration:
-    """Run the scenario with more than the default time, in which a busy host tries too little."""
-    plan = project / "plans/stack.plan"
-    plan.write_text(plan.read_text().replace("explore together {", "explore together for 3min {"))
     return _explore(project, "overlaps", "-k", SCENARIO)
 
 
@@ -68,8 +68,15 @@ def _explore(project: Path, step: str, *options: str) -> Exploration:
     summaries = reports_of(project, step).glob("*/scenarios/*/summary.json")
     checks = [each for path in summaries for each in json.loads(path.read_bytes())["expectations"]]
     findings = [
-        Finding(each["symptom"], next(iter(each["data"]["tables"]), ""), each["data"]["replay"])
+        Finding(
+            each["symptom"],
+            next(iter(each["data"]["tables"]), ""),
+            each["data"]["replay"],
+            each["data"].get("incident", ""),
+        )
         for each in checks
         if each["kind"] == ResultKind.RACE
     ]
-    return Exploration(result, findings, sum(e["data"].get("trials_left", 0) for e in checks))
+    left = sum(each["data"].get("trials_left", 0) for each in checks)
+    states = [state for each in checks for state in each["data"].get("writes", {}).values()]
+    return Exploration(result, findings, left, states.count("tested"))

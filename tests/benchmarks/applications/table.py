@@ -9,10 +9,10 @@ from pathlib import Path
 from .images import InstallationError
 from .manifest import Application, Race, Variant
 from .measurement import learn, run
-from .overlaps import SCENARIO, Exploration, explore, replay_with_fix
+from .overlaps import Exploration, explore, replay_with_fix
 from .project import prepare
 
-COLUMNS = ("application", "writes", "checked", "plan lines", "init", "verdict", "run", "races")
+COLUMNS = ("application", "writes", "tested", "plan lines", "init", "verdict", "races")
 
 
 @dataclass(frozen=True)
@@ -34,16 +34,22 @@ def measure(variant: Variant, output: Path, cache: Path) -> Iterator[Row]:
     if not learned.plan:
         yield Row(cells | {"verdict": "no plan"})
         return
-    cells |= {"checked": len(learned.checked_writes), "plan lines": len(learned.plan.splitlines())}
-    # A real race must not count as a planted bug, whose wrapper can also add or hide one.
-    result = run(project, "-k", f"not {SCENARIO}")
-    cells |= {"verdict": result.verdict, "run": f"{result.seconds:.0f} s"}
-    if variant.bug:
-        yield Row(cells, result.verdict == "failed")
+    cells["plan lines"] = len(learned.plan.splitlines())
+    load = "plans/stack_load.plan"
+    verdict = run(project, load).verdict if (project / load).exists() else "passed"
+    if variant.bug and verdict == "failed":
+        yield Row(cells | {"verdict": verdict}, is_expected=True)
         return
     exploration = explore(project)
+    # A real race must not count as a planted bug, whose wrapper can also add or hide one.
+    if any(finding.incident for finding in exploration.findings):
+        verdict = "failed"
+    cells |= {"tested": exploration.tested, "verdict": verdict}
+    if variant.bug:
+        yield Row(cells, verdict == "failed")
+        return
     races = judge_races(exploration, application.races)
-    yield Row(cells | races.cells, result.verdict == "passed" and races.is_expected)
+    yield Row(cells | races.cells, verdict == "passed" and races.is_expected)
     yield from measure_fixes(project, application, exploration)
 
 

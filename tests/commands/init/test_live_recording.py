@@ -23,7 +23,9 @@ from tests.support.docker import require_engine
 
 from planc.commands.init.recording import live_recording
 from planc.commands.init.recording.exchanges import Door, Recording
-from planc.commands.init.recording.live_recording import record
+from planc.commands.init.recording.live_recording import await_answers, record
+from planc.commands.init.recording.sources import source_of
+from planc.commands.init.starting.held_stack import hold
 from planc.commands.init.starting.stack_session import NotObserved, StackSessions
 from planc.config import Config
 from planc.errors import UsageError
@@ -80,7 +82,16 @@ def recorded(
     Path("compose.yaml").write_text(COMPOSE.format(command=server, port=port))
     stack = load_stack(str(Path.cwd()), ["compose.yaml"])
     sessions = StackSessions(Path.cwd(), Config(), SilentObserver())
-    return record(sessions, 'use "compose.yaml"', stack, command, show=show)
+    source_of(Path.cwd(), (), command, is_update=True)
+    kept = []
+
+    def attend(cluster):
+        record(
+            Path.cwd(), cluster, stack, await_answers(cluster, stack), command, show, kept.append
+        )
+
+    hold(sessions, 'use "compose.yaml"', stack, attend)
+    return kept[0]
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 from tests.benchmarks.applications.manifest import Race, load_variants
-from tests.benchmarks.applications.measurement import Learned, Run, learn, log_of, run
+from tests.benchmarks.applications.measurement import Run, learn, log_of
 from tests.benchmarks.applications.overlaps import Exploration, Finding, explore
 from tests.benchmarks.applications.project import VARIABLES, prepare
 from tests.benchmarks.applications.table import judge_races, measure_fixes
@@ -33,22 +33,17 @@ def test_a_recording_gives_a_plan_that_checks_its_writes_and_passes(
     learned = learn(project)
     output = log_of(project, "init").read_text()
     assert learned.status == 0, output
-    # At least the creation, the update and the deletion.
-    assert len(learned.checked_writes) >= 3, output + learned.plan
+    assert "did not replay" not in learned.plan, output
     plans = "".join(each.read_text() for each in project.glob("plans/*.plan"))
     assert ("env.APP_PASSWORD" in plans) == is_seeded
     assert VARIABLES["APP_PASSWORD"] not in plans
     assert "holiday" not in plans.lower()
 
-    # The outages of the database would take minutes.
-    result = run(project, "-k", "services")
-    assert result.verdict == "passed", log_of(project, "run").read_text()
-
-    application = VARIANTS[name].application
-    if name == "ihatemoney":  # Alerta has hundreds of trials.
-        exploration = explore(project)
-        races = judge_races(exploration, application.races)
-        assert races.is_expected, log_of(project, "overlaps").read_text()
+    application, exploration = VARIANTS[name].application, explore(project)
+    races = judge_races(exploration, application.races)
+    assert races.is_expected, log_of(project, "overlaps").read_text()
+    assert exploration.tested >= len(application.writes)
+    if name == "ihatemoney":  # A replay of Alerta has hundreds of trials.
         for row in measure_fixes(project, application, exploration):
             assert row.is_expected, row
 
@@ -79,14 +74,3 @@ def test_each_race_has_its_reproducer_and_each_fix_has_its_race() -> None:
         for race in races:
             assert f"confirm({race.reproducer})" in (folder / "races.py").read_text()
         assert {each.name for each in folder.glob("fixes/*")} == {e.fix for e in races if e.fix}
-
-
-def test_a_write_with_several_checks_counts_once() -> None:
-    plan = """plan "Orders"
-scenario "orders stay" {
-  expect every acknowledged shop.create appears exactly once in call tables.orders() within 5s
-  expect every acknowledged shop.create appears exactly once in call tables.payments() within 5s
-  expect every acknowledged shop.update appears exactly once in call tables.orders() within 5s
-}
-"""
-    assert Learned(0, 0, plan).checked_writes == {"create", "update"}

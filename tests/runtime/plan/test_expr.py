@@ -175,6 +175,7 @@ def test_functions_of_the_language() -> None:
         "base64": (planc.base64("ab"), "YWI="),
         "unbase64": (planc.unbase64("YWI="), "ab"),
         "unescape": (planc.unescape(r"&#47;\/\u002F%2F+&copy=1"), "////+&copy=1"),
+        "today": (planc.today(1, "%%s"), "%s"),
         "crlf": (planc.crlf("a\nb\r\n"), "a\r\nb\r\n"),
         "url_encode": (planc.url_encode("a/b %41é"), "a%2Fb%20%2541%C3%A9"),
         "decode": (planc.decode(planc.let("nothing", None)), None),

@@ -125,6 +125,8 @@ class Conclusion:
             "rows": rows,
             "xfails": xfails,
         }
+        if alarm.trial.incident is not None:
+            data["incident"] = alarm.trial.incident.describe()
         return Verdict(
             Result.FAILED,
             finding_text.headline(alarm),

@@ -9,15 +9,19 @@ from dataclasses import replace
 from planc.commands.init.binding.acknowledgements import Acknowledgement, State, acknowledgement_of
 from planc.commands.init.binding.offers import Page
 from planc.commands.init.binding.shapes import is_plain
-from planc.commands.init.binding.steps import Credential, Given, JarCookie, MadeUp, slots_of
+from planc.commands.init.binding.steps import Credential, Given, JarCookie, slots_of
 from planc.commands.init.printable_text import printable
 from planc.commands.init.printing.draft import Client
-from planc.commands.init.printing.operation_names import differences, operation_name, value_name
+from planc.commands.init.printing.operation_names import (
+    differences,
+    noun_of,
+    operation_name,
+    value_name,
+)
 from planc.commands.init.printing.request_printer import RequestPrinter, doubt
 from planc.commands.init.recording.exchanges import Door
 from planc.commands.init.starting.stack_names import StackNames
-from planc.commands.init.story.first_draft import words_of
-from planc.commands.init.story.story import Purpose, Request, Story
+from planc.commands.init.story.story import Purpose, Request, Story, words_of
 from planc.syntax import nodes as n
 from planc.syntax.printer import comment, literal, printed
 from planc.syntax.printer.generated_nodes import binary, call, member, name, value_node
@@ -37,7 +41,7 @@ class CallPrinter:
         self._proposals: dict[Given, str] = {}
         self._in_block: dict[Given, str] = {}
         self._operations: dict[Request, str] = {}
-        self._private_words: set[str] = set()
+        self._private_words = story.private_words
         for request in story.requests:
             for slot in request.step.slots:
                 if isinstance(given := slot.origin, Given) and given in request.givens:
@@ -45,8 +49,6 @@ class CallPrinter:
                     self._proposals.setdefault(
                         given, value_name(slot, giver, is_in_path=is_in_path)
                     )
-                elif isinstance(slot.origin, MadeUp | Credential):
-                    self._private_words |= words_of(slot.recorded)
         self.lines = [line for request in story.requests for line in self._lines(request)]
 
     def _lines(self, request: Request) -> Iterator[str]:
@@ -72,7 +74,7 @@ class CallPrinter:
     def _variable(self, request: Request) -> str:
         proposal, *others = self._results(request).values()
         if others:
-            proposal = f"{self._operations[request].removeprefix('get_')}_answer"
+            proposal = f"{noun_of(request.step)}_{'page' if request.step.is_read else 'answer'}"
         return self._names.unique(next(filter(self._names.is_free, _numbered(proposal))))
 
     def _named(self, givens: Sequence[Given]) -> dict[Given, str]:
@@ -162,6 +164,7 @@ class CallPrinter:
         }
         proposal = operation_name(script, step).removesuffix("_another")
         rivals = [other.step for other, taken in self._operations.items() if taken == proposal]
+        qualifiers = [e for e in differences(step, rivals) if e not in proposal.split("_")]
         words, unknown = list(parameters.values()), None
         if request.purpose is not Purpose.READ:
             unknown = doubt(step, self._acknowledgement(request))
@@ -173,11 +176,7 @@ class CallPrinter:
             proposal,
             words,
             printer.action(step, self._shared_headers(request)),
-            [
-                word
-                for word in differences(step, rivals)
-                if self._is_public(word) and not word.startswith("with_")
-            ],
+            [*filter(self._is_public, qualifiers), *(f"for_{e}" for e in reversed(fields))],
             returns=value_node(fields) if len(fields) > 1 else next(iter(fields.values()), None),
             unknown_when=unknown,
         )

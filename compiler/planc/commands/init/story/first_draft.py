@@ -28,7 +28,7 @@ from planc.commands.init.binding.steps import (
 )
 from planc.commands.init.recording.exchanges import Exchange, Recording, header
 from planc.commands.init.story.dates import relative_date
-from planc.commands.init.story.story import Purpose, Request, Story
+from planc.commands.init.story.story import Purpose, Request, Story, words_of
 from planc.commands.init.story.users import users_of
 
 _LOGOUT = re.compile(r"(?i)(?<![a-z])(log|sign)[_-]?out(?![a-z])")
@@ -57,10 +57,6 @@ def first_draft(recording: Recording, credentials: Credentials) -> Story:
             Request(step, user, Purpose.LOGIN if _is_logout(step) else purpose, leads_back)
         )
     return Story(script, list(_before_last_logouts(requests, notes)), notes)
-
-
-def words_of(value: object) -> set[str]:
-    return set(re.findall(r"[^\W_]+", str(value).lower()))
 
 
 def _sendable(exchange: Exchange) -> Exchange:

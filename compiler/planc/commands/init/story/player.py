@@ -17,9 +17,8 @@ from planc.commands.init.binding.steps import Fixed, Given, JarCookie, Slot, Tex
 from planc.commands.init.recording.exchanges import Door
 from planc.commands.init.recording.plan_client import new_jar
 from planc.commands.init.recording.survey.request_templates import NUMBER
-from planc.commands.init.story.first_draft import words_of
 from planc.commands.init.story.running_stack import Effect, RunningStack
-from planc.commands.init.story.story import Request, Story
+from planc.commands.init.story.story import Request, Story, words_of
 from planc_runtime.clients.http_cookies import CookieJar
 
 LATE_WORK = 1.0

@@ -14,8 +14,7 @@ from planc.commands.init.binding.replay import Refusal
 from planc.commands.init.binding.shapes import is_plain, is_trivial
 from planc.commands.init.binding.steps import Credential, Fixed, MadeUp, Slot, slots_of
 from planc.commands.init.recording.survey.request_templates import UUID
-from planc.commands.init.story.first_draft import words_of
-from planc.commands.init.story.story import Request, Story
+from planc.commands.init.story.story import Request, Story, words_of
 from planc_host.secret_variables import PASSWORD_FIELD, SECRET_FIELD
 
 Values = dict[str, list[Slot]]

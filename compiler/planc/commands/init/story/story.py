@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass, field
 from enum import Enum, auto
 
 from planc.commands.init.binding.offers import Page
-from planc.commands.init.binding.steps import Given, JarCookie, Script, Step
+from planc.commands.init.binding.steps import Credential, Given, JarCookie, MadeUp, Script, Step
 from planc.commands.init.story.running_stack import Effect, Stores
 
 
@@ -68,5 +69,16 @@ class Story:
         """The recorded secrets by their variables, including those that no request needs."""
         return {secret.variable: secret.recorded for secret in self.script.credentials}
 
+    @property
+    def private_words(self) -> set[str]:
+        """The words of the values that a plan must not have, except those of its routes."""
+        slots = (e for e in self.script.slots if isinstance(e.origin, MadeUp | Credential))
+        parts = (part for step in self.script.steps for part in step.path if isinstance(part, str))
+        return {word for slot in slots for word in words_of(slot.recorded)}.difference(parts)
+
     def request_at(self, index: int) -> Request:
         return next(request for request in self.requests if request.step.index == index)
+
+
+def words_of(value: object) -> set[str]:
+    return set(re.findall(r"[^\W_]+", str(value).lower()))

@@ -132,7 +132,7 @@ class StoryPlan:
     def _scenario(self) -> Iterator[str]:
         has_tables = self.story.stores.has_tables
         title = (
-            "writes that overlap or meet an incident do no harm"
+            "requests that overlap or meet an incident do no harm"
             if has_tables
             else "the recorded requests work in order"
         )

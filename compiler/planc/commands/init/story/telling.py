@@ -6,10 +6,18 @@ from collections.abc import Callable, Iterator
 from functools import partial
 
 from planc.commands.init.binding.credentials import Credentials
-from planc.commands.init.binding.nouns import ID, USER, VERBS, path_words, short_name
+from planc.commands.init.binding.nouns import ID, USER, VERBS, path_noun, path_words, short_name
 from planc.commands.init.binding.offers import Page
 from planc.commands.init.binding.shapes import is_plain, is_trivial
-from planc.commands.init.binding.steps import Credential, Fixed, FormField, Given, Slot, as_constant
+from planc.commands.init.binding.steps import (
+    Credential,
+    Fixed,
+    FormField,
+    Given,
+    Slot,
+    as_constant,
+    slots_of,
+)
 from planc.commands.init.recording.exchanges import Recording
 from planc.commands.init.story.first_draft import first_draft
 from planc.commands.init.story.made_up_replay import MadeUpReplay
@@ -17,7 +25,7 @@ from planc.commands.init.story.player import Moment, Player
 from planc.commands.init.story.private_values import PrivateValues
 from planc.commands.init.story.reference_replay import ReferenceReplay
 from planc.commands.init.story.running_stack import RunningStack
-from planc.commands.init.story.story import Purpose, Request, Story
+from planc.commands.init.story.story import Purpose, Request, Story, words_of
 from planc_host.secret_variables import PASSWORD_FIELD, SECRET_FIELD
 
 
@@ -46,6 +54,7 @@ def tell(
     for slot in story.script.slots:
         _spell_out_default(slot, player)
     values.finish()
+    private_words = story.private_words
     for request in story.requests:
         for slot in request.step.slots:
             player.bind(slot)
@@ -53,6 +62,7 @@ def tell(
         request.user = request.user if player.cookies or story.refused_writes else None
     story.stores = stack.stores(sorted(player.cookies))
     _find_purposes(story, values)
+    _rename(story, private_words)
     story.requests = list(_without_idle_reads(story))
     return story
 
@@ -98,6 +108,10 @@ def _find_purposes(story: Story, values: PrivateValues) -> None:
         ]
         if _is_login(story, request, new):
             request.purpose = Purpose.LOGIN
+        elif request.step.index in story.script.account and any(
+            PASSWORD_FIELD.search(slot.name) for slot in new
+        ):
+            story.script.sign_ups.add(request.step.index)
         elif tables and tables <= sessions:
             request.purpose = Purpose.SESSION_WRITE
     written = {
@@ -113,6 +127,18 @@ def _find_purposes(story: Story, values: PrivateValues) -> None:
             request.purpose = Purpose.WRITE
         if request.purpose is not Purpose.READ and request.step.method == "GET":
             request.step.is_writing_link = True
+
+
+def _rename(story: Story, private_words: set[str]) -> None:
+    """An id is named after the part of the path before it, which may have been typed."""
+    nouns = {path_noun([word]) for word in private_words} | private_words
+    for request in story.requests:
+        step = request.step
+        tables = {touch.table for touch in request.effect} - set(story.stores.session_tables)
+        step.table = min(sorted(tables), key=len, default="")
+        for slot in slots_of(step.path):
+            if words_of(slot.name) & nouns:
+                slot.name = path_noun(step.path[: step.path.index(slot)]) or "record"
 
 
 def _is_login(story: Story, request: Request, new: list[Slot]) -> bool:
