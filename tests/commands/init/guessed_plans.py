@@ -7,7 +7,9 @@ from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
 
+from planc.commands.init.guessing.stack_survey import StackSurvey, SurveyOrder
 from planc.commands.init.learning.learner import Learner
+from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.learning.stores.system_stores import SystemStores
 from planc.commands.init.printing.plan_summary import summary_lines
 from planc.commands.init.printing.stack_plan import StackPlan
@@ -15,8 +17,6 @@ from planc.commands.init.recording.exchanges import Answer, Door, SentRequest
 from planc.commands.init.recording.plan_client import Send, send_to
 from planc.commands.init.recording.survey.entries import Entry, Guesses
 from planc.commands.init.recording.survey.node_networks import NodeNetworks, RunningNode
-from planc.commands.init.recording.survey.stack_survey import StackSurvey, SurveyOrder
-from planc.commands.init.starting.stack_facts import StackFacts
 from planc_formats.compose.loader import load_stack
 
 LOOPBACK = "127.0.0.1"

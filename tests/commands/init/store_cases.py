@@ -110,8 +110,8 @@ SQL = {
         left_out=("audit_entries", "order_events", "jobs", "mails"),
     ),
     "fast job": Case(
-        ["a row in orders", "late a row in orders where status is 'fulfilled'"],
-        "insert into orders (item, status) values ('50% o''k {\"#N\"}', 'fulfilled')",
+        ["a row in orders", "late a row in orders where status is 'shipped'"],
+        "insert into orders (item, status) values ('50% o''k {\"#N\"}', 'shipped')",
     ),
     "slow job": Case(
         ["a row in orders"],
@@ -232,7 +232,7 @@ SPECIAL = {
     "sqlite": Case(
         ["a row in pages"],
         "insert into pages (slug) values ('tea#N'); insert into finder values ('tea#N')",
-        left_out=("finder_content", "finder_data"),
+        left_out=("finder_content",),
     ),
 }
 INDIRECT = {
@@ -240,7 +240,6 @@ INDIRECT = {
     "sqlite": Case(
         ["a row in finder_content"],
         "insert into finder values ('tea#N')",
-        left_out=("finder_data",),
     ),
 }
 

@@ -7,6 +7,7 @@ import re
 import shutil
 import sqlite3
 from pathlib import Path
+from types import SimpleNamespace
 from urllib.parse import quote
 
 import pytest
@@ -21,20 +22,18 @@ from planc.commands.init.binding.acknowledgements import acknowledgement_of, is_
 from planc.commands.init.binding.binder import script_of
 from planc.commands.init.binding.credentials import Credentials
 from planc.commands.init.binding.offers import Page
-from planc.commands.init.learning import fitting, learner, write_trials
-from planc.commands.init.learning.stores.footprints import Reader
-from planc.commands.init.learning.stores.sql_store import SqlStore
+from planc.commands.init.learning import learner, write_trials
+from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.learning.stores.sqlite_store import SqliteStore
 from planc.commands.init.learning.stores.system_stores import SystemStores
 from planc.commands.init.printing.plan_summary import summary_lines
 from planc.commands.init.printing.request_printer import doubt
 from planc.commands.init.printing.stack_plan import StackPlan
 from planc.commands.init.recording.exchanges import Answer, Exchange, SentRequest
-from planc.commands.init.starting.stack_facts import StackFacts
 from planc.syntax.printer import printed
 from planc_formats.compose.loader import load_stack
 
-WRITES = ["join", "members/{id}/follow", "posts", "posts/delete", "posts/import", "profile"]
+WRITES = ["posts", "posts/delete", "posts/import"]
 
 
 @pytest.fixture(autouse=True)
@@ -42,18 +41,28 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(write_trials, "_QUIET_SECONDS", 0)
     monkeypatch.setattr(replay, "_QUEUED_SECONDS", 0)
-    monkeypatch.setattr(fitting, "_EFFECT_SECONDS", 0)
     monkeypatch.setattr(learner, "_BURST", 10)
     Path("compose.yaml").write_text("services: {web: {image: x}}\n")
 
 
 class OpenDatabase(SqliteStore):
+    """The database of a fake application, which is in memory."""
+
     def __init__(self, database: sqlite3.Connection) -> None:
-        SqlStore.__init__(self, Reader("web", "tables", 'sql "sqlite3"'))
-        self._connect = lambda: database
+        def copy_database(path, known_stamp):
+            content = database.serialize()
+            return content, None if content == known_stamp else {"": content}
+
+        host = SimpleNamespace(
+            service="web",
+            data="/data",
+            node=SimpleNamespace(launch=SimpleNamespace(sandbox=None)),
+            inspector=SimpleNamespace(copy_database=copy_database),
+        )
+        super().__init__(host, "/data/app.db")
 
 
-def club_plan(style: str, club: Club, *, logs_in: bool = True, use=use) -> StackPlan:
+def club_plan(style: str, club: Club, *, logs_in: bool = True) -> StackPlan:
     person, stores = Person(), SystemStores({})
     person.send = sender(Club())
 
@@ -64,64 +73,29 @@ def club_plan(style: str, club: Club, *, logs_in: bool = True, use=use) -> Stack
 
     use(record, style, logs_in=logs_in)
     stores._add("club", OpenDatabase(club.database), None, None)
-
-    def concluded(one: learner.Learner) -> learner.Learner:
-        one.prepare(stores, has_worker=False)
-        one.send(is_held=False)
-        one.conclude()
-        return one
-
-    shared = concluded(
-        learner.Learner(person.exchanges, sender(club), lambda: frozenset, [], stores=stores)
-    )
-    lessons = [shared.lesson, concluded(shared.with_own_accounts()).lesson]
-    return StackPlan(load_stack(".", ["compose.yaml"]), StackFacts(True, lessons))
+    learning = learner.Learner(person.exchanges, sender(club), lambda: frozenset, [])
+    learning.prepare(stores, has_worker=False)
+    learning.send(is_held=False)
+    learning.conclude()
+    stores.close()
+    return StackPlan(load_stack(".", ["compose.yaml"]), StackFacts(True, [learning.lesson]))
 
 
 @pytest.mark.parametrize("logs_in", [True, False])
 @pytest.mark.parametrize("style", ["tokens", "forms"])
-def test_the_writes_of_two_users_are_checked_and_no_login_signs_up(
+def test_a_load_takes_the_writes_that_repeat_and_names_the_others(
     style: str, logs_in: bool
 ) -> None:
     plan = club_plan(style, Club(), logs_in=logs_in)
     text = "\n".join([*map(str, plan.trial_lines('use "compose.yaml"')), *summary_lines(plan)])
 
     assert sorted(e.step.route.removeprefix("/api")[1:] for e in plan.facts.writes) == WRITES, text
-    assert [each.left_out for each in plan.facts.lessons] == [[], []]
+    [lesson] = plan.facts.lessons
+    assert [label.rpartition("/")[2] for label, _ in lesson.left_out] == ["follow", "profile"]
     assert not re.search(f"annabel|benedict|Older|{PASSWORD}|env[.]", text)
-    assert len(re.findall(r"sign_up\w*\(.*other n\) POST", text)) == 1
-    assert bool(re.search(r"together \{[^}]*call web_newcomer", text)) == (style == "tokens")
-    assert ("auth once" in text) == logs_in
-    assert not re.search(r"open_session\(\) flow [^}]*sign_up", text)
-
-
-def test_the_reads_of_a_new_user_stay_in_the_scenario_of_overlaps() -> None:
-    def browse(send, style, logs_in):
-        ann = member_club.Member(send, style)
-        ann("/join", name="annabel", password=PASSWORD)
-        ann("/posts", title="First light")
-        ann.request("GET", "/news")
-
-    shared, own = club_plan("forms", Club(), use=browse).facts.lessons
-
-    assert own.session.calls[-1].step.label == "GET /news"
-    assert shared.session.refused == []
-
-
-def test_a_new_users_write_that_uses_up_a_stock_is_left_out(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    class Scarce(Club):
-        def write(self, path, user, fields):
-            is_over = "follow" in path and self.one("select count(*) from follows") > 25
-            return None if is_over else super().write(path, user, fields)
-
-    monkeypatch.setattr(learner, "_BURST", 120)
-
-    [(label, reason)] = club_plan("tokens", Scarce()).facts.lessons[0].left_out
-
-    assert label.endswith("/follow")
-    assert "after many writes" in reason
+    assert "explore together" not in plan.text('use "compose.yaml"')
+    if logs_in:
+        assert not re.search(r"open_session\(\) flow [^}]*sign_up", text)
 
 
 @pytest.mark.system
@@ -238,16 +212,14 @@ def test_graphql_without_a_mutation_is_a_read(body: object, is_read: bool) -> No
     assert script_for(body, Answer(200)).steps[0].is_read == is_read
 
 
-@pytest.mark.parametrize("is_single", [False, True])
-@pytest.mark.parametrize("fields", [{}, {"theme": "Weekly chores"}])
-def test_an_unchecked_write_that_others_need_is_sent(
-    fields: dict[str, str], is_single: bool
-) -> None:
+def test_a_write_that_succeeds_once_becomes_set_up() -> None:
+    fields = {"theme": "Weekly chores"}
+
     class Closed(Shop):
         is_open = False
 
         def api(self, method, path, headers, body):
-            if path == "open" and body == fields and not (is_single and self.is_open):
+            if path == "open" and body == fields and not self.is_open:
                 self.is_open = True
                 return 201, {}
             return super().api(method, path, headers, body) if self.is_open else (400, {})

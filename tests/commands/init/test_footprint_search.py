@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection
-
 import pytest
 
 from planc.commands.init.learning.stores.footprint_search import FootprintSearch
@@ -18,7 +16,7 @@ NUMBERS = (7310001, 7310002, 7310003)
 
 
 class Described(Store):
-    def read(self, numbers: Collection[int]) -> list[Row]:
+    def read(self) -> list[Row]:
         return []
 
     def queries(self, selection: Selection) -> tuple[Query, Query] | None:

@@ -22,10 +22,10 @@ from planc.commands.hunt.scenarios.base_scenario_loader import load_base_scenari
 from planc.commands.hunt.schedules.trial_generator import TrialGenerator
 from planc.commands.hunt.trials.trial import PlanFile, Trial
 from planc.commands.hunt.trials.trial_executor import compile_plan
+from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.printing.draft import ListedWrite
 from planc.commands.init.printing.incident_scenarios import Exercise, IncidentScenarios
-from planc.commands.init.printing.stack_names import StackNames
-from planc.commands.init.starting.stack_facts import StackFacts
+from planc.commands.init.starting.stack_names import StackNames
 from planc.project.project import Project
 from planc.tools.format import format_source
 from planc.vocabulary.faults import FAULTS

@@ -20,12 +20,12 @@ from planc.commands.init.binding import replay
 from planc.commands.init.binding.offers import Page
 from planc.commands.init.learning import write_trials
 from planc.commands.init.learning.learner import Learner
+from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.learning.stores.system_stores import SystemStores
 from planc.commands.init.printing.plan_summary import secret_places, summary_lines
 from planc.commands.init.printing.stack_plan import StackPlan
 from planc.commands.init.project_files import StackProject, project_settings
 from planc.commands.init.recording.exchanges import Answer, Door, Exchange, SentRequest
-from planc.commands.init.starting.stack_facts import StackFacts
 from planc_formats.compose.loader import load_stack
 
 DOOR = Door("web", 8000)

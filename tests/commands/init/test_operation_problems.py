@@ -10,14 +10,14 @@ from tests.commands.init.test_learning import CARDS, plan_of
 
 from planc.commands.init import project_files
 from planc.commands.init.learning import write_trials
+from planc.commands.init.learning.file_facts import file_facts
+from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.learning.stack_observer import StackObserver
 from planc.commands.init.printing.draft import Moment
 from planc.commands.init.printing.plan_summary import summary_lines
 from planc.commands.init.printing.stack_plan import StackPlan
 from planc.commands.init.recording.survey.entries import Guesses
 from planc.commands.init.recording.survey.request_templates import Request
-from planc.commands.init.starting.file_facts import file_facts
-from planc.commands.init.starting.stack_facts import StackFacts
 from planc.commands.init.starting.stack_session import SessionResult, StackSessions
 from planc.commands.init.trying.plan_trial import prune
 from planc.execution.runner.pytest_supervisor import SilentObserver

@@ -127,8 +127,8 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     Path("compose.yaml").write_text(COMPOSE)
 
 
-def plan(*names: str, has_login: bool = False, clients: int = 2) -> str:
-    """Return a plan in the shape that `planc init` prints."""
+def plan(*names: str, has_login: bool = False, clients: int = 2, has_overlaps: bool = False) -> str:
+    """Return a plan in the shape that `planc init` prints. Release 0.8.0 added the overlaps."""
     parts = [PARTS[each] for each in names]
     lines = (line for each in parts for line in each[0])
     operations = "\n".join({e.partition("(")[0]: e for e in sorted(lines, key=len)}.values())
@@ -166,7 +166,7 @@ def plan(*names: str, has_login: bool = False, clients: int = 2) -> str:
         f"eventually within patience ready(api)\n{probes}}}\n}}\n\nsteps final_checks {{\n"
         + (f"together {{\n{checks}\n}}" if "\n" in checks else checks or gap)
         + "\n}\n\n"
-        + "\n".join([*[overlaps] * bool(calls), *scenarios])
+        + "\n".join([*[overlaps] * has_overlaps, *scenarios])
     )
 
 
@@ -240,7 +240,6 @@ def test_two_recordings_give_the_steps_of_one_with_both(first: str, second: str)
     assert steps(saved()) == steps(plan(first, second)), report
     assert f"mix {PARTS[first][1]} 50%, {PARTS[second][1]} 50%" in saved()
     assert "planc init" not in saved()
-    assert not re.search(r"delete_order.*\n.*update_order\(id, u", saved())
 
 
 def test_the_requests_are_in_a_second_file_which_a_renamed_plan_keeps() -> None:
@@ -268,8 +267,8 @@ def test_the_requests_are_in_a_second_file_which_a_renamed_plan_keeps() -> None:
 def test_a_change_of_the_application_replaces_its_lines(
     before: str, after: str, has_checksums: bool
 ) -> None:
-    text = plan("create", "update")
-    learn(text) if has_checksums else write({PATH: text})
+    text, earlier = plan("create", "update"), plan("create", "update", has_overlaps=True)
+    learn(earlier) if has_checksums else write({PATH: earlier})
     edit("(create_order by.*)", r'\1 xfail "T-1" # Ours.')
     edit(r"(update_order\(id, u.*)", r'\1\n xfail lost-update by shop.update_order "T-2"')
     expected = saved().replace(before, after)
@@ -308,6 +307,37 @@ def test_a_write_that_is_gone_leaves_the_plan_with_a_warning() -> None:
     assert steps(saved()) == steps(plan("create"))
 
 
+def test_the_overlaps_of_an_earlier_release_stay() -> None:
+    learn(plan("create", "update", has_overlaps=True))
+    assert record(plan("create", "update")) == f"{PATH} is unchanged"
+
+
+def test_the_flows_of_new_users_from_an_earlier_release_stay() -> None:
+    learn(plan("tag", has_overlaps=True).replace("shop", "newcomer").replace("traffic", "joins"))
+    before = [line for line in saved().splitlines() if "newcomer" in line]
+    assert "removed" not in record(plan("create"))
+    assert [line for line in saved().splitlines() if "newcomer" in line] == before
+    assert "run joins, traffic for" in saved()
+
+
+def test_the_overlaps_get_the_set_up_of_a_new_login() -> None:
+    learn(plan("create", has_overlaps=True))
+    record(plan("create", has_login=True))
+    assert steps(saved()) == steps(plan("create", has_login=True, has_overlaps=True))
+
+
+def test_a_write_that_is_gone_leaves_the_overlaps() -> None:
+    learn(plan("create", "tag", has_overlaps=True))
+    record(plan("create"), broken="/tags")
+    assert steps(saved()) == steps(plan("create", has_overlaps=True))
+
+
+def test_the_overlaps_go_with_their_last_call() -> None:
+    learn(plan("tag", has_overlaps=True))
+    record(plan("create"), broken="/tags")
+    assert "overlaps" not in saved()
+
+
 def test_a_broken_check_of_an_earlier_recording_is_named() -> None:
     learn(plan("create", "tag"))
     report = record(migrated(plan("create")), broken="select name")
@@ -316,7 +346,7 @@ def test_a_broken_check_of_an_earlier_recording_is_named() -> None:
 
 @pytest.mark.parametrize("has_checksums", [True, False])
 def test_the_users_edits_stay(has_checksums: bool) -> None:
-    text = plan("create", "update")
+    text = plan("create", "update", has_overlaps=True)
     learn(text) if has_checksums else write({PATH: text})
     edit(r".*update_order by.*\n", "")
     for before, after in [

@@ -14,12 +14,13 @@ from planc.cli.main import main
 from planc.commands.hunt.plans.syntax_node_helpers import has_upgrade
 from planc.commands.hunt.scenarios.base_scenario import Load
 from planc.commands.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.commands.init.guessing import guessed_session, operation_trials, visitor
 from planc.commands.init.learning import learner, write_trials
 from planc.commands.init.learning.stores.footprints import Mark, Query, Reader
 from planc.commands.init.printing.stack_plan import StackPlan
 from planc.commands.init.recording.exchanges import Answer, Door, SentRequest
 from planc.commands.init.recording.plan_client import Send
-from planc.commands.init.recording.survey import guessed_session, operation_trials, visitor
+from planc.commands.init.recording.survey import open_doors
 from planc.commands.init.recording.survey.request_templates import NUMBER
 from planc.project.project import Project
 from planc_formats.compose.loader import load_stack
@@ -80,7 +81,8 @@ def fresh(traits: str, *, is_described: bool = True) -> Send:
 def plan_for(traits: str, documents: dict[str, str] | None = None) -> StackPlan:
     send = fresh(traits, is_described=not documents)
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(visitor, "send_to", lambda _, door, request: send(door, request))
+        for module in (visitor, open_doors):
+            patch.setattr(module, "send_to", lambda _, door, request: send(door, request))
         guesses = guessed(8000, documents)
     return learned(guesses, fresh(traits))
 

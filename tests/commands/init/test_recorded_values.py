@@ -38,10 +38,10 @@ from tests.commands.init.test_learning import (
 )
 
 from planc.cli.init.secret_notices import keep_secrets
+from planc.commands.init.binding.acknowledgements import Acknowledgement
 from planc.commands.init.binding.credentials import Credentials
 from planc.commands.init.binding.made_up_values import MadeUpValues
 from planc.commands.init.learning import learner, write_trials
-from planc.commands.init.learning.lessons import Acknowledgement
 from planc.commands.init.printing.plan_summary import summary_lines
 from planc.commands.init.printing.stack_plan import StackPlan
 from planc.commands.init.project_files import StackProject, project_settings
@@ -217,10 +217,10 @@ def test_a_sign_up_keeps_only_its_invitation_even_if_a_route_has_its_name(name: 
     assert not re.search(f'"{name}"|walnut|1987|30109903|51637', printed(plan))
 
 
-def test_the_recorded_account_is_used_if_a_made_up_one_has_fewer_rights() -> None:
+def test_the_recorded_account_is_used_if_a_made_up_one_may_not_write() -> None:
     class WithOwner(Shop):
         def api(self, method, path, headers, body):
-            is_denied = method == "DELETE" and "tester" not in self.state["users"]
+            is_denied = "boards" in path and "tester" not in self.state["users"]
             return (403, {}) if is_denied else super().api(method, path, headers, body)
 
     bearer(person := Person())
@@ -307,7 +307,9 @@ def test_another_recording_does_not_change_what_a_variable_means() -> None:
 def keep(root: Path) -> None:
     basic(person := Person())
     config, _ = project_settings(root, "docker")
-    keep_secrets(root, StackProject(config, "plans/stack.plan", learned(person.exchanges)))
+    plan = learned(person.exchanges)
+    project = StackProject(config, "plans/stack.plan", plan)
+    keep_secrets(root, project, "", plan.draft.variables, plan.draft.recorded_steps)
 
 
 def test_kept_secrets_yield_to_the_environment_and_stay_with_their_project(

@@ -28,11 +28,11 @@ from planc.cli.main import main
 from planc.commands.init.binding.bodies import MAX_BINARY
 from planc.commands.init.learning import learner, write_trials
 from planc.commands.init.learning.learner import Learner
+from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.learning.stores.system_stores import SystemStores
 from planc.commands.init.printing.stack_plan import StackPlan
 from planc.commands.init.recording.exchanges import Answer, Door, Exchange, SentRequest
 from planc.commands.init.recording.plan_client import ask, send_to
-from planc.commands.init.starting.stack_facts import StackFacts
 from planc_formats.compose.loader import load_stack
 from planc_runtime.clients.errors import NoResponse
 

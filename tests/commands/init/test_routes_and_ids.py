@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 
-import pytest
 from tests.commands.init.task_board import Board
 from tests.commands.init.test_complete_learning import OpenDatabase, project
 from tests.commands.init.test_learning import DOOR, Person, sender
@@ -15,11 +14,11 @@ from planc.commands.init.binding.credentials import Credentials
 from planc.commands.init.binding.offers import Page
 from planc.commands.init.binding.steps import Script, Unique
 from planc.commands.init.learning.learner import Learner
+from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.learning.stores.system_stores import SystemStores
 from planc.commands.init.printing.request_printer import doubt
 from planc.commands.init.printing.stack_plan import StackPlan
 from planc.commands.init.recording.exchanges import Answer, Exchange, SentRequest
-from planc.commands.init.starting.stack_facts import StackFacts
 from planc.syntax.printer import printed
 from planc_formats.compose.loader import load_stack
 
@@ -34,10 +33,11 @@ def learned(use, kind: type[Board] = Board, *, has_database: bool = True):
     use(person)
     if has_database:
         stores._add("board", OpenDatabase(board.database), None, None)
-    learner = Learner(person.exchanges, sender(board), lambda: frozenset, [], stores=stores)
+    learner = Learner(person.exchanges, sender(board), lambda: frozenset, [])
     learner.prepare(stores, has_worker=False)
     learner.send(is_held=False)
     learner.conclude()
+    stores.close()
     plan = StackPlan(load_stack(".", ["compose.yaml"]), StackFacts(True, [learner.lesson]))
     return learner.lesson, re.sub(" +", " ", plan.text('use "compose.yaml"'))
 
@@ -67,19 +67,29 @@ def browse(person: Person) -> None:
     person("GET", "/?unit=CardUnit&action=remove&card_id=1")
 
 
-def test_routes_stay_and_links_that_change_data_are_checked() -> None:
+def test_routes_stay_and_no_check_follows_a_link_that_may_change_data() -> None:
     lesson, text = learned(browse)
 
     assert [each.step.label for each in lesson.writes] == [
         "POST /?unit=ListUnit&action=save",
         "POST /?unit=CardUnit&action=save",
-        "GET /?unit=CardStateUnit&action=close",
-        "GET /?unit=CardUnit&action=remove",
     ]
-    assert [label.rpartition("=")[2] for label, _ in lesson.left_out] == ["open", "follow"]
-    assert re.search(r"close_card_state\(card_id, .*other n\) GET .* unknown when", text)
+    assert not re.search("action=(close|remove)", text)
     assert "copyDefaultRoles:" in text
     assert "env." not in text
+
+
+def test_no_link_that_may_change_data_is_tried_as_a_read() -> None:
+    sent = []
+
+    class Watched(Board):
+        def answer(self, method, path, headers, body):
+            sent.extend(re.findall("action=(close|remove)", path))
+            return super().answer(method, path, headers, body)
+
+    learned(browse, Watched)
+
+    assert sent == ["close", "remove"], "only the person has followed them"
 
 
 def test_a_redirect_to_another_route_in_the_query_acknowledges_nothing() -> None:
@@ -102,11 +112,10 @@ def test_words_that_a_person_typed_into_a_query_are_no_route() -> None:
     assert isinstance(script.steps[0].slots[0].origin, Unique)
 
 
-@pytest.mark.parametrize("name", ["objectId", "entry_id"])
-def test_the_id_of_the_owner_is_not_taken_for_that_of_the_record(name: str) -> None:
+def test_the_id_of_the_owner_is_not_taken_for_that_of_the_record() -> None:
     class Named(Board):
         def created(self, card):
-            return {"user_id": 1, name: card}
+            return {"user_id": 1, "objectId": card}
 
     def use(person: Person) -> None:
         person.api("POST", "cards", {"title": "Dig it"})
@@ -115,7 +124,7 @@ def test_the_id_of_the_owner_is_not_taken_for_that_of_the_record(name: str) -> N
     lesson, text = learned(use, Named)
 
     assert len(lesson.writes) == 2
-    assert f"returns json.{name}" in text
+    assert "returns json.objectId" in text
 
 
 def test_a_number_within_a_new_parent_still_needs_its_creation() -> None:

@@ -21,15 +21,15 @@ from tests.commands.init.guessed_plans import LOOPBACK, Clock, guessed, http_to,
 
 from planc.cli.main import main
 from planc.commands.init.binding.offers import Page
+from planc.commands.init.guessing import operation_trials
+from planc.commands.init.guessing.body_repairs import repaired
+from planc.commands.init.guessing.example_bodies import examples_in
+from planc.commands.init.guessing.source_hints import SourceHints, add_hints
 from planc.commands.init.learning import learner, read_back_lists, write_trials
 from planc.commands.init.printing.stack_plan import StackPlan
 from planc.commands.init.recording.exchanges import Answer, Door
 from planc.commands.init.recording.plan_client import Send
-from planc.commands.init.recording.survey import operation_trials
-from planc.commands.init.recording.survey.body_repairs import repaired
-from planc.commands.init.recording.survey.example_bodies import examples_in
 from planc.commands.init.recording.survey.request_templates import KEY, NUMBER, Request
-from planc.commands.init.recording.survey.source_hints import SourceHints, add_hints
 
 Serve = Callable[[Any], int]
 
@@ -124,7 +124,7 @@ def test_a_served_description_gives_writes_that_are_read_back(serve: Serve) -> N
     assert "/sales" not in text
     assert "/shutdown" not in text
     assert "1 of 5 operations on api need a login: GET /account" in summary
-    assert "POST /sales: it sends no text" in summary
+    assert "POST /sales: it takes no unique text" in summary
 
 
 @pytest.mark.parametrize(("parameter", "path"), [("limit", "/items"), ("", None)])
@@ -415,7 +415,7 @@ def test_reflection_gives_the_methods_of_a_grpc_server() -> None:
     pytest.importorskip("grpclib")
     from tests.commands.init.notes_server import serving
 
-    from planc.commands.init.recording.survey.grpc_methods import GrpcSender
+    from planc.commands.init.guessing.grpc_methods import GrpcSender
 
     with serving(LOOPBACK, 0) as first, serving(LOOPBACK, 0) as second:
         sender = GrpcSender(LOOPBACK, Door("api", second), float("inf"))

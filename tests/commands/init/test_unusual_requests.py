@@ -1,4 +1,4 @@
-"""Logins in each form, tenants in the host, ids in lists, and values that a server computes."""
+"""Tenants in the host, ids in lists, and forms that both create and update."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ from tests.commands.init.test_routes_and_ids import FORM, bound
 
 from planc.commands.init.binding.offers import Page
 from planc.commands.init.learning.learner import Learner
+from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.learning.stores.system_stores import SystemStores
 from planc.commands.init.printing.plan_summary import summary_lines
 from planc.commands.init.printing.stack_plan import StackPlan
 from planc.commands.init.recording.exchanges import Answer
-from planc.commands.init.starting.stack_facts import StackFacts
 from planc_formats.compose.loader import load_stack
 
 __all__ = ["project"]
@@ -34,57 +34,23 @@ class Forms(Board):
 
 def learned(kind: type[Forms], *requests: tuple[str, str, dict[str, str]]) -> tuple[int, str]:
     """Return the number of checked writes, and the plan with its summary."""
-    person, board, stores, lessons = Person(), kind(), SystemStores({}), []
+    person, board, stores = Person(), kind(), SystemStores({})
     person.send = sender(kind())
     for path, body, headers in requests:
         person("POST" if body else "GET", path, body, content_type=FORM, **headers)
     stores._add("board", OpenDatabase(board.database), None, None)
-    learner = Learner(person.exchanges, sender(board), lambda: frozenset, [], stores=stores)
-    while learner:
-        learner.prepare(stores, has_worker=False)
-        learner.send(is_held=False)
-        learner.conclude()
-        lessons.append(learner.lesson)
-        learner = learner.with_own_accounts()
-    plan = StackPlan(load_stack(".", ["compose.yaml"]), StackFacts(True, lessons))
+    learner = Learner(person.exchanges, sender(board), lambda: frozenset, [])
+    learner.prepare(stores, has_worker=False)
+    learner.send(is_held=False)
+    learner.conclude()
+    stores.close()
+    plan = StackPlan(load_stack(".", ["compose.yaml"]), StackFacts(True, [learner.lesson]))
     lines = [plan.text('use "compose.yaml"'), *summary_lines(plan)]
     return len(plan.facts.writes), "\n".join(lines)
 
 
-class Dispatcher(Forms):
-    def result(self, path, fields, headers):
-        if path == "/ajax":
-            return {"saved": bool(self.change(fields["id"], "title = ?", fields["title"]))}
-        if (fields["user"], fields["password"]) != ("alice", PASSWORD):
-            return 403, {}
-        title = fields["title"]
-        key = self.add_list(title) if fields["action"] == "plan" else self.add_card(None, title)
-        return {
-            "status": "success",
-            "message": f"{title} added",
-            "row": {"id": key, "title": title},
-        }
-
-
-def test_forms_with_a_login_and_a_query_with_a_text_are_checked() -> None:
-    login = f"user=alice&password={PASSWORD}"
-    count, text = learned(
-        Dispatcher,
-        ("/do", f"{login}&action=plan&title=My+garden", {}),
-        ("/do", f"{login}&action=pin&title=Dig+it", {}),
-        ("/ajax?action=edit_save&id=1&title=Rake+it", "", {}),
-    )
-
-    assert count == 3, text
-    assert "POST /do pin\n" in text
-    assert '(json.status or none) != "success"' in text
-    assert not any(each in text for each in ("alice", PASSWORD, "Rake"))
-
-
 class Subscriptions(Forms):
     def result(self, path, fields, headers):
-        if path == "/cards/renew":
-            return {"ok": bool(self.change(fields["id"], "clicks = date(clicks, '+1 month')"))}
         if fields["environment"] != "Production":
             return 403, {"message": "The environment is not one of Production, Development"}
         card = int(fields.get("id") or self.add_card(None, ""))
@@ -92,17 +58,16 @@ class Subscriptions(Forms):
         return {"id": card}
 
 
-def test_an_update_by_the_form_of_the_creation_and_a_computed_date_are_checked() -> None:
+def test_an_update_by_the_form_of_the_creation_is_checked() -> None:
     rest = "environment=Production&due=2020-06-15"
     count, text = learned(
         Subscriptions,
         ("/cards/add", f"id=&title=Dig+it&{rest}", {}),
         ("/cards/add", f"id=1&title=Rake+it&{rest}", {}),
-        ("/cards/renew", "id=1", {}),
     )
 
-    assert count == 3, text
-    assert all(each in text for each in ("update_card(", "renew_card(", "is not '2015-01-01'"))
+    assert count == 2, text
+    assert "update_card(" in text
     assert 'environment: "Production"' in text
     assert "env." not in text
 
@@ -133,9 +98,8 @@ def test_a_tenant_that_an_administrator_creates_is_made_up_everywhere() -> None:
         ("/alice/add", "title=Dig+it", {**alice, "host": f"alice.{DOOR.host}"}),
     )
 
-    assert count == 2, text
+    assert count == 1, text
     assert "create_card(" in text
-    assert "GET /me does not tell a missing record from a failure" in text
     assert not any(each in text for each in ("alice", "username: env.", "shows_me"))
 
 

@@ -11,8 +11,8 @@ from pathlib import Path, PureWindowsPath
 
 import pytest
 
-from planc.commands.init.learning import survey_exchange
 from planc.commands.init.recording.survey.entries import Entry
+from planc.commands.init.starting import survey_exchange
 from planc.errors import UsageError
 from planc.execution.runner import session_launchers
 from planc.execution.runner.engine import project_mirror

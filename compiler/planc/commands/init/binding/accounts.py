@@ -3,12 +3,23 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 
+from planc.commands.init.binding.nouns import CHOICE, USER
 from planc.commands.init.binding.offers import Page
-from planc.commands.init.binding.repetitions import type_alike
-from planc.commands.init.binding.steps import Fixed, Repeat, Script, Slot, Step, Unique
+from planc.commands.init.binding.steps import (
+    Fixed,
+    Given,
+    JarCookie,
+    Repeat,
+    Script,
+    Slot,
+    Step,
+    Unique,
+    slots_of,
+)
 from planc.commands.init.recording.survey.request_templates import LOGIN
+from planc_host.secret_variables import SECRET_FIELD
 
 _LOGOUT = re.compile(r"(?i)(log|sign)[_-]?(out|off)")
 _Cookie = tuple[str, str]
@@ -47,7 +58,7 @@ class AccountFinder:
         script = self._script
         first = next((e for e in self._passwords if e.form == step.form), None)
         earlier = [each for each, known in self._passwords.items() if known & passwords]
-        repeated = {e.slot for slot in step.slots for e in slot.options if isinstance(e, Repeat)}
+        repeated = _repeated_slots(step)
         is_known = any(e.form != step.form and repeated & {*e.slots} for e in earlier)
         is_inside = step.session is not None and bool(self._passwords[script.steps[step.session]])
         has_new_text = any(
@@ -57,8 +68,6 @@ class AccountFinder:
         )
         is_return = is_known and step.method == "POST" and len(passwords) == 1
         is_return &= not (has_new_text and step.session in script.logins)
-        carried = (e.recorded for one in script.steps if one.carries_login for e in one.body_slots)
-        is_return |= len(passwords) == 1 and not is_inside and not passwords.isdisjoint(carried)
         if LOGIN.search(step.label) or (first.index in script.logins if first else is_return):
             script.logins.add(step.index)
         elif not passwords or (is_inside and not first and not (is_reused and has_new_text)):
@@ -82,31 +91,42 @@ class AccountFinder:
                 each.session = None
 
 
-def give_own_accounts(script: Script, sign_ups: Collection[int], *, has_cookies: bool) -> None:
-    """Turn the steps of the account into ordinary ones, so that each flow has new users."""
-    script.has_own_accounts, script.sign_ups = True, set(sign_ups)
-    script.logins, script.account = set(script.account) - script.sign_ups, []
-    typed: dict[str, Slot] = {}
-    firsts: dict[object, Step] = {}
+def share_account(script: Script) -> None:
+    """Complete the steps of the account, which a load sends once and with constant texts."""
     for step in script.steps:
-        if not has_cookies:
-            step.session = None
-        step.after |= set() if step.session is None else {step.session}
-        if step.index in sign_ups:
-            type_alike(step, firsts.setdefault(step.form, step))
-            typed |= {e.recorded: e for e in step.slots if isinstance(e.options[0], Unique)}
-        else:
-            _name_users(step, typed, is_login=step.index in script.logins)
-    if not has_cookies:
-        script.visits.clear()
+        script.account += _token_givers(script, step)
+    # Whatever its fields are called, a write whose texts the login repeats is a sign-up.
+    for login in list(script.account):
+        repeated = _repeated_slots(script.steps[login])
+        for step in script.steps[:login]:
+            if step.index not in script.account and len(repeated.intersection(step.slots)) > 1:
+                script.account.append(step.index)
+                script.sign_ups.add(step.index)
+    script.account = sorted(set(script.account) - script.repeats)
+    for index in script.account:
+        for slot in script.steps[index].slots:
+            if slot.is_typed:
+                slot.options = [Fixed(slot.recorded)]
+            # A page may have filled in the user, and a route may be called like one.
+            if USER.search(slot.name) and not CHOICE.fullmatch(slot.name):
+                slot.is_choice = False
 
 
-def _name_users(step: Step, typed: Mapping[str, Slot], *, is_login: bool) -> None:
-    for slot in step.slots:
-        is_new = isinstance(slot.options[0], Unique)
-        user = typed.get(slot.recorded)
-        if user and isinstance(slot.options[0], Fixed | Unique):
-            if is_login or not is_new or slot.name == user.name:
-                slot.choose(Repeat(user))
-        elif is_login and is_new:
-            slot.options = [Fixed(slot.recorded)]
+def _repeated_slots(step: Step) -> set[Slot]:
+    options = (option for slot in step.slots for option in slot.options)
+    return {option.slot for option in options if isinstance(option, Repeat)}
+
+
+def _token_givers(script: Script, step: Step) -> Iterator[int]:
+    """Yield the steps whose tokens a request has in its headers, unless they are of one record."""
+    for name in ("authorization", "cookie", *filter(_is_key, step.headers)):
+        for slot in slots_of(step.headers.get(name, ())):
+            token = slot.origin
+            if not isinstance(token, Given) or isinstance(token.source, JarCookie):
+                continue
+            if script.subject(script.steps[token.step]) is None:
+                yield token.step
+
+
+def _is_key(name: str) -> bool:
+    return bool(SECRET_FIELD.search(name)) and not re.search("[cx]srf|nonce", name)

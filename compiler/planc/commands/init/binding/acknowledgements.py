@@ -9,6 +9,7 @@ from __future__ import annotations
 import itertools
 import re
 from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -16,7 +17,6 @@ from planc.commands.init.binding.nouns import ID
 from planc.commands.init.binding.offers import Page
 from planc.commands.init.binding.shapes import is_plain
 from planc.commands.init.binding.steps import Script, Step, Unique
-from planc.commands.init.learning.lessons import Acknowledgement, State
 from planc.commands.init.recording.exchanges import GRPC
 from planc.commands.init.recording.survey.request_templates import LOGIN, Place
 
@@ -24,6 +24,32 @@ _MAX_DEPTH, _MAX_CONSTANTS = 3, 2
 _PHRASE = re.compile(r"\D{1,60}")
 """A text with a digit may count something, or tell the time."""
 _XML_START = re.compile(r"<\?xml[^>]*>\s*(?:<[^>]*>\s*){1,2}(<[\w:]+)")
+
+
+@dataclass(frozen=True)
+class State:
+    """The value of a field of a record."""
+
+    place: Place
+    value: object
+    """None stands for any value."""
+
+
+@dataclass(frozen=True)
+class Acknowledgement:
+    """What tells a success from a failure that has a successful status."""
+
+    redirect: int = 0
+    location: str = ""
+    """The start that all redirects have in common."""
+    is_whole_location: bool = False
+    status: int = 0
+    signs: tuple[State, ...] = ()
+    """The fields of the JSON."""
+    phrase: str = ""
+    """A part of the text."""
+    has_digit: bool = False
+    """Whether the rest of each redirect's path has a digit, which `/users/sign_in` lacks."""
 
 
 def is_accepted(step: Step, page: Page) -> bool:

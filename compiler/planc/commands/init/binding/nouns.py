@@ -6,7 +6,6 @@ import re
 from collections.abc import Sequence
 
 from planc.commands.init.binding.shapes import is_plain
-from planc.commands.init.learning.stores.tables import singular
 
 ID = re.compile(
     r"((?i:_?(ids?|pks?|uuids?|key|slug|code|number))|.+(_(?i:id|pk|uuid|key|slug)|Id|ID)s?"
@@ -35,6 +34,14 @@ class MadeUpPart(str):
 def snake_case(text: str) -> str:
     words = re.sub(r"([a-z0-9])([A-Z])", r"\1_\2", text).lower()
     return "_".join(re.findall("[a-z][a-z0-9]*", words))
+
+
+def singular(word: str) -> str:
+    if word.endswith(("sses", "shes", "xes", "tches", "statuses")):
+        return word[:-2]
+    if word.endswith("ies"):
+        return word[:-3] + "y"
+    return word if word.endswith(("ss", "us")) else word.removesuffix("s") or word
 
 
 def short_name(name: str) -> str:

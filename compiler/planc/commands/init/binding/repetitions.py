@@ -44,14 +44,12 @@ def fold_repetitions(script: Script) -> None:
                 step.session,
                 tuple(each.origin for each in step.slots),
             )
-        elif script.has_own_accounts and step.index in script.sign_ups | script.logins:
-            continue
         first = (pages if step.is_read else firsts).setdefault(signature, step)
         if fields := _other_fields(step, first, writes):
             first = firsts.setdefault((signature, fields), step)
         if first is not step:
             script.repeats.add(step.index)
-            type_alike(step, first)
+            _type_alike(step, first)
             first.later_answers = [*first.later_answers[:1], step.answer]
             # A user may not change the record of another.
             authors = [{same.get(e, e) for e in script.author(each)} for each in (first, step)]
@@ -101,7 +99,7 @@ def _is_constant(value: object) -> bool:
     return all(isinstance(each.origin, Fixed) for each in slots_of([value]))
 
 
-def type_alike(step: Step, first: Step) -> None:
+def _type_alike(step: Step, first: Step) -> None:
     """Give a request the templates of its first occurrence, so that both are one operation."""
     for slot, model in zip(step.body_slots, first.body_slots, strict=False):
         is_typed = any(isinstance(each, Unique) for each in slot.options)

@@ -6,16 +6,14 @@ import random
 import re
 import time
 from base64 import b64decode, b64encode
-from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from typing import Any
-from urllib.parse import quote, urlsplit
+from urllib.parse import urlsplit
 
 from planc.commands.init.binding.acknowledgements import is_accepted, new_texts
 from planc.commands.init.binding.bodies import CONTENT_TYPES
 from planc.commands.init.binding.credentials import MADE_UP, pattern_of
-from planc.commands.init.binding.long_lists import list_queries
 from planc.commands.init.binding.nouns import USER
 from planc.commands.init.binding.offers import Page
 from planc.commands.init.binding.shapes import is_trivial
@@ -33,7 +31,6 @@ from planc.commands.init.binding.steps import (
     Slot,
     Step,
     Unique,
-    anchor_of,
     slots_of,
 )
 from planc.commands.init.recording.exchanges import GRPC, Answer, SentRequest
@@ -62,7 +59,7 @@ _NUMBERS = range(7_000_000, 9_000_000)
 _QUEUED_SECONDS = 0.9
 RATE_WINDOW = 1.2
 """The seconds after which a limit for each second lets requests pass again."""
-_MAX_EXCERPT, _MAX_SEARCHES = 160, 3
+_MAX_EXCERPT = 160
 
 
 class MissingValueError(Exception):
@@ -93,8 +90,6 @@ class Refusal:
     page: Page | None
     """None if the step was not sent, because `missing` has no value."""
     missing: Slot | None = None
-    limited: int = 0
-    """The status of later attempts, if it suggests that they came too fast."""
     script: Script | None = None
 
     def _excerpt(self) -> str:
@@ -145,8 +140,6 @@ class Refusal:
             if urlsplit(self.page.location).netloc not in ("", self.step.door.host):
                 text += f" on another host than {self.step.door.host}"
         text += remark
-        if self.limited:
-            text += f"; further attempts got {self.limited}, so raise the rate limit if it has one"
         if self.step.differences:
             text += f"; unlike the recorded request, {' and '.join(self.step.differences)}"
         excerpt = self._excerpt()
@@ -158,11 +151,8 @@ class Replayer:
         self.script, self._send = script, send
         self.session = Visit()
         self.denials = 0
-        self.accepted = Counter[int]()
-        """How often each step has succeeded."""
         self._absent: set[int] = set()
         """The steps for which waiting did not help."""
-        self._searches = Counter[Given]()
         self.used: list[int] = []
         """The numbers of all requests so far."""
         self.sent: dict[int, list[int]] = {}
@@ -182,8 +172,6 @@ class Replayer:
         """Send steps in order, up to the first that does not get its recorded kind of response."""
         for step in (self.script.steps[each] for each in indexes):
             try:
-                for given in (e.origin for e in step.slots if isinstance(e.origin, Given)):
-                    self._find_in_list(visit, given)
                 page = self._awaited(visit, step)
             except MissingValueError as error:
                 return Refusal(step, None, error.slot)
@@ -191,7 +179,6 @@ class Replayer:
                 refusal = Refusal(step, page, script=self.script)
                 self.denials += refusal.is_denial
                 return refusal
-            self.accepted[step.index] += 1
             self._forget_differences(step)
         return None
 
@@ -200,28 +187,6 @@ class Replayer:
         if accepted := step.differences:
             for other in (each for each in self.script.steps if each.route == step.route):
                 other.differences = [each for each in other.differences if each not in accepted]
-
-    def _find_in_list(self, visit: Visit, given: Given) -> None:
-        """If a list has outgrown its first page, change its query so that it has an id again."""
-        read, anchor = self.script.steps[given.step], anchor_of(given)
-        if anchor is None or read.method != "GET" or read.index not in visit.pages:
-            return
-
-        def has_id(page: Page) -> bool:
-            return page.is_ok and page.read(given.source, visit.numbers) is not None
-
-        if has_id(visit.pages[read.index]) or self._searches[given] == _MAX_SEARCHES:
-            return
-        # Another replay may have changed the query since.
-        if has_id(self.send(visit, read)):
-            return
-        self._searches[given] += 1
-        for slot in list_queries(self.script, read, anchor):
-            others = (each for each in read.query if each[1].name != slot.name)
-            query = [*others, (f"{quote(slot.name)}=", slot)]
-            if has_id(page := self.read(visit, replace(read, query=query))):
-                read.query, visit.pages[read.index] = query, page
-                return
 
     def _awaited(self, visit: Visit, step: Step) -> Page:
         """Send a step, and once more if its record may still be in a queue, as a flow waits."""

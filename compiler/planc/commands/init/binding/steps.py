@@ -139,8 +139,6 @@ class Slot:
     """Where the value may come from. The first is in use."""
     is_choice: bool = False
     """Whether the recorded value is one of the application's own words, which may remain."""
-    recorded_shape: Unique | None = None
-    """The template with the recorded text, in case the made-up one is refused."""
     spelling: str = ""
     """For a part of a URL, the recorded value as it was percent-encoded."""
     is_binary: bool = False
@@ -166,6 +164,11 @@ class Slot:
     def origin(self) -> Origin:
         first = self.options[0]
         return first.slot.origin if isinstance(first, Repeat) else first
+
+    @property
+    def is_typed(self) -> bool:
+        """Whether each replay sends a new value here, which it does not take from another slot."""
+        return isinstance(self.options[0], Unique)
 
     def choose(self, option: Origin | Repeat) -> None:
         self.options = [option, *(each for each in self.options if each != option)]
@@ -237,10 +240,6 @@ class Step:
     """The fields of a query that belong to the route."""
     is_writing_link: bool = False
     """Whether it is a `GET` that was seen to change data."""
-    record: int | None = None
-    """The write whose record it was seen to change, if it names several."""
-    carries_login: bool = False
-    """Whether its user and its password only authorize it."""
     table: str = ""
     """Where its record was found."""
 
@@ -293,11 +292,6 @@ class Step:
         """Whether it sends a unique value that the application may store."""
         stored = [*slots_of(self.path), *(e for _, e in self.query), *self.body_slots]
         return any(isinstance(e.origin, Unique) and e.origin.step == self.index for e in stored)
-
-    @property
-    def constants(self) -> frozenset[str]:
-        origins = (each.origin for each in (*self.body_slots, *(e for _, e in self.query)))
-        return frozenset(str(each.value) for each in origins if isinstance(each, Fixed))
 
     @property
     def needs(self) -> set[int]:
@@ -382,8 +376,6 @@ class Script:
     """Those that created an account in a replay."""
     visits: set[int] = field(default_factory=set)
     """Those that a browser sent outside any session."""
-    has_own_accounts: bool = False
-    """Whether each flow signs up and logs in by itself. `account` is then empty."""
     one_time: list[int] = field(default_factory=list)
     """The other steps that succeed only once."""
     repeats: set[int] = field(default_factory=set)
@@ -424,13 +416,7 @@ class Script:
 
     def prerequisites(self, step: Step) -> list[int]:
         """Return the steps that each replay of a step sends before it."""
-        found = self.closure(step.needs, without=self.once)
-        if not self.has_own_accounts or step.session is None:
-            return found
-        # A flow has one jar, so the other users go first.
-        own = {None, step.session}
-        others = [e for e in found if self.steps[e].session not in own or e in self.visits - own]
-        return list(dict.fromkeys([*self.closure(others), *found]))
+        return self.closure(step.needs, without=self.once)
 
     def begin_visit(self, step: Step) -> None:
         """Let a sign-up or a login begin without cookies, at the first page that it needs."""
@@ -442,7 +428,7 @@ class Script:
             del step.headers["cookie"]
         members = (each for each in self.steps if each.index not in self.account)
         is_shared = first is not step and any(first.index in each.needs for each in members)
-        if first.session is None and (self.has_own_accounts or not is_shared):
+        if first.session is None and not is_shared:
             first.headers.setdefault("cookie", [])
 
     def author(self, step: Step) -> set[int]:
@@ -454,18 +440,12 @@ class Script:
 
     def subject(self, step: Step) -> int | None:
         """Return the write that creates the record which a step names."""
-        records = self.records(step)
-        return step.record if step.record in records else max(records, default=None)
+        return max(self.records(step), default=None)
 
     def records(self, step: Step) -> list[int]:
         """Return the writes with a text of their own that each replay of a step sends before it."""
         earlier = (self.steps[each] for each in self.prerequisites(step))
         return [each.index for each in earlier if each.has_number and not each.is_read]
-
-    def share_record(self, step: Step, other: Step) -> bool:
-        """Return whether two steps name one record, as a like and its removal do."""
-        named = self.prerequisites(replace(step, after=step.after & {step.session}))
-        return any(e in named and not self.steps[e].is_read for e in self.prerequisites(other))
 
 
 def slots_of(pieces: Iterable[object]) -> Iterator[Slot]:

@@ -71,13 +71,11 @@ class Concealment:
         return [each for each in values if not (each in parts and is_plain(each))]
 
     def _make_up_texts(self) -> None:
-        """Let each typed text prefer a made-up template to the recorded one."""
+        """Give each typed text a made-up template in place of the recorded one."""
         for slot in self._script.slots:
-            for option in [each for each in slot.options if isinstance(each, Unique)]:
-                at, shape = slot.options.index(option), self.like(option.shape)
-                if shape != option.shape:
-                    slot.options[at] = replace(option, shape=shape)
-                    slot.recorded_shape = option
+            for position, option in enumerate(slot.options):
+                if isinstance(option, Unique):
+                    slot.options[position] = replace(option, shape=self.like(option.shape))
 
     def make_up(self, slots: Iterable[Slot], undo: ExitStack) -> None:
         for slot in slots:

@@ -5,20 +5,26 @@ from __future__ import annotations
 import itertools
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
+from enum import StrEnum
 from urllib.parse import unquote
 
+from planc.commands.init.binding.acknowledgements import Acknowledgement, State
 from planc.commands.init.binding.steps import Script, Step
 from planc.commands.init.learning.stores.footprints import Footprint
 from planc.commands.init.recording.survey.request_templates import Place
 
 
-@dataclass(frozen=True)
-class State:
-    """The value of a field of a record."""
+class Obstacle(StrEnum):
+    """Why a load does without a write that the application has not refused."""
 
-    place: Place
-    value: object
-    """None stands for any value."""
+    DISRUPTIVE = "it may end the session or empty the database"
+    CHANGES_ACCOUNT = "it may change the account"
+    UNTRACEABLE = "it takes no unique text, and names no recorded record"
+    TOO_MANY = "one recording adds only so much; record it by itself"
+    ONLY_ONCE = "it succeeds only once"
+    NEEDS_SET_UP = "it needs a response that comes only once"
+    LINK = "it is a link that may change data"
+    NO_EFFECT = "no table and no recorded read shows its effect to another client"
 
 
 @dataclass(frozen=True)
@@ -64,29 +70,10 @@ class Listing:
     has_room: bool = False
     """Whether it does so at least on a fresh system."""
     pages: Pages | None = None
-    is_single: bool = False
-    """Whether it has one record, which each write overwrites."""
 
     @property
     def is_probed(self) -> bool:
         return self.shows_latest or self.has_room
-
-
-@dataclass(frozen=True)
-class Acknowledgement:
-    """What tells a success from a failure that has a successful status."""
-
-    redirect: int = 0
-    location: str = ""
-    """The start that all redirects have in common."""
-    is_whole_location: bool = False
-    status: int = 0
-    signs: tuple[State, ...] = ()
-    """The fields of the JSON."""
-    phrase: str = ""
-    """A part of the text."""
-    has_digit: bool = False
-    """Whether the rest of each redirect's path has a digit, which `/users/sign_in` lacks."""
 
 
 @dataclass(eq=False)
@@ -98,20 +85,13 @@ class Write:
     listing: Listing | None = None
     reaches: frozenset[str] = frozenset()
     """The services that received packets when it was sent."""
-    blind_reads: list[Step] = field(default_factory=list)
-    """The reads that show it, but cannot show that an unacknowledged one is absent."""
     failed: dict[str, str] = field(default_factory=dict)
     """The claims of the checks that failed without faults, each with what was measured."""
 
     @property
     def is_checked(self) -> bool:
-        is_listed = self.listing and (self.listing.is_whole or self.listing.is_single)
+        is_listed = self.listing and self.listing.is_whole
         return bool(self.footprint.marks or self.reads or is_listed)
-
-    @property
-    def overwrites(self) -> bool:
-        """Whether each replay replaces the previous one, so that no load may send it."""
-        return bool(self.listing and self.listing.is_single)
 
     @property
     def is_late(self) -> bool:
@@ -138,44 +118,6 @@ def _public(states: Sequence[State], is_private: Callable[[str], bool]) -> tuple
     return tuple(State(e.place, None) if is_private(str(e.value)) else e for e in states)
 
 
-@dataclass(frozen=True)
-class SessionCall:
-    step: Step
-    write: Write | None
-    pages: tuple[int, ...] = ()
-    """The reads that go with each attempt, because their tokens may work only once."""
-
-
-@dataclass
-class SharedSession:
-    """The recorded requests that succeed in order, on the records that they create."""
-
-    calls: list[SessionCall] = field(default_factory=list)
-    refused: list[tuple[Step, str]] = field(default_factory=list)
-    """The other writes, and the reads that failed only in the plan, each with the reason."""
-    has_cookies: bool = False
-
-    @property
-    def steps(self) -> list[int]:
-        return [each.step.index for each in self.calls]
-
-    @property
-    def writes(self) -> list[Write]:
-        return [each.write for each in self.calls if each.write]
-
-    def without(self, step: Step, reason: str) -> SharedSession:
-        """Return the session without a step, and without those that need it."""
-        gone, calls, refused = set[int](), [], [*self.refused]
-        for each in self.calls:
-            if each.step is step or each.step.needs & gone:
-                gone.add(each.step.index)
-                cause = reason if each.step is step else f"it needs {step.label}"
-                refused.append((each.step, cause))
-            else:
-                calls.append(each)
-        return replace(self, calls=calls, refused=refused)
-
-
 @dataclass
 class Lesson:
     """The result for the requests of one session."""
@@ -189,8 +131,6 @@ class Lesson:
     """Those that list something before any write. Some servers answer an error with `[]`."""
     left_out: list[tuple[str, str]] = field(default_factory=list)
     """The label of each other write, with the reason."""
-    preparations: list[Step] = field(default_factory=list)
-    """The unchecked writes that a scenario sends first, because the checked ones may need them."""
     doubts: list[str] = field(default_factory=list)
     """What a healthy application would probably have shown, and this one did not."""
     has_cookies: bool = False
@@ -199,13 +139,6 @@ class Lesson:
     job_seconds: float = 0.0
     is_recorded: bool = False
     """Whether its values are a user's, and not guessed."""
-    session: SharedSession = field(default_factory=SharedSession)
-    """It is empty without a database whose contents planc can compare."""
-
-    @property
-    def empties_jar(self) -> bool:
-        """Whether its flows replace the cookies of their client."""
-        return self.script.has_own_accounts and self.has_cookies
 
     @property
     def checked_steps(self) -> list[int]:

@@ -11,12 +11,15 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from planc.commands.init.binding.acknowledgements import State
+from planc.commands.init.binding.nouns import VERBS, path_words
 from planc.commands.init.binding.offers import Page
 from planc.commands.init.binding.replay import Replayer, Visit
 from planc.commands.init.binding.steps import Given, Script, Step, Unique
-from planc.commands.init.learning.lessons import ReadBack, State
+from planc.commands.init.learning.lessons import ReadBack
 from planc.commands.init.recording.exchanges import Answer
 from planc.commands.init.recording.survey.request_templates import DISRUPTIVE, Place, leaves
+from planc_host.secret_variables import SECRET_FIELD
 
 _MAX_READS = 4
 _WAITING = re.compile(r"(?i)pending|(en)?queued|processing|waiting|running|started|in.progress")
@@ -24,10 +27,26 @@ _NO_VERDICT = (0, 401, 429, 502, 503, 504)
 """Statuses that say nothing about a record. A 401 would also make the client log in again."""
 
 
-def may_lose_session(script: Script, read: Step) -> bool:
-    """The session of a flow's own user may end early. Only a token that no login renews lasts."""
-    has_session = read.session is not None or bool(script.logins and script.author(read))
-    return script.has_own_accounts and has_session
+def is_action_link(script: Script, step: Step) -> bool:
+    """Return whether a `GET` has a verb such as `delete` or a page's token, and gets no page."""
+    if step.method != "GET" or step.answer.status == 304:
+        return False
+    choices = [slot.recorded for _, slot in step.query if slot.is_choice]
+    words = [*path_words([*step.path, *choices]), *step.action.split("_")]
+    has_verb = any(VERBS.get(word, "get") != "get" for word in words)
+    if step.answer.status == 200:
+        return has_verb and step.answer.text is not None and "<" not in step.answer.text
+    tokens = (slot.origin for _, slot in step.query if SECRET_FIELD.search(slot.name))
+    return has_verb or any(
+        isinstance(token, Given) and token.step not in script.once for token in tokens
+    )
+
+
+def is_harmless_read(script: Script, step: Step) -> bool:
+    """Return whether a check may send a request. A link that redirects may have changed data."""
+    if not step.is_read or Page(step.answer).location or DISRUPTIVE.search(step.route):
+        return False
+    return not is_action_link(script, step)
 
 
 def keyed_reads(script: Script, write: Step) -> list[Step]:
@@ -37,8 +56,7 @@ def keyed_reads(script: Script, write: Step) -> list[Step]:
     for step in (e for e in script.steps if e.is_read and e.door == write.door):
         needs = set(script.prerequisites(step))
         has_key = any(not script.steps[each].is_read for each in needs)
-        has_key &= not may_lose_session(script, step)
-        if has_key and needs <= flow and not DISRUPTIVE.search(step.route):
+        if has_key and needs <= flow and is_harmless_read(script, step):
             found.setdefault((step.label, step.graphql, *(e.origin for e in step.slots)), step)
     own, noun = {write.index, script.subject(write)}, write.noun
     ranked = sorted(

@@ -7,7 +7,6 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from planc.commands.init.binding.long_lists import PAGE_SIZES
 from planc.commands.init.binding.nouns import path_noun
 from planc.commands.init.binding.offers import Page
 from planc.commands.init.binding.replay import Replayer, Visit
@@ -20,6 +19,7 @@ MIN_LISTED = 110
 _ENDS, _MAX_LISTS = 5, 4
 _ROOM, _SHORT_PAGE = 8, 5
 """The most records that the start of a scenario adds to a list, and the shortest usual page."""
+_PAGE_SIZES = ("limit", "size", "per_page", "page_size", "pageSize", "perPage", "take")
 _MAX_PAGES, _PAGED_ROWS = 20, 300
 
 
@@ -91,22 +91,6 @@ def listing_of_change(
     return None
 
 
-def find_single_record(replayer: Replayer, write: Step, reads: Sequence[Step]) -> Listing | None:
-    """Return the read of a record that each replay overwrites, such as the settings."""
-    visit, flow = replayer.session.copy(), [*replayer.script.prerequisites(write), write.index]
-    if not (write.has_number and reads) or replayer.run(visit, flow * 2):
-        return None
-    previous, latest = map(str, replayer.sent[write.index][-2:])
-    for read in sorted(reads, key=lambda each: each.route != write.route):
-        # The first page after a form may only have a message about it.
-        pages = (replayer.read(replayer.session, read) for _ in range(2))
-        if read.door == write.door and all(
-            latest in e.text and previous not in e.text for e in pages
-        ):
-            return Listing(read, write.index, shows_latest=True, is_single=True)
-    return None
-
-
 def _has_room(page: Page, column: Place | None, numbers: Sequence[int]) -> bool:
     """Return whether the first page shows the first records of a fresh system."""
     # Hardly any page is shorter, so such a list is probably stale, and its check must stay.
@@ -138,7 +122,7 @@ def _rows(page: Page, column: Place) -> list[object]:
 def _larger_pages(read: Step) -> Iterator[str]:
     yield ""
     for size in (1000, 100) if read.method == "GET" else ():
-        yield from (f"{name}={size}" for name in PAGE_SIZES)
+        yield from (f"{name}={size}" for name in _PAGE_SIZES)
 
 
 def _spans(page: Page, numbers: Sequence[int]) -> bool:

@@ -15,13 +15,14 @@ from pathlib import Path
 from typing import Any
 
 from planc.commands.init.learning.learner import Learner, sessions_of
+from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.learning.stores.system_stores import SystemStores
 from planc.commands.init.recording.exchanges import GRPC, Answer, Door, Exchange, SentRequest
 from planc.commands.init.recording.plan_client import send_to
 from planc.commands.init.recording.survey.entries import Entry
 from planc.commands.init.recording.survey.node_networks import NodeNetworks, running_nodes
 from planc.commands.init.recording.survey.open_doors import STARTS_WITHIN, responding
-from planc.commands.init.starting.stack_facts import StackFacts, has_containers
+from planc.commands.init.starting.stack_facts import has_containers
 from planc_formats.compose.stack import Stack
 
 _QUIET_SECONDS = 1.0
@@ -63,7 +64,6 @@ class _Learning:
                 facts.notes,
                 order.variables,
                 is_guessed=order.is_guessed,
-                stores=self._stores,
             )
             for each in sessions_of(order.exchanges)
             if each
@@ -71,29 +71,14 @@ class _Learning:
         networks.sample()
         facts.links = sorted(networks.links)
         self.workers = [each for each in facts.workers if each not in {e.service for e in doors}]
-        self._concluded: list[Learner] = []
-        self._prepare()
-
-    def _prepare(self) -> None:
-        for each in self.learners:
-            each.prepare(self._stores, has_worker=bool(self.workers))
-
-    def _end_round(self) -> None:
-        for each in self.learners:
-            each.send(is_held=False)
-            each.conclude()
-        self._concluded += self.learners
-
-    def sign_up(self) -> None:
-        self._end_round()
-        self.learners = [own for each in self.learners if (own := each.with_own_accounts())]
-        self._prepare()
+        for learner in self.learners:
+            learner.prepare(self._stores, has_worker=bool(self.workers))
 
     def _send(self, door: Door, request: SentRequest) -> Answer:
         if (address := self._addresses.get(door.service)) is None:
             return Answer(0)
         if request.method == GRPC:
-            from planc.commands.init.recording.survey.grpc_methods import GrpcSender
+            from planc.commands.init.guessing.grpc_methods import GrpcSender
 
             if door not in self._grpc:
                 sender = GrpcSender(address, door, time.monotonic() + _MAX_SECONDS)
@@ -118,9 +103,11 @@ class _Learning:
     def conclude(self, groups: Sequence[Any]) -> StackFacts:
         facts, order, networks = self.facts, self._order, self._networks
         with self._closing:
-            self._end_round()
-            facts.lessons = [each.lesson for each in self._concluded]
-            numbers = [number for each in self._concluded for number in each.numbers]
+            for learner in self.learners:
+                learner.send(is_held=False)
+                learner.conclude()
+            facts.lessons = [each.lesson for each in self.learners]
+            numbers = [number for each in self.learners for number in each.numbers]
             facts.notes += self._stores.notes
             facts.warnings += self._stores.volume_warnings(order.stack, numbers)
             earlier = networks.sample()
@@ -144,17 +131,11 @@ def begin(order_file: str, *groups: Any) -> list[str]:
     return learning.workers
 
 
-def sign_up(order_file: str, *_: Any) -> list[str]:
-    """Conclude the shared sessions, and prepare the writes of new users. Return whom to pause."""
-    learning = _RUNNING[order_file]
-    learning.sign_up()
-    return learning.workers if learning.learners else []
-
-
 def write(order_file: str, *_: Any) -> bool:
     learning = _RUNNING[order_file]
-    for each in learning.learners if learning.workers else ():
-        each.send(is_held=True)
+    if learning.workers:
+        for learner in learning.learners:
+            learner.send(is_held=True)
     return True
 
 

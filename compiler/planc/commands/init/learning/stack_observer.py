@@ -6,9 +6,10 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path, PurePath
 
+from planc.commands.init.guessing.stack_survey import SurveyOrder, survey
 from planc.commands.init.learning import session_steps
 from planc.commands.init.learning.session_steps import LearningOrder
-from planc.commands.init.printing.stack_names import StackNames
+from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.recording.exchanges import Exchange
 from planc.commands.init.recording.survey.api_discovery import (
     health_paths,
@@ -17,9 +18,9 @@ from planc.commands.init.recording.survey.api_discovery import (
     served_files,
 )
 from planc.commands.init.recording.survey.entries import Guesses
-from planc.commands.init.recording.survey.stack_survey import SurveyOrder, survey
 from planc.commands.init.starting.exiting_services import doubts_about
-from planc.commands.init.starting.stack_facts import StackFacts, long_running
+from planc.commands.init.starting.stack_facts import long_running
+from planc.commands.init.starting.stack_names import StackNames
 from planc.commands.init.starting.stack_session import StackSessions, python_step
 from planc.syntax.printer import literal
 from planc.vocabulary.faults import FAULTS
@@ -73,20 +74,14 @@ class StackObserver:
             stack, services, published, [*exchanges], is_guessed, kept_secrets(self.sessions.root)
         )
         names = StackNames(stack)
-        rounds = {
-            names.unique("workers"): session_steps.begin,
-            names.unique("later_workers"): session_steps.sign_up,
-        }
+        workers = names.unique("workers")
         held = [] if FAULTS["pause"].capability in missing else services
 
         def plan(file: PurePath) -> str:
-            steps: list[str] = []
-            for workers, prepare in rounds.items():
-                steps.append(f"let {workers} = {self._step(prepare, file)}")
-                steps += (
-                    f"when {literal(e)} in {workers} {{ pause {names.group(e)} }}" for e in held
-                )
-                steps += [self._step(session_steps.write, file), "heal"]
+            steps = [f"let {workers} = {self._step(session_steps.begin, file)}"]
+            for name in held:
+                steps.append(f"when {literal(name)} in {workers} {{ pause {names.group(name)} }}")
+            steps += [self._step(session_steps.write, file), "heal"]
             return self._plan([*steps, self._step(session_steps.conclude, file)])
 
         result = self.sessions.run(plan, order)

@@ -129,8 +129,7 @@ class ValueProbes:
         changed |= {e.index for e in self._writes if changed & {*self._script.prerequisites(e)}}
         for step in (each for each in self._steps if each.index in changed):
             if (result := self._compare(step, slots)) is not _Result.SAME:
-                is_login = any(step.index in each.after for each in self._steps)
-                return _Result.DENIED if is_login and not step.is_read else result
+                return result
         with ExitStack() as undo:
             needs_login = bool(self._slots(self._login(), values))
             self._concealment.make_up(slots, undo)
@@ -186,7 +185,7 @@ class ValueProbes:
     def _keys_among_route_words(self) -> set[str]:
         """Return the long words in paths that are all the authorization that a request has."""
         found: dict[str, bool] = {}
-        if self._script.account or self._script.has_own_accounts or self._concealment.secrets:
+        if self._script.account or self._concealment.secrets:
             return set()
         for step in self._steps:
             for at, word in enumerate(step.path):

@@ -54,10 +54,8 @@ class WriteTrials:
     def _split(self, step: Step) -> tuple[list[int], list[int]]:
         """Return the steps that create what a write needs, and those that go with the write."""
         steps = self._script.prerequisites(step)
-        # A form's token may last only until the next page, and a cart only until the next order.
-        close = step.after - {step.session}
-        close -= {e for e in close if self._script.share_record(step, self._script.steps[e])}
-        writes = [e for e in steps if not self._script.steps[e].is_read and e not in close]
+        # A form's token may last only until the next page.
+        writes = [index for index in steps if not self._script.steps[index].is_read]
         first = steps[: steps.index(writes[-1]) + 1] if writes else []
         return first, [*steps[len(first) :], step.index]
 
@@ -114,8 +112,6 @@ class WriteTrials:
                 tuple(each.numbers[step.index] for each in trial.done if step.has_number),
                 tuple(each.numbers[subject] for each in trial.done if subject is not None),
                 is_private,
-                step.constants,
-                frozenset() if subject is None else self._script.steps[subject].constants,
             )
             pages = [each.pages[step.index] for each in trial.done]
             write = Write(step, acknowledgement_of(self._script, step, pages))
@@ -123,7 +119,6 @@ class WriteTrials:
             step.table = next((each.table for each in write.footprint.marks), "")
             found = [each for read in trial.reads for each in read.results()]
             blind = [e.read for e in trial.reads if e.hides_absence and write.footprint.marks]
-            write.blind_reads = [each.step for each in found if each.step in blind]
             found = [each for each in found if each.step not in blind]
             # An update may move its record to another key.
             found.sort(key=lambda each: each.is_removed and step.has_number)

@@ -7,8 +7,8 @@ from collections.abc import Sequence
 from planc.commands.init.binding.steps import Given, Script, Step
 from planc.commands.init.printing.draft import Client
 from planc.commands.init.printing.flow_values import FlowValues
-from planc.commands.init.printing.stack_names import StackNames
 from planc.commands.init.recording.exchanges import GRPC
+from planc.commands.init.starting.stack_names import StackNames
 from planc.syntax.printer import literal, printed
 
 _TIMEOUT = "10s"

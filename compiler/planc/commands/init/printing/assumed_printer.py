@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+from planc.commands.init.binding.template_nodes import numbered_text, numbered_value
+from planc.commands.init.learning.stack_facts import AssumedApi
 from planc.commands.init.printing.draft import Client, Draft, Probe, Workload
 from planc.commands.init.printing.lesson_printer import THINK_SECONDS
-from planc.commands.init.printing.stack_names import StackNames
-from planc.commands.init.printing.template_nodes import numbered_text, numbered_value
-from planc.commands.init.starting.stack_facts import AssumedApi
+from planc.commands.init.starting.stack_names import StackNames
 from planc.syntax import nodes as n
 from planc.syntax.printer import literal
 from planc.syntax.printer.generated_nodes import GENERATED, text, value_node

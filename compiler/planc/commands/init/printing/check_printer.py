@@ -7,6 +7,7 @@ from functools import reduce
 
 from planc.commands.init.binding.nouns import snake_case
 from planc.commands.init.binding.steps import Given
+from planc.commands.init.binding.template_nodes import numbered_text
 from planc.commands.init.learning.lessons import Listing, ReadBack, Write
 from planc.commands.init.learning.read_back_lists import is_creation
 from planc.commands.init.learning.stores.footprints import Mark, Query, Reader
@@ -14,10 +15,9 @@ from planc.commands.init.printing.draft import Check, Client, Draft, Moment
 from planc.commands.init.printing.operation_names import noun_of, operation_name
 from planc.commands.init.printing.request_printer import CODE, N, optional_field, text_of
 from planc.commands.init.printing.session_printer import SessionPrinter
-from planc.commands.init.printing.stack_names import StackNames
-from planc.commands.init.printing.template_nodes import numbered_text
 from planc.commands.init.recording.exchanges import GRPC
 from planc.commands.init.recording.survey.request_templates import NUMBER
+from planc.commands.init.starting.stack_names import StackNames
 from planc.syntax import nodes as n
 from planc.syntax.printer import literal, printed
 from planc.syntax.printer.generated_nodes import binary, call, conditional, text

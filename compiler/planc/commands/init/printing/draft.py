@@ -108,16 +108,6 @@ class Probe:
         return self.text
 
 
-@dataclass(frozen=True)
-class ExploredCall:
-    text: str
-    lesson: Lesson
-    step: Step
-
-    def __str__(self) -> str:
-        return self.text
-
-
 class Moment(Enum):
     START = auto()
     """One at a time before the load, while a list has room and no other write refreshes it."""
@@ -146,7 +136,7 @@ class Check:
         return self.text
 
 
-Line = str | Probe | Check | ExploredCall
+Line = str | Probe | Check
 """A line of a plan. A probe or a check keeps its type, so that a result leads back to it."""
 
 
@@ -170,8 +160,6 @@ class Draft:
     probes: list[Probe] = field(default_factory=list)
     listed: list[ListedWrite] = field(default_factory=list)
     checks: list[Check] = field(default_factory=list)
-    explored: list[Line] = field(default_factory=list)
-    """The block of `explore together`."""
     variables: dict[str, str] = field(default_factory=dict)
     """The variables of the environment that it needs, each with its recorded value."""
     recorded_steps: list[Step] = field(default_factory=list)

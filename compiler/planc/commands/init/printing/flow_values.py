@@ -38,9 +38,8 @@ class FlowValues:
     def __init__(self, lesson: Lesson, reads: Sequence[Step], draft: Draft) -> None:
         self.lesson, self.script, self.draft = lesson, lesson.script, draft
         script = self.script
-        self.writes = {each.step.index: each for each in (*lesson.session.writes, *lesson.writes)}
-        ends = [*lesson.checked_steps, *(each.index for each in (*reads, *lesson.preparations))]
-        ends += lesson.session.steps if lesson.session.writes else ()
+        self.writes = {each.step.index: each for each in lesson.writes}
+        ends = [*lesson.checked_steps, *(each.index for each in reads)]
         self.repeated = [script.steps[each] for each in script.closure(ends, without=script.once)]
         self.once = [script.steps[each] for each in script.closure(script.once) if ends]
         if lesson.is_recorded:
@@ -78,9 +77,6 @@ class FlowValues:
         main = step.index if step.has_number else self.script.subject(step)
         return "n" if value == main and not step.is_read else self._number_name(value)
 
-    def name_in_flow(self, step: Step, value: Value) -> str:
-        return self._names[value] if isinstance(value, Given) else self.name(step, value)
-
     def _number_name(self, index: int) -> str:
         noun = noun_of(self.script.steps[index])
         twins = [
@@ -91,7 +87,7 @@ class FlowValues:
     def gives(self, step: Step) -> list[Given]:
         return [each for each in self._names if each.step == step.index]
 
-    def sent(self, step: Step, *, is_check: bool = False) -> list[Value]:
+    def _sent(self, step: Step, *, is_check: bool = False) -> list[Value]:
         """Return what a request needs. A read that checks a write returns none of its values."""
         once, is_repeated = self.script.once, step in self.repeated
         found: list[Value] = [e for e in _givens_of(step) if e.step not in once or not is_repeated]
@@ -101,11 +97,9 @@ class FlowValues:
         return [each for each in found if each not in once]
 
     def parameters(self, step: Step, *, is_check: bool = False) -> list[Value]:
-        found = self.sent(step, is_check=is_check)
-        if (write := self.writes.get(step.index)) and write in self.lesson.writes:
+        found = self._sent(step, is_check=is_check)
+        if write := self.writes.get(step.index):
             found += self._for_checks(write)
-        if step.is_writing_link and (subject := self.script.subject(step)) is not None:
-            found.append(subject)
         found = [each for each in dict.fromkeys(found) if each not in self.script.once]
         return sorted(found, key=lambda each: (isinstance(each, int), each == step.index))
 
@@ -129,16 +123,12 @@ class FlowValues:
     def _optional_source(self, given: Given) -> TextPart | None:
         """Another flow may open a list for its token, without the record whose id is sought."""
         if isinstance(source := given.source, TextPart) and source.anchor is not None:
-            flows = (each for each in self._flows if given.step in each)
-            is_optional = any(source.anchor not in each for each in flows)
+            is_optional = source.anchor not in self.script.closure([given.step])
             return source if is_optional and self.gives(self.script.steps[given.step])[1:] else None
         return None
 
     def _results(self, step: Step) -> dict[Given, n.Expr]:
         printer, gives, found = self.printer(step), self.gives(step), {}
-        if step.index in self.script.sign_ups and not gives:
-            others = (e for e in self.repeated if e.form == step.form)
-            gives = next(filter(None, map(self.gives, others)), [])
         for each in gives:
             source = self._optional_source(each)
             found[each] = (
@@ -193,9 +183,9 @@ class FlowValues:
     def declare(self, client: Client, step: Step, action: n.Action, **clauses: object) -> str:
         """Declare the operation for a step, and return its name, such as `create_note`."""
         names = {each: self.name(step, each) for each in self.parameters(step)}
-        # With `unknown when`, such a parameter tells a run that a GET is a write.
-        unique = self.script.subject(step) if step.is_writing_link else step.index
-        parameters = [f"other {name}" if e == unique else name for e, name in names.items()]
+        parameters = [
+            f"other {name}" if value == step.index else name for value, name in names.items()
+        ]
         values = self._results(step)
         name = operation_name(self.script, step)
         rivals = [

@@ -8,10 +8,11 @@ from dataclasses import dataclass, replace
 from itertools import groupby
 from typing import NamedTuple
 
+from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.printing.draft import Line, ListedWrite
-from planc.commands.init.printing.stack_names import StackNames
 from planc.commands.init.recording.survey.api_discovery import is_database
-from planc.commands.init.starting.stack_facts import StackFacts, has_containers, long_running
+from planc.commands.init.starting.stack_facts import has_containers, long_running
+from planc.commands.init.starting.stack_names import StackNames
 from planc.vocabulary import aimed_incidents as aimed
 from planc.vocabulary import incident_library as library
 from planc.vocabulary.aimed_incidents import AimedIncident
@@ -57,9 +58,9 @@ class Exercise:
     transactional: frozenset[str] = frozenset()
     """The SQL databases with a footprint. Other stores may lose a write in a crash by default."""
     explored: frozenset[str] = frozenset()
-    """The databases whose answers `explore together` loses, at each statement that changes data."""
+    """The databases whose answers the plan of the recording loses, at each change of data."""
     explored_files: frozenset[str] = frozenset()
-    """The services with SQLite, which `explore together` crashes between their commits."""
+    """The services with SQLite, which that plan crashes between their commits."""
 
 
 class _Injection(NamedTuple):
@@ -230,7 +231,7 @@ class IncidentScenarios:
     def lines(self) -> Iterator[Line]:
         exercise = self._exercise
         yield from self._scenarios()
-        yield from self.patience_lines()
+        yield from self._patience_lines()
         if self._set_up_steps()[1:]:
             yield from (f"steps {self._set_up} {{", *self._set_up_steps(), "}", "")
         yield "# What works before an incident must work after it. `ready` runs the healthcheck."
@@ -254,7 +255,7 @@ class IncidentScenarios:
     def trial_lines(self) -> Iterator[Line]:
         """Yield a scenario without faults, in which no failure hides another."""
         exercise = self._exercise
-        yield from self.patience_lines()
+        yield from self._patience_lines()
         yield from ('scenario "the plan passes without faults" {', "stress off")
         yield from (*self._set_up_steps(), *self._probes())
         yield from [f"run {self._load} for {_TRIAL_LOAD}"] if self._load else ()
@@ -264,15 +265,13 @@ class IncidentScenarios:
     def _has_checks(self) -> bool:
         return any((self._exercise.waits, self._exercise.checks, self._exercise.gaps))
 
-    def patience_lines(self) -> Iterator[str]:
+    def _patience_lines(self) -> Iterator[str]:
         yield "# The time in which the stack must recover from an incident."
         yield from (f"let {self._patience} = {self._patience_seconds()}s", "")
 
-    def set_up_lines(self) -> list[str]:
-        return [f"wait until {each} within {self._patience}" for each in self._exercise.set_up]
-
     def _set_up_steps(self) -> list[Line]:
-        return [*self.set_up_lines(), *map(self._eventually, self._exercise.first)]
+        waits = (f"wait until {call} within {self._patience}" for call in self._exercise.set_up)
+        return [*waits, *map(self._eventually, self._exercise.first)]
 
     def _eventually(self, condition: Line) -> Line:
         text = f"eventually within {self._patience} {condition}"
@@ -283,12 +282,7 @@ class IncidentScenarios:
         ready = [f"ready({self._names.group(each)})" for each in self._services]
         starts = range(0, len(ready), _READY_PER_LINE)
         conditions = [" and ".join(ready[at : at + _READY_PER_LINE]) for at in starts]
-        # The calls of a client share one jar, which has room for one user at a time.
-        calls = (each for each in self._exercise.probes if not isinstance(each, str))
-        alone = [e for e in calls if e.lesson and e.lesson.empties_jar]
-        others = (each for each in self._exercise.probes if each not in alone)
-        together = _together([*map(self._eventually, (*conditions, *others))])
-        return [*together, *map(self._eventually, alone)]
+        return _together([*map(self._eventually, (*conditions, *self._exercise.probes))])
 
     def _scenarios(self) -> Iterator[Line]:
         """The incidents follow the scenarios, in blocks that similar dependencies share."""
@@ -392,7 +386,7 @@ class IncidentScenarios:
             else:
                 by_services.setdefault(_listed(some), []).append(fault.name)
         if skipped := [e for e in self._callers if e not in targets.get(aimed.DROP_REPLIES, ())]:
-            reason = "`explore together` loses each of its answers"
+            reason = "the plan of the recording loses each of its answers"
             left_out.append(f"no {aimed.DROP_REPLIES.name} of {_listed(skipped)}, because {reason}")
         if skipped := [each for each in self._targets if each not in self._crashed]:
             reason = "a store is crashed only if its SQL tables hold a checked write"

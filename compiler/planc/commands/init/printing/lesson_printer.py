@@ -6,16 +6,15 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from planc.commands.init.binding.steps import Script, Step
-from planc.commands.init.learning.lessons import Acknowledgement, Lesson, Write
+from planc.commands.init.learning.lessons import Lesson
+from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.printing.check_printer import CheckPrinter, Readers
 from planc.commands.init.printing.draft import Check, Draft, Probe, Workload
-from planc.commands.init.printing.overlap_printer import OverlapPrinter
 from planc.commands.init.printing.probe_printer import ProbePrinter
 from planc.commands.init.printing.session_printer import SessionPrinter
-from planc.commands.init.printing.stack_names import StackNames
 from planc.commands.init.recording.exchanges import Door
 from planc.commands.init.recording.survey.request_templates import HEALTH
-from planc.commands.init.starting.stack_facts import StackFacts
+from planc.commands.init.starting.stack_names import StackNames
 from planc_formats.compose.stack import plan_name
 
 THINK_SECONDS = 0.1
@@ -44,9 +43,6 @@ def add_lesson(
         step, checks = write.step, CheckPrinter(session, write, readers, has_worker=has_worker)
         draft.checks += checks.checks()
         probes = ProbePrinter(session, write, checks)
-        if write.listing and write.overwrites:
-            draft.checks.append(probes.overwriting(write.listing))
-            continue
         name, _ = probes.load_flow()
         is_slow = lesson.job_seconds > _SLOW_JOB and bool(late & {*script.closure([step.index])})
         share = _Share(name, 3 if script.subject(step) is None else 1, _clients(script, step))
@@ -59,29 +55,19 @@ def add_lesson(
         loads.setdefault((step.door, False), []).append(_Share(name, 1, _CLIENTS))
         rows = " has count(json) > 0" if step.index in lesson.filled else ""
         draft.probes.append(Probe(session.client(step.door).call(name) + rows, lesson, step.index))
-    for step in lesson.preparations:
-        write, name = Write(step, Acknowledgement()), f"{session.operation(step)}_flow"
-        name, count = session.flow(write, name, [], [], keeps=False, pauses=False)
-        call = session.client(step.door).call(name, *["unique_number()"] * count)
-        # A fresh system may refuse it, which matters only if a checked write fails as well.
-        draft.set_up.append(f'{call} has outcome in ["ok", "fail", "unknown"]')
-    if lesson.session.writes:
-        draft.explored += OverlapPrinter(session, names).lines()
     for (door, is_slow), shares in loads.items():
         clients, think = max(each.clients for each in shares), THINK_SECONDS
         if is_slow:
             # More jobs than a worker can do would pile up, and look like lost ones.
             clients = min(clients, _CLIENTS_WITH_FORMS)
             think = _WORKER_RESERVE * clients * lesson.job_seconds
-        owner = "newcomer" if script.has_own_accounts else plan_name(door.service)
+        owner = plan_name(door.service)
         name = names.unique(f"{owner}_{'jobs' if is_slow else 'traffic'}")
         weights = {each.operation: each.weight for each in shares}
         draft.workloads.append(Workload(name, session.client(door), weights, clients, think))
 
 
 def _clients(script: Script, write: Step) -> int:
-    if script.has_own_accounts:
-        return _CLIENTS  # The password hashes of more would leave no time for other requests.
     steps = [script.steps[each] for each in script.prerequisites(write)]
     if any(not each.is_read for each in steps):
         return _CLIENTS_WITH_CHANGES
@@ -92,7 +78,7 @@ def _reads(lesson: Lesson) -> Iterator[Step]:
     """Yield the plain reads that test more of the system than the writes do."""
     steps = lesson.script.steps
     reached = {name for each in lesson.writes for name in each.reaches}
-    doors = {each.step.door for each in lesson.writes if not each.overwrites}
+    doors = {each.step.door for each in lesson.writes}
     ranked = sorted(
         lesson.reads, key=lambda e: (-len(lesson.reads[e]), bool(HEALTH.search(steps[e].route)))
     )

@@ -11,10 +11,10 @@ from planc.commands.init.binding.nouns import (
     path_noun,
     path_words,
     short_name,
+    singular,
     snake_case,
 )
 from planc.commands.init.binding.steps import Fixed, Script, Slot, Step, Unique, slots_of
-from planc.commands.init.learning.stores.tables import singular
 from planc.commands.init.recording.exchanges import GRPC
 from planc.commands.init.recording.survey.request_templates import LOGIN, leaves
 
@@ -38,7 +38,7 @@ def noun_of(step: Step) -> str:
 def operation_name(script: Script, step: Step) -> str:
     """Return a name of at least two words, because the checkers give a meaning to some verbs."""
     if step.index in script.sign_ups:
-        is_first = script.has_own_accounts or step.index == min(script.sign_ups)
+        is_first = step.index == min(script.sign_ups)
         return "sign_up" if is_first else "sign_up_another"
     if step.index in script.logins and not step.is_read:
         earlier = (script.steps[each] for each in script.account if each < step.index)
@@ -60,8 +60,6 @@ def operation_name(script: Script, step: Step) -> str:
     if step.selectors and not step.is_read:
         return f"{last}_{noun}"
     if step.is_read:
-        if any(isinstance(each.options[0], Unique) for _, each in step.query):
-            return f"search_{last or noun}"
         if VERBS.get(last, "open" if step.selectors[1:] else "get") != "get":
             return f"{last}_{noun}_page"
         if words[1:] and VERBS.get(words[-2], "get") != "get":

@@ -7,14 +7,12 @@ from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator
 
 from planc.commands.init.binding.steps import Base64, Credential, Fixed, Slot, Step, slots_of
-from planc.commands.init.learning.lessons import Lesson, Write
-from planc.commands.init.learning.read_back import may_lose_session
 from planc.commands.init.printable_text import printable
 from planc.commands.init.printing.draft import Moment
 from planc.commands.init.printing.stack_plan import StackPlan
+from planc.commands.init.printing.verdict_gaps import NO_WRITE
 from planc.commands.init.recording.survey.entries import NEEDS_LOGIN, Entry
 from planc.commands.init.starting.stack_facts import has_containers
-from planc.commands.init.trying.verdict_gaps import NO_WRITE
 from planc_formats.compose.stack import plan_name
 
 _MAX_LISTED = 6
@@ -69,13 +67,11 @@ def _title(step: Step, writes: Iterable[Step]) -> str:
 def _exercised(plan: StackPlan) -> Iterator[str]:
     facts = plan.facts
     for lesson in facts.lessons:
-        steps = [*(lesson.script.steps[each] for each in lesson.script.once), *lesson.preparations]
+        steps = [lesson.script.steps[index] for index in lesson.script.once]
         if once := [
             each.label for each in steps if each in plan.draft.recorded_steps or facts.entries
         ]:
             yield f"once in each scenario: {_some(once)}"
-    if writes := [each.step.label for e in facts.lessons for each in e.session.writes]:
-        yield f"requests that overlap or stop half-way, in the first scenario: {_some(writes)}"
     for api in facts.assumed:
         labels = _some(each.label for each, _ in api.requests)
         yield f"on {plan_name(api.door.service)}:{api.door.port}, from {api.source}: {labels}"
@@ -92,20 +88,12 @@ def _unchecked(plan: StackPlan) -> Iterator[str]:
     for label, reason in (each for lesson in facts.lessons for each in lesson.left_out):
         reasons[reason].append(f"another {label}" if label in checked else label)
     yield from (f"{_some(labels)}: {reason}" for reason, labels in reasons.items())
-    for lesson in facts.lessons:
-        for step, reason in lesson.session.refused:
-            if step.label not in dict(lesson.left_out):
-                yield f"overlaps with {step.label}: on the shared records, {reason}"
-    if facts.writes and not any(e.session.calls or e.session.refused for e in facts.lessons):
-        yield "requests that overlap: that needs an SQL database or MongoDB that planc can read"
-    for lesson, write in ((e, write) for e in facts.lessons for write in e.writes):
+    for write in facts.writes:
         label, marks, listing = write.step.label, write.footprint.marks, write.listing
         yield from (f"{label}: {each}" for each in write.footprint.left_out)
         if marks and not write.reads:
-            yield f"whether the API shows {label} as stored: {_why_unread(lesson, write)}"
-        if write.overwrites:
-            yield f"whether {label} outlasts an incident: each one overwrites the previous one"
-        elif (
+            yield f"whether the API shows {label} as stored: no read of one record can tell"
+        if (
             not marks
             and write.step.method == "POST"
             and not (listing and listing.column is not None)
@@ -124,21 +112,6 @@ def _unchecked(plan: StackPlan) -> Iterator[str]:
         yield f"requests that need {_services(idle)}: none was seen to reach that far"
 
 
-def _why_unread(lesson: Lesson, write: Write) -> str:
-    if write.blind_reads:
-        return f"{write.blind_reads[0].label} does not tell a missing record from a failure"
-    script = lesson.script
-    later = [each for each in script.steps[write.step.index :] if each.is_read]
-    if any(may_lose_session(script, each) for each in later):
-        return "a read would need the session of each new user, which an incident may end"
-    flow = script.closure([write.step.index, *script.once])
-    for read in (each for each in later if script.subject(each) == write.step.index):
-        if others := read.needs.difference(flow):
-            return f"{read.label} needs a value that only {script.steps[min(others)].label} gives"
-    whom = " to another client" * lesson.has_cookies
-    return f"no recorded read of one record shows its text or its status{whom}"
-
-
 def is_unlearned(plan: StackPlan) -> bool:
     """Return whether a recording had writes, of which the plan checks none."""
     facts = plan.facts
@@ -149,7 +122,7 @@ def _remaining(plan: StackPlan) -> Iterator[str]:
     """Yield each value once, after the first request that sends it."""
     seen: set[str] = set()
     for step in plan.draft.recorded_steps:
-        slots = (e for e in step.slots if e.origin in (Fixed(e.recorded), e.recorded_shape))
+        slots = (slot for slot in step.slots if slot.origin == Fixed(slot.recorded))
         fields = (
             f"{e.name} {json.dumps(e.recorded, ensure_ascii=False)}"
             for e in slots
@@ -246,7 +219,7 @@ def plan_notes(plan: StackPlan, path: str, library: str) -> Iterator[str]:
         yield f"{found} to or from {_services(alone)}, so no connection is cut there"
     for script in (each.script for each in facts.lessons if each.writes):
         if not script.sign_ups and any(e.is_made_up for e in script.account_credentials):
-            yield "the recording has a sign-up but no login, so a lost session fails a run"
+            yield "the recording has no login, so a lost session fails a run; record one too"
     for name in map(plan_name, facts.jobs):
         yield f"{name} is treated as a job; if it should stay up, delete `extend {name}` in {path}"
     if not has_containers(plan.stack):

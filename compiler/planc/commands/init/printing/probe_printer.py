@@ -88,11 +88,6 @@ class ProbePrinter:
             sent = self._call(*self._flow("and_find", self._cache_fill(), reads))
         yield self._after_incident(sent, [each.step.label for each in write.reads])
 
-    def overwriting(self, read: Listing) -> Check:
-        claim = f"reaches {read.step.label} after each incident"
-        sent = self._call(*self._list_flow(read))
-        return Check(sent, self._session.lesson, self._write, claim, Moment.RECOVERY)
-
     def _after_incident(self, sent: str, places: list[str]) -> Check | Probe:
         """A call is a check if it awaits the write in some places, such as `GET /notes`."""
         if not places:
@@ -102,7 +97,7 @@ class ProbePrinter:
 
     def _list_flow(self, listing: Listing) -> tuple[str, int]:
         """Declare the flow that lets a cache keep the list, sends the write and awaits it there."""
-        if self._is_change and not listing.is_single:
+        if self._is_change:
             fill = self._count(listing, self._subject or 0, 1, "before")
             end = [self._count(listing, listing.number_of, int(not listing.is_removed), "after")]
             return self._flow("and_list", [fill], end, keeps=False)

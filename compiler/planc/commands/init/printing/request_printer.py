@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from functools import reduce
 from typing import Any
 
+from planc.commands.init.binding.acknowledgements import Acknowledgement
 from planc.commands.init.binding.credentials import MADE_UP
 from planc.commands.init.binding.steps import (
     Base64,
@@ -27,8 +28,7 @@ from planc.commands.init.binding.steps import (
     TextPart,
     Unique,
 )
-from planc.commands.init.learning.lessons import Acknowledgement
-from planc.commands.init.printing.template_nodes import numbered_text
+from planc.commands.init.binding.template_nodes import numbered_text
 from planc.commands.init.recording.exchanges import GRPC
 from planc.syntax import nodes as n
 from planc.syntax.printer.generated_nodes import (

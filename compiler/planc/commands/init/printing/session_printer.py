@@ -11,8 +11,8 @@ from planc.commands.init.printing.account_printer import add_account, new_client
 from planc.commands.init.printing.draft import Client, Draft
 from planc.commands.init.printing.flow_values import FlowValues
 from planc.commands.init.printing.request_printer import doubt
-from planc.commands.init.printing.stack_names import StackNames
 from planc.commands.init.recording.exchanges import GRPC, Door
+from planc.commands.init.starting.stack_names import StackNames
 from planc.syntax import nodes as n
 from planc.syntax.printer import literal, printed
 from planc.vocabulary.incidents import STALL
@@ -38,8 +38,7 @@ class SessionPrinter(FlowValues):
     def client(self, door: Door) -> Client:
         if door not in self._clients:
             names, steps = self._stack_names, [e for e in self.repeated if e.door == door]
-            role = "newcomer" if self.script.has_own_accounts else "client"
-            name = names.unique(f"{plan_name(door.service)}_{role}")
+            name = names.unique(f"{plan_name(door.service)}_client")
             self._clients[door] = client = new_client(self, name, steps, names)
             timeout = min(max(_MIN_TIMEOUT, math.ceil(4 * self.lesson.slowest)), _MAX_TIMEOUT)
             if self._login or self.lesson.has_cookies:
@@ -71,17 +70,15 @@ class SessionPrinter(FlowValues):
     def operation(self, step: Step) -> str:
         """Declare the operation for a step, and return its name."""
         if step not in self._operations:
-            write = self._checked_like(step) or self.writes.get(step.index)
-            if step.index in self.script.logins:
-                write = next((e for e in self.writes.values() if e.step.form == step.form), None)
+            write = self._checked_like(step)
             unknown = doubt(step, write.acknowledgement) if write else None
             client, action = self.client(step.door), self.action(step)
             self._operations[step] = self.declare(client, step, action, unknown_when=unknown)
         return self._operations[step]
 
     def _checked_like(self, step: Step) -> Write | None:
-        """A second user's sign-up is another step, but the same operation."""
-        is_copy = step.index in self.script.sign_ups | self.script.repeats
+        """The creation of a second record is another step, but the same operation."""
+        is_copy = step.index in self.script.repeats
         writes = self.lesson.writes
         return next(
             (e for e in writes if e.step is step or (is_copy and e.step.form == step.form)), None

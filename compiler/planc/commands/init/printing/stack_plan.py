@@ -5,16 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from planc.commands.init.init_command import LEARNED_TITLE
+from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.printable_text import printable
 from planc.commands.init.printing.assumed_printer import add_assumed_api
 from planc.commands.init.printing.check_printer import Readers
 from planc.commands.init.printing.draft import Check, Draft, Line, Moment
 from planc.commands.init.printing.incident_scenarios import Exercise, IncidentScenarios
 from planc.commands.init.printing.lesson_printer import add_lesson
-from planc.commands.init.printing.overlap_printer import overlap_block, overlap_scenario
-from planc.commands.init.printing.stack_names import StackNames
-from planc.commands.init.starting.stack_facts import StackFacts, long_running
-from planc.commands.init.trying.verdict_gaps import verdict_gaps
+from planc.commands.init.printing.verdict_gaps import verdict_gaps
+from planc.commands.init.recording.exchanges import GRPC
+from planc.commands.init.starting.stack_facts import long_running
+from planc.commands.init.starting.stack_names import StackNames
 from planc.syntax.printer import comment, literal
 from planc.tools.format import format_source
 from planc_formats.compose.stack import Stack
@@ -34,7 +35,8 @@ class StackPlan:
         self.checks = [each for each in draft.checks if not each.failure]
         self.gaps = verdict_gaps(facts, draft)
         transactional = frozenset(each.service for each in readers.clients)
-        is_explored = all({*each.writes} <= {*each.session.writes} for each in facts.lessons)
+        # The plan of the recording has only requests over HTTP.
+        is_explored = all(write.step.method != GRPC for write in facts.writes)
         # SQLite is part of the service that gets the requests.
         servers = transactional - {each.step.door.service for each in facts.writes}
         exercise = Exercise(
@@ -66,27 +68,12 @@ class StackPlan:
         failed = [each for each in self.draft.checks if each.failure]
         comments = ["# These checks failed without any fault. After a fix, add them to the others:"]
         comments += (comment(f"  {each.text}") for each in failed)
-        scenarios = [*self._overlaps(), *self.scenarios.lines(), *[*comments, ""] * bool(failed)]
+        scenarios = [*self.scenarios.lines(), *[*comments, ""] * bool(failed)]
         return "\n".join(map(str, self._lines(use, scenarios)))
-
-    def _overlaps(self, limit: str = "") -> list[Line]:
-        calls = self.draft.explored
-        return overlap_scenario(self.scenarios.set_up_lines(), calls, limit) if calls else []
 
     def trial_lines(self, use: str) -> list[Line]:
         """Return the plan without its faults."""
         return list(self._lines(use, self.scenarios.trial_lines()))
-
-    def whole_trial_lines(self, use: str) -> list[Line]:
-        """Return that plan with the calls of `explore together` after its set-up."""
-        lines = list(self.scenarios.trial_lines())
-        at = 1 + max(map(lines.index, ["stress off", *self.scenarios.set_up_lines()]))
-        lines[at:at] = overlap_block(self.draft.explored, "for 0s")
-        return list(self._lines(use, lines))
-
-    def session_lines(self, use: str) -> list[Line]:
-        """Return a plan that only sends the calls of `explore together` in order."""
-        return list(self._lines(use, [*self._overlaps("for 0s"), *self.scenarios.patience_lines()]))
 
     def _lines(self, use: str, scenarios: Iterable[Line]) -> Iterator[Line]:
         """Yield exactly one item for each line, so that a result leads back to its item."""

@@ -10,9 +10,8 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from planc.commands.init.binding.steps import Step
-from planc.commands.init.learning.lessons import SharedSession
+from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.recording.survey.request_templates import Request
-from planc.commands.init.starting.stack_facts import StackFacts
 
 _Operation = Step | Request
 
@@ -29,8 +28,6 @@ def without_broken_operations(
         return facts
     operations: list[_Operation] = [each.step for each in facts.writes]
     operations += (lesson.script.steps[each] for lesson in facts.lessons for each in lesson.reads)
-    explored = (each.step for lesson in facts.lessons for each in lesson.session.calls)
-    operations += [each for each in explored if each not in operations]
     operations += (request for each in facts.assumed for request, _ in each.requests)
     kept: list[_Operation] = []
     broken = []
@@ -48,18 +45,11 @@ def without_broken_operations(
     return found
 
 
-def _session_with_only(session: SharedSession, kept: Sequence[_Operation]) -> SharedSession:
-    for step in [each.step for each in session.calls if each.step not in kept]:
-        session = session.without(step, "a plan cannot express it")
-    return session
-
-
 def _with_only(facts: StackFacts, kept: Sequence[_Operation]) -> StackFacts:
     lessons = [
         replace(
             lesson,
             writes=[each for each in lesson.writes if each.step in kept],
-            session=_session_with_only(lesson.session, kept),
             reads={
                 at: each for at, each in lesson.reads.items() if lesson.script.steps[at] in kept
             },

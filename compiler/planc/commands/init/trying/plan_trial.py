@@ -6,9 +6,9 @@ from collections.abc import Callable, Mapping, Sequence
 from typing import TypeVar
 
 from planc.commands.init.learning.lessons import Lesson
-from planc.commands.init.printing.draft import Check, ExploredCall, Line, Moment, Probe
+from planc.commands.init.learning.stack_facts import StackFacts
+from planc.commands.init.printing.draft import Check, Line, Moment, Probe
 from planc.commands.init.printing.stack_plan import StackPlan
-from planc.commands.init.starting.stack_facts import StackFacts
 from planc.commands.init.starting.stack_session import SessionResult, StackSessions, exported
 from planc_runtime.results.summary import ExpectationSummary
 from planc_runtime.results.verdict_rule import Result
@@ -23,49 +23,6 @@ def try_plan(sessions: StackSessions, use: str, plan: StackPlan, plan_of: _PlanO
 
     Raises NotObserved.
     """
-    lines = plan.whole_trial_lines(use) if plan.draft.explored else []
-    if lines and run_lines(sessions, lines, plan.draft.variables).has_passed:
-        sessions.forget()
-        return
-    # Either part may have disturbed the other, so a failure counts only on a stack of its own.
-    _try_checks(sessions, use, _try_session(sessions, use, plan, plan_of), plan_of)
-
-
-def _try_session(sessions: StackSessions, use: str, plan: StackPlan, plan_of: _PlanOf) -> StackPlan:
-    """Leave out the calls of `explore together` that fail in order. A run stops at the first."""
-    while plan.draft.explored:
-        lines = plan.session_lines(use)
-        result = run_lines(sessions, lines, plan.draft.variables)
-        calls = [
-            (e, r) for e, r in failures_of(lines, result.results) if isinstance(e, ExploredCall)
-        ]
-        if not calls:
-            if not result.has_passed:
-                plan.facts.warnings.append(f"`explore together` did not pass: {result.reason}")
-            break
-        call, found = calls[0]
-        reason = f"it failed on a fresh system: {measured(found)}"
-        call.lesson.session = call.lesson.session.without(call.step, reason)
-        plan = plan_of(plan.facts)
-    return plan
-
-
-def run_lines(
-    sessions: StackSessions, lines: Sequence[object], variables: Mapping[str, str]
-) -> SessionResult:
-    with exported(variables):
-        return sessions.run(lambda _: "\n".join(map(str, lines)))
-
-
-def failures_of(
-    lines: Sequence[_Line], results: Sequence[ExpectationSummary]
-) -> list[tuple[_Line | None, ExpectationSummary]]:
-    """Return the results that did not pass, each after its line."""
-    by_location = {f"survey.plan:{number}": each for number, each in enumerate(lines, 1)}
-    return [(by_location.get(e.line), e) for e in results if e.result is not Result.PASSED]
-
-
-def _try_checks(sessions: StackSessions, use: str, plan: StackPlan, plan_of: _PlanOf) -> None:
     for left in reversed(range(_ROUNDS)):
         if not (plan.draft.probes or plan.checks):
             return
@@ -84,6 +41,21 @@ def _try_checks(sessions: StackSessions, use: str, plan: StackPlan, plan_of: _Pl
         plan = plan_of(plan.facts)
         if is_settled:
             return
+
+
+def run_lines(
+    sessions: StackSessions, lines: Sequence[object], variables: Mapping[str, str]
+) -> SessionResult:
+    with exported(variables):
+        return sessions.run(lambda _: "\n".join(map(str, lines)))
+
+
+def failures_of(
+    lines: Sequence[_Line], results: Sequence[ExpectationSummary]
+) -> list[tuple[_Line | None, ExpectationSummary]]:
+    """Return the results that did not pass, each after its line."""
+    by_location = {f"survey.plan:{number}": each for number, each in enumerate(lines, 1)}
+    return [(by_location.get(e.line), e) for e in results if e.result is not Result.PASSED]
 
 
 def prune(lines: Sequence[Line], results: Sequence[ExpectationSummary]) -> bool:

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 
-from planc.commands.init.binding.shapes import is_trivial
 from planc.commands.init.learning.stores import passing_rows, row_states
 from planc.commands.init.learning.stores.anchors import anchors_of
+from planc.commands.init.learning.stores.doubts import Doubt
 from planc.commands.init.learning.stores.footprints import Footprint, Mark, Replays
 from planc.commands.init.learning.stores.selections import Anchor, Condition, Selection
 from planc.commands.init.learning.stores.snapshots import MAX_HOPS, Snapshot
@@ -17,7 +17,6 @@ from planc.commands.init.printable_text import printable
 from planc.commands.init.recording.survey.request_templates import NUMBER
 
 MAX_MARKS = 4
-_UNSTABLE = "it differs between the replays"
 
 
 @dataclass(frozen=True)
@@ -81,12 +80,12 @@ class FootprintSearch:
         for snapshot in self._early:
             for row in (e for number in numbers for e in snapshot.rows_with(number)):
                 if row.table not in kept and row.table.store not in self._settled.unread:
-                    self._leave_out(row.table, "its rows were gone later")
+                    self._leave_out(row.table, Doubt.CONSUMED)
         for selection in self._reached(anchors, self._settled, numbers):
             rows = self._rows(selection, self._settled, numbers)
             is_new = all(any(row not in self._before for row in each) for each in rows)
             if is_new and self._is_beside(selection, numbers):
-                self._leave_out(selection.table, "it belongs to an older record, as statistics do")
+                self._leave_out(selection.table, Doubt.STATISTICS)
                 continue
             if is_new or not selection.links:
                 yield _Finding(replace(selection, times=len(rows[0])))
@@ -94,7 +93,7 @@ class FootprintSearch:
                 yield from self._job_result(selection, numbers, is_new=is_new)
         for row in anchors[0].rows(self._settled, numbers[0]) if anchors else ():
             for table in set(self._settled.tables_elsewhere(row)) - kept:
-                self._leave_out(table, table.passing or "it has only the id from another database")
+                self._leave_out(table, table.passing or Doubt.FOREIGN_ID)
 
     def _is_beside(self, selection: Selection, numbers: Sequence[int]) -> bool:
         """Return whether only an older parent links some prompt rows to the written record."""
@@ -119,7 +118,7 @@ class FootprintSearch:
         ]
         states = self._public(row_states.results_of_job(early, settled), [e for e, _ in early])
         if any(map(row_states.is_unfinished, states)):
-            self._leave_out(selection.table, "its job had not ended", "the status of ")
+            self._leave_out(selection.table, Doubt.UNFINISHED, "the status of ")
             return
         self._job_states.update((selection.table, each) for each in states)
         for state in (states or (row_states.presumed_results(settled) if is_new else []))[:1]:
@@ -144,7 +143,7 @@ class FootprintSearch:
             settled = self._rows(selection, self._settled, numbers)
             counts = {(len(a), len(b)) for a, b in zip(before, settled, strict=True)}
             if len(counts) > 1:
-                self._leave_out(selection.table, _UNSTABLE)
+                self._leave_out(selection.table, Doubt.UNSTABLE)
                 continue
             had, has = counts.pop()
             # A new link to an old row says nothing more about that row.
@@ -164,13 +163,10 @@ class FootprintSearch:
     def _change(
         self, selection: Selection, before: list[Row], settled: list[Row]
     ) -> Iterator[_Finding]:
-        states = self._public(row_states.changes(before, settled, self._replays.constants), before)
-        if self._is_only_effect and not states:
-            sent = [each for each in self._replays.initial if not is_trivial(each)]
-            states = self._public(row_states.departures(before, settled, sent), before)
+        states = self._public(row_states.changes(before, settled), before)
         for state in [e for e in states if (selection.table, e) not in self._job_states][:1]:
             if row_states.is_unfinished(state):
-                self._leave_out(selection.table, "its job had not ended", "the status of ")
+                self._leave_out(selection.table, Doubt.UNFINISHED, "the status of ")
             elif row_states.is_removal(state):
                 yield _Finding(replace(selection, condition=state.negated()), is_removed=True)
             else:
@@ -192,14 +188,14 @@ class FootprintSearch:
         found = []
         for table, anchor in anchors_of(snapshot, numbers, self._replays.is_private).items():
             if anchor is None:
-                self._leave_out(table, table.passing or _UNSTABLE)
+                self._leave_out(table, table.passing or Doubt.UNSTABLE)
             elif table.store not in self._settled.unread | self._before.unread:
                 found.append(anchor)
         found.sort(key=lambda each: self._rank(each, snapshot, numbers))
-        reasons: dict[Table, str] = {}
+        reasons: dict[Table, Doubt | None] = {}
         # A copy in a cache says nothing about which table has the record.
         for rivals in (found, [e for e in found if not self._stores[e.table.store].is_secondary]):
-            reasons |= dict.fromkeys((each.table for each in rivals), "")
+            reasons |= dict.fromkeys(rival.table for rival in rivals)
             reasons |= passing_rows.reasons_against(
                 rivals, snapshot, numbers[0], lambda each: self._is_late(Selection(each), numbers)
             )
@@ -242,17 +238,17 @@ class FootprintSearch:
 
     def _doubt(
         self, anchor: Anchor, record: Anchor | None, snapshot: Snapshot, numbers: Sequence[int]
-    ) -> str:
+    ) -> Doubt | None:
         """Return why a further place with the numbers is left out, or else nothing."""
         rows = self._rows(Selection(anchor), snapshot, numbers)
         if not self._stores[anchor.table.store].is_secondary:
-            return "one row for many writes, which may be trimmed" * _is_shared(rows)
+            return Doubt.SHARED_ROW if _is_shared(rows) else None
         if record and self._stores[record.table.store].is_secondary:
-            return ""
+            return None
         is_late = snapshot is self._settled and self._is_late(Selection(anchor), numbers)
         # A cache that a read fills comes late too.
         is_copy = record is not None and _is_copy(rows[0][0], record.rows(snapshot, numbers[0])[0])
-        return "" if is_late and not is_copy else "probably a cache or a queue"
+        return None if is_late and not is_copy else Doubt.CACHE
 
     def _reached(
         self, anchors: Sequence[Anchor], snapshot: Snapshot, numbers: Sequence[int]
@@ -265,8 +261,7 @@ class FootprintSearch:
             if len(start.links) == MAX_HOPS or (start.anchor.is_part and len(rows[0]) > 1):
                 continue
             origins = [] if _is_shared(rows) else [row for each in rows for row in each]
-            # Feeds and notifications have tagged links too.
-            links = (snapshot.links_of(row, with_tags=self._is_only_effect) for row in origins)
+            links = map(snapshot.links_of, origins)
             for link in dict.fromkeys(each for some in links for each in some):
                 selection = replace(start, links=(*start.links, link))
                 ends = self._rows(selection, snapshot, numbers)
@@ -275,8 +270,8 @@ class FootprintSearch:
                 reason = passing_rows.reason_against(
                     link.target, ends[0], is_only_effect=self._is_only_effect
                 )
-                if reason := reason or _UNSTABLE * (len(set(map(len, ends))) > 1):
-                    self._leave_out(link.target, reason)
+                if reason or len(set(map(len, ends))) > 1:
+                    self._leave_out(link.target, reason or Doubt.UNSTABLE)
                 else:
                     seen.add(link.target)
                     found.append(selection)
@@ -289,7 +284,7 @@ class FootprintSearch:
             part = "the status of " if selection.condition else ""
             can_count = selection.times == 1 or not selection.anchor.is_part
             if not can_count or (queries := store.queries(selection)) is None:
-                self._leave_out(selection.table, "no query of a plan can select it", part)
+                self._leave_out(selection.table, Doubt.UNSELECTABLE, part)
                 continue
             stored = selection.rows(self._settled, numbers[0])
             if reason := passing_rows.certain_reason(selection.table, stored):
@@ -329,10 +324,11 @@ class FootprintSearch:
     def _rows(selection: Selection, snapshot: Snapshot, numbers: Sequence[int]) -> list[list[Row]]:
         return [selection.rows(snapshot, each) for each in numbers]
 
-    def _leave_out(self, table: Table, reason: str, part: str = "") -> None:
+    def _leave_out(self, table: Table, reason: Doubt, part: str = "") -> None:
         service = self._stores[table.store].service
         name = f"the keys that match `{table.name}`" if table.is_pattern else table.name
-        self._left_out[printable(f"{part}{name} in {service} ({reason})")] = None if part else table
+        phrase = printable(f"{part}{name} in {service} ({reason.value})")
+        self._left_out[phrase] = None if part else table
 
 
 def _is_shared(rows: Sequence[Sequence[Row]]) -> bool:

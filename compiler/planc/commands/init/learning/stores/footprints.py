@@ -16,10 +16,6 @@ class Replays:
     """The number with which the record that each replay names was created, if it names one."""
     is_private: Callable[[str], bool] = field(default=lambda _: False)
     """Returns whether a text has a recorded value that no query may spell out."""
-    constants: frozenset[str] = frozenset()
-    """The values that all of them sent."""
-    initial: frozenset[str] = frozenset()
-    """The values with which all of their records were created."""
 
 
 @dataclass(frozen=True)

@@ -9,73 +9,92 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Sequence
+from enum import IntEnum, auto
 
+from planc.commands.init.learning.stores.doubts import Doubt
 from planc.commands.init.learning.stores.selections import Anchor
 from planc.commands.init.learning.stores.snapshots import Snapshot
 from planc.commands.init.learning.stores.tables import Kind, Row, Table, words_of
 from planc_libraries.record_queries import text_of
 
-_SIDE_NAME = re.compile(
-    r"\b(?:(job|task|inbox|session|token|lock|event|activity)$"
-    r"|(log|history|revision|version)$|(audit|cache|outbox|queue|idempotency)\b)"
-)
-"""The later its group, the less likely a table has the record."""
+
+class _Naming(IntEnum):
+    """What a table's name suggests. The later one is less likely to have the record."""
+
+    ORDINARY = auto()
+    AMBIGUOUS = auto()
+    HISTORY = auto()
+    PLUMBING = auto()
+
+
+_SIDE_NAMES = {
+    _Naming.PLUMBING: re.compile(r"\b(audit|cache|outbox|queue|idempotency)\b"),
+    _Naming.HISTORY: re.compile(r"\b(log|history|revision|version)$"),
+    _Naming.AMBIGUOUS: re.compile(r"\b(job|task|inbox|session|token|lock|event|activity)$"),
+}
 _QUEUE_COLUMN = re.compile(
     r"(max )?(attempt|retry)( count)?|(locked|run|available|reserved|visible) (at|by|until)|queue"
 )
 _EXPIRY_COLUMN = re.compile(r"(expire|expiry|expiration)( at| on| date| time)?|ttl")
-_QUEUE = "it has the columns of a job queue"
 _MIN_COPIED = 3
 """Two rows may have the same id and text without one being a copy."""
 
 
-def certain_reason(table: Table, rows: Sequence[Row]) -> str:
+def certain_reason(table: Table, rows: Sequence[Row]) -> Doubt | None:
     """Return why the database itself does not keep some rows, or else nothing."""
-    return table.passing or "its documents expire" * any(each.expires for each in rows)
+    return Doubt.EXPIRING if any(row.expires for row in rows) else table.passing
 
 
-def reason_against(table: Table, rows: Sequence[Row], *, is_only_effect: bool = False) -> str:
+def reason_against(
+    table: Table, rows: Sequence[Row], *, is_only_effect: bool = False
+) -> Doubt | None:
     """Return why rows that are not a write's record are left out, or else nothing."""
     if reason := certain_reason(table, rows) or table.doubt:
         return reason
     cells = {" ".join(words_of(name)): each for row in rows for name, each in row.values.items()}
     if sum(bool(_QUEUE_COLUMN.fullmatch(each)) for each in cells) > 1:
-        return _QUEUE
+        return Doubt.JOB_QUEUE
     if any(value and _EXPIRY_COLUMN.fullmatch(name) for name, value in cells.items()):
-        return "its rows have a time of expiry"
-    if not is_only_effect and (word := _side_word(table)):
-        return f"it is not the record, and `{word[0]}` suggests rows that may be lost or repeated"
-    return ""
+        return Doubt.EXPIRY_COLUMN
+    if not is_only_effect and _naming(table) is not _Naming.ORDINARY:
+        return Doubt.SIDE_NAME
+    return None
 
 
 def reasons_against(
     anchors: Sequence[Anchor], snapshot: Snapshot, number: int, is_late: Callable[[Anchor], bool]
-) -> dict[Table, str]:
+) -> dict[Table, Doubt]:
     """Return why each table with a number is left out. `anchors` begins with likely records."""
-    rows = {each: each.rows(snapshot, number) for each in anchors}
-    doubts = {each: reason_against(each.table, rows[each]) for each in anchors}
-    found = {
-        each: doubts[each]
-        for each in anchors
-        if certain_reason(each.table, rows[each]) or (doubts[each] == _QUEUE and _is_inside(each))
-    }
+    suspected: dict[Anchor, Doubt] = {}
+    excluded: dict[Anchor, Doubt] = {}
+    for anchor in anchors:
+        rows = anchor.rows(snapshot, number)
+        if doubt := reason_against(anchor.table, rows):
+            suspected[anchor] = doubt
+            is_payload = doubt is Doubt.JOB_QUEUE and _is_inside(anchor)
+            if is_payload or certain_reason(anchor.table, rows):
+                excluded[anchor] = doubt
     for anchor in reversed(anchors):
         # What comes late is the result of a job, which must not be lost.
-        for other in () if is_late(anchor) else anchors:
-            is_open = anchor not in found and other not in found and other != anchor
-            if is_open and (reason := _derivation(anchor, other, snapshot, number)):
-                found[anchor] = reason
-    rest = [each for each in anchors if each not in found]
-    records = [each for each in rest if not doubts[each]] or sorted(rest, key=_unlikeliness)[:1]
-    for anchor in (each for each in rest if each not in records):
-        if not _is_record(anchor, records, snapshot, number):
-            found[anchor] = doubts[anchor]
-    return {each.table: reason for each, reason in found.items()}
+        if anchor in excluded or is_late(anchor):
+            continue
+        for original in (other for other in anchors if other != anchor and other not in excluded):
+            if doubt := _derivation(anchor, original, snapshot, number):
+                excluded[anchor] = doubt
+                break
+    rest = [anchor for anchor in anchors if anchor not in excluded]
+    records = [anchor for anchor in rest if anchor not in suspected]
+    # Some table has the record, even if it is called `food_logs`.
+    records = records or sorted(rest, key=_unlikeliness)[:1]
+    for anchor in rest:
+        if anchor not in records and not _is_record(anchor, records, snapshot, number):
+            excluded[anchor] = suspected[anchor]
+    return {anchor.table: doubt for anchor, doubt in excluded.items()}
 
 
 def loose_copies(
     record: Anchor, anchors: Sequence[Anchor], snapshot: Snapshot, number: int
-) -> dict[Table, str]:
+) -> dict[Table, Doubt]:
     """Return the tables to which a record's text is spread without a link, if there are several.
 
     Feeds and indexes are often filled after the commit. A single copy may be a second record.
@@ -91,17 +110,17 @@ def loose_copies(
         and texts[table] <= {text for each in texts if each != table for text in texts[each]}
         and not any(each.target in rows for each in snapshot.links_of(row))
     ]
-    reason = f"it repeats a text of {record.table.name} without a link, as a feed or an index does"
-    return dict.fromkeys(copies if copies[1:] else (), reason)
+    return dict.fromkeys(copies, Doubt.FEED) if len(copies) > 1 else {}
 
 
-def _side_word(table: Table) -> re.Match[str] | None:
-    return _SIDE_NAME.search(" ".join(words_of(f"{table.schema} {table.name}")))
+def _naming(table: Table) -> _Naming:
+    words = " ".join(words_of(f"{table.schema} {table.name}"))
+    matches = (naming for naming, pattern in _SIDE_NAMES.items() if pattern.search(words))
+    return next(matches, _Naming.ORDINARY)
 
 
-def _unlikeliness(anchor: Anchor) -> tuple[bool, int]:
-    word = _side_word(anchor.table)
-    return bool(anchor.table.doubt), (word.lastindex or 0) if word else 0
+def _unlikeliness(anchor: Anchor) -> tuple[bool, _Naming]:
+    return anchor.table.doubt is not None, _naming(anchor.table)
 
 
 def _is_inside(anchor: Anchor) -> bool:
@@ -109,27 +128,27 @@ def _is_inside(anchor: Anchor) -> bool:
     return anchor.is_part or len(anchor.place) > (2 if anchor.place[0] == "value" else 1)
 
 
-def _derivation(anchor: Anchor, original: Anchor, snapshot: Snapshot, number: int) -> str:
+def _derivation(anchor: Anchor, original: Anchor, snapshot: Snapshot, number: int) -> Doubt | None:
     """Return how a row of an SQL table only repeats another row, or else nothing."""
-    table, name = anchor.table, original.table.name
+    table = anchor.table
     (row, *_), (other, *_) = anchor.rows(snapshot, number), original.rows(snapshot, number)
     column = table.columns.get(str(anchor.place[0]))
     if column is None or table.store != original.table.store:
-        return ""
+        return None
     if _unlikeliness(original) > _unlikeliness(anchor):
-        return ""
+        return None
     if len(other.cells) >= _MIN_COPIED and other.cells.items() < row.cells.items():
-        return f"it has a copy of the row in {name}, as a history does"
+        return Doubt.HISTORY
     is_related = any(
         link.target == original.table and all(len(own) == 1 for own, _ in link.pairs)
         for link in snapshot.links_of(row)
     )
     if is_related or _is_inside(original) or (column.kind is Kind.OTHER and column.type):
-        return ""
+        return None
     text, whole = text_of(other.at(original.place)), text_of(row.at(anchor.place[:1]))
     if text in whole and _is_inside(anchor):
-        return f"it only quotes the row in {name}, as a log or a queue does"
-    return ""
+        return Doubt.QUOTATION
+    return None
 
 
 def _is_record(anchor: Anchor, records: Sequence[Anchor], snapshot: Snapshot, number: int) -> bool:

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection
 from contextlib import closing, suppress
 
+from planc.commands.init.learning.stores.doubts import Doubt
 from planc.commands.init.learning.stores.footprints import Query
 from planc.commands.init.learning.stores.library_queries import library_queries
 from planc.commands.init.learning.stores.selections import Selection
@@ -62,12 +62,12 @@ class RedisStore(Store):
         """The keys with ids that were there at first, if they are too many to read each time."""
         self._single_keys: set[str] = set()
 
-    def read(self, numbers: Collection[int]) -> list[Row]:
+    def read(self) -> list[Row]:
         with suppress(OSError):
-            return self._read(numbers)
+            return self._read()
         self.close()
         try:
-            return self._read(numbers)
+            return self._read()
         except OSError as error:
             self.close()
             raise Unreadable(str(error)) from None
@@ -90,7 +90,7 @@ class RedisStore(Store):
         if connection is not None:
             connection.close()
 
-    def _read(self, numbers: Collection[int]) -> list[Row]:
+    def _read(self) -> list[Row]:
         self._connection = self._connection or _connect(self._server, self._login)
         used = [int(each[2:]) for each in _info(self._connection) if re.fullmatch(r"db\d+", each)]
         found: list[Row] = []
@@ -109,10 +109,13 @@ class RedisStore(Store):
 
     def _table_of(self, key: Key, schema: str) -> Table:
         pattern = _pattern_of(key.name)
-        passing = "its keys expire" * key.expires or "a job library owns it" * bool(
-            _QUEUES.match(key.name)
-        )
-        passing = passing or "the server evicts keys" * self._evicts
+        passing = None
+        if key.expires:
+            passing = Doubt.EXPIRING
+        elif _QUEUES.match(key.name):
+            passing = Doubt.JOB_LIBRARY
+        elif self._evicts:
+            passing = Doubt.EVICTED
         has_id, is_one = "*" in pattern, isinstance(key.content, str) or key.type == "hash"
         # `order:17:payment` belongs to `order:17`.
         parent = pattern[: pattern.rfind("*") + 1]
@@ -131,7 +134,7 @@ class RedisStore(Store):
             key=identity,
             foreign_keys=links,
             is_pattern=has_id,
-            doubt="its name suggests a trimmed copy" * bool(_TRIMMED & set(words_of(pattern))),
+            doubt=Doubt.SIDE_NAME if _TRIMMED.intersection(words_of(pattern)) else None,
         )
 
 

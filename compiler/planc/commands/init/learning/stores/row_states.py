@@ -1,14 +1,13 @@
 """The choice of the column that shows that a job or a request has changed a row.
 
-It is a status, a flag, or a value that is no longer null. A status also counts if it has left a
-default such as `pending`, or is a word such as `done`. Counts of attempts and columns such as
-`updated_at` do not count.
+It is a status, a flag, or a value that is no longer null. A status also counts if it is a word
+such as `done`. Counts of attempts and columns such as `updated_at` do not count.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 
 from planc.commands.init.learning.stores.selections import Condition
 from planc.commands.init.learning.stores.tables import Place, Row, name_of, words_of
@@ -21,10 +20,6 @@ _BOOKKEEPING = {
     "cache", "cached", "position", "rank", "started", "next", "error",
 }  # fmt: skip
 """Words for what any write or read touches, and for what a second attempt leaves different."""
-_PENDING = re.compile(
-    r"(?i)new|created|pending|queued|enqueued|waiting|scheduled|accepted|received|submitted|placed"
-    r"|processing|running|started|in.?progress|sending|retry(ing)?"
-)
 _BUSY = re.compile(r"(?i)queued|enqueued|processing|running|started|in.?progress|sending|retry.*")
 _DONE = re.compile(r"(?i)done|completed?|finished|processed|shipped|sent|delivered|succe\w+|paid")
 _REMOVED = re.compile(r"(?i)(deleted?|removed|trash(ed)?|discarded|destroyed)")
@@ -43,50 +38,16 @@ def results_of_job(early: Sequence[tuple[Row, Row]], settled: Sequence[Row]) -> 
 
 def presumed_results(settled: Sequence[Row]) -> list[Condition]:
     """Return the statuses that a job has probably set before any snapshot could be taken."""
-    found = []
-    for each in _shared_states(settled, with_counters=False):
-        if _is_status(each.place) and isinstance(value := each.value, str):
-            column = settled[0].table.columns.get(str(each.place[0]))
-            default = ((column and column.default) or "").lstrip("'(").partition("'")[0]
-            has_left = _PENDING.fullmatch(default) and not _PENDING.fullmatch(value)
-            found += [each] if has_left or _DONE.fullmatch(value) else []
-    return found
+    states = _shared_states(settled, with_counters=False)
+    return [
+        state for state in states if _is_status(state.place) and _DONE.fullmatch(str(state.value))
+    ]
 
 
-def changes(
-    before: Sequence[Row], settled: Sequence[Row], sent: Collection[str] = ()
-) -> list[Condition]:
+def changes(before: Sequence[Row], settled: Sequence[Row]) -> list[Condition]:
     """Return the states that all rows have now, and that none had before."""
     states = sorted(_shared_states(settled, with_counters=True, cleared=before[0].cells), key=_rank)
-    states += _chosen_values(settled, sent)
     return [each for each in states if not any(map(each.holds, before))]
-
-
-def departures(
-    before: Sequence[Row], settled: Sequence[Row], sent: Collection[str]
-) -> list[Condition]:
-    """Return the sent values that no row has kept. A computed one may differ on another day."""
-    states = (Condition(*e) for e in before[0].cells.items() if _is_sent(before[0], e[0], sent))
-    held = (each for each in states if all(map(each.holds, before)))
-    return [each.negated() for each in held if not any(map(each.holds, settled))]
-
-
-def _is_sent(row: Row, place: Place, sent: Collection[str]) -> bool:
-    value, column = row.at(place), row.table.columns.get(str(place[0]))
-    # A query cannot compare a float exactly, or a date of MongoDB with a text.
-    is_text = type(value) is str and column and not column.type.lower().startswith("float")
-    is_equal = any(re.fullmatch(re.escape(e) + "[0 :.+TZ]*", str(value)) for e in sent)
-    return is_equal and bool(is_text or type(value) is int)
-
-
-def _chosen_values(rows: Sequence[Row], sent: Collection[str]) -> Iterator[Condition]:
-    """Yield the values that a request has sent, such as a date, and ids such as `status_id`."""
-    for place, value in rows[0].cells.items():
-        words = words_of(name_of(place))
-        is_id = type(value) is int and words[-1:] == ["id"]
-        if (is_id or _is_sent(rows[0], place, sent)) and _BOOKKEEPING.isdisjoint(words):
-            state = Condition(place, value)
-            yield from [state] if all(map(state.holds, rows)) else ()
 
 
 def is_unfinished(state: Condition) -> bool:

@@ -6,15 +6,9 @@ import re
 from dataclasses import dataclass
 from typing import Any
 
+from planc.commands.init.binding.nouns import singular
 from planc.commands.init.learning.stores.snapshots import Link, Snapshot
-from planc.commands.init.learning.stores.tables import (
-    Place,
-    Row,
-    Table,
-    name_of,
-    singular,
-    words_of,
-)
+from planc.commands.init.learning.stores.tables import Place, Row, Table, name_of, words_of
 from planc.commands.init.recording.survey.request_templates import NUMBER
 from planc_libraries.record_queries import text_of
 
@@ -69,8 +63,6 @@ class Condition:
         if isinstance(self.value, str) and self.value[:1].isalpha():
             return "not_" * self.is_negated + self.value
         name = re.sub(r"^is_|^is(?=[A-Z])|_at$|_on$|(?<=[a-z])At$", "", name_of(self.place))
-        if self.is_negated and self.value not in (None, 0, 1):
-            return f"changed_{name}"
         return "not_" * (bool(self.value) == self.is_negated) + name
 
 

@@ -28,15 +28,10 @@ class Link:
     pairs: tuple[tuple[Place, Place], ...]
     """The places of the source and of the target that are equal."""
     is_to_parent: bool = field(default=False, compare=False)
-    tag: tuple[Table, str, str] | None = None
-    """The column that says which table an id is of, with its value, as in `likeable_type`."""
-
-    def admits(self, row: Row) -> bool:
-        return not self.tag or row.table != self.tag[0] or row.values[self.tag[1]] == self.tag[2]
 
     def reversed(self) -> Link:
         pairs = tuple((second, first) for first, second in self.pairs)
-        return Link(self.target, self.source, pairs, not self.is_to_parent, self.tag)
+        return Link(self.target, self.source, pairs, not self.is_to_parent)
 
 
 class Snapshot:
@@ -76,12 +71,11 @@ class Snapshot:
             for each in self.tables.get(link.target, ()):
                 index[_join_key(each, places)].append(each)
         key = _join_key(row, [first for first, _ in link.pairs])
-        return list(filter(link.admits, index.get(key, []))) if key and link.admits(row) else []
+        return index.get(key, []) if key else []
 
-    def links_of(self, row: Row, *, with_tags: bool = False) -> list[Link]:
+    def links_of(self, row: Row) -> list[Link]:
         """Return the links that lead from a row to another table, with the declared ones first."""
-        links = (each for each in self._table_links[row.table] if with_tags or not each.tag)
-        found = [each for each in links if self.follow(each, row)]
+        found = [link for link in self._table_links[row.table] if self.follow(link, row)]
         for place, value in _long_ids(row):
             found += (
                 Link(row.table, table, ((place, other),), other == _key_of(table))
@@ -138,14 +132,6 @@ class Snapshot:
                 if place not in declared and isinstance(name := place[-1], str):
                     for parent in parents.get((table.store, "".join(words_of(name))), ()):
                         yield Link(table, parent, ((place, _key_of(parent)),), True)
-            for key, tag in ((e, f"{e[:-3]}_type") for e in table.columns if e.endswith("_id")):
-                for kind in dict.fromkeys(
-                    str(row.values[tag]) for row in rows if tag in row.values
-                ):
-                    name = "".join(words_of(re.split(r"\W", kind)[-1]))
-                    for parent in parents.get((table.store, f"{name}id"), ()):
-                        pairs = (((key,), _key_of(parent)),)
-                        yield Link(table, parent, pairs, True, (table, tag, kind))
 
     @cached_property
     def _relevant(self) -> tuple[object, ...]:

@@ -3,112 +3,61 @@
 from __future__ import annotations
 
 import os
-import sqlite3
 from collections import defaultdict
-from collections.abc import Collection
-from contextlib import closing
+from collections.abc import Collection, Mapping
+from dataclasses import replace
+from functools import partial
 from pathlib import PurePosixPath
 from typing import Any
 
+from planc.commands.init.learning.stores.doubts import Doubt
 from planc.commands.init.learning.stores.footprints import Reader
-from planc.commands.init.learning.stores.sql_store import SqlStore, json_path
-from planc.commands.init.learning.stores.tables import Column, ForeignKey, Kind, Place, Row, Table
+from planc.commands.init.learning.stores.sql_queries import (
+    SqliteQueries,
+)
+from planc.commands.init.learning.stores.sql_store import SqlStore, column_of
+from planc.commands.init.learning.stores.tables import Column, Table
 from planc.syntax.printer import literal, printed
 from planc.syntax.printer.generated_nodes import text, verbatim
 from planc_libraries import sqlite_copy
+from planc_runtime.databases import tables as catalog
 from planc_runtime.databases.servers import Host
-from planc_runtime.databases.sqlite import TABLES, is_virtual, shadow_tables
+from planc_runtime.databases.sqlite import SqliteDatabase
 
-_INDEX = "a full-text index"
+_TYPES = """select t.name, c.name, c.type from sqlite_master t, pragma_table_info(t.name) c
+where t.type = 'table' and t.rootpage > 0"""
+"""A virtual table has no page, and may need an extension."""
 
 
 class SqliteStore(SqlStore):
-    error = sqlite3.Error
     fix = "use a smaller database without extensions"
+    dialect = SqliteQueries
+    # A key without a target refers to the primary key.
+    foreign_keys = """select '', t.name, k.id, k."from", '', p.name, c.name
+    from sqlite_master t, pragma_foreign_key_list(t.name) k,
+    sqlite_master p, pragma_table_info(p.name) c
+    where t.type = 'table' and p.rootpage > 0 and lower(p.name) = lower(k."table")
+    and coalesce(lower(c.name) = lower(k."to"), c.pk = k.seq + 1)"""
 
     def __init__(self, host: Host, path: str) -> None:
         setting = f"connect files node.files, database {_portable(host, path)}"
-        super().__init__(
-            Reader(host.service, "tables", f'sql "{sqlite_copy.__name__}"', (setting,))
-        )
+        reader = Reader(host.service, "tables", f'sql "{sqlite_copy.__name__}"', (setting,))
+        super().__init__(partial(SqliteDatabase, host, path), reader)
         self.path = path
-        self._files = sqlite_copy.Connection(host.inspector, path)
-
-    def read(self, numbers: Collection[int]) -> list[Row]:
-        # Each read gets one copy for all of its queries.
-        self._connection = None
-        return super().read(numbers)
-
-    def close(self) -> None:
-        self._connection = None
-        self._files.close()
 
     def _connect(self) -> Any:
-        with closing(self._files.cursor()) as cursor:
-            return cursor.connection
+        return sqlite_copy.Connection(self._database.host.inspector, self.path)
 
-    def _begin(self) -> object:
-        return self._fetch(TABLES)
-
-    def _catalog(self) -> list[Table]:
-        declared = dict(self._fetch(TABLES))
-        # A virtual table may need an extension. Other tables with its name hold its contents.
-        shadows = shadow_tables(declared)
-        described = {e: self._columns(e) for e, sql in declared.items() if not is_virtual(sql)}
-        keys = {
-            name: tuple(each[1] for each in sorted(rows, key=lambda e: e[5]) if each[5])
-            for name, rows in described.items()
-        }
-        return [
-            Table(
-                self.serial,
-                "",
-                name,
-                _INDEX if name in shadows and not name.endswith("_content") else "",
-                {each[1]: Column(_kind(each[2].upper()), each[4]) for each in rows},
-                keys[name],
-                self._foreign_keys(name, keys),
-                doubt=_INDEX if name in shadows else "",
+    def _describe(self, tables: Collection[catalog.Table]) -> Mapping[catalog.Table, Table]:
+        columns = defaultdict[str, dict[str, Column]](dict)
+        for name, column, type_name in self._fetch(_TYPES):
+            columns[name][column] = column_of(type_name)
+        return {
+            entry: replace(
+                table, columns=columns[table.name], doubt=Doubt.INDEX if entry.part_of else None
             )
-            for name, rows in described.items()
-        ]
-
-    def _columns(self, table: str) -> list[Any]:
-        return self._fetch(f"pragma table_info({self._quoted(table)})")
-
-    def _foreign_keys(self, table: str, keys: dict[str, tuple[str, ...]]) -> tuple[ForeignKey, ...]:
-        names, pairs = {each.lower(): each for each in keys}, defaultdict(list)
-        for number, _, parent, column, target, *_ in self._fetch(
-            f"pragma foreign_key_list({self._quoted(table)})"
-        ):
-            if parent.lower() in names:
-                pairs[number, names[parent.lower()]].append((column, target))
-        found = []
-        for (_, parent), columns in pairs.items():
-            spelled = {each[1].lower(): each[1] for each in self._columns(parent)}
-            targets = tuple(spelled.get(e.lower(), "") for _, e in columns if e) or keys[parent]
-            if targets and all(targets):
-                found.append(ForeignKey(tuple(each for each, _ in columns), "", parent, targets))
-        return tuple(found)
-
-    def _watermark(self, table: Table) -> str | None:
-        name = self._full_name(table)
-        try:
-            highest, count = self._fetch(f"select max(_rowid_), count(*) from {name}")[0]
-        except sqlite3.OperationalError:
-            return None
-        # An integer key is the rowid. If the application draws those at random, they are sparse.
-        return f"_rowid_ > {highest}" if highest <= count * 100 else None
-
-    def _json(self, table: Table, column: str, place: Place) -> str:
-        # One row that is not JSON would make the query fail.
-        return f"json_extract(iif(json_valid({column}), {column}, null), {json_path(place)})"
-
-    def _json_as_text(self, cell: str, *, is_number: bool) -> str:
-        return f"cast({cell} as text)" if is_number else cell
-
-    def _json_constant(self, value: str | int | bool) -> str:
-        return super()._json_constant(value) if isinstance(value, str) else str(int(value))
+            for entry, table in self._tables_with_keys(tables, {}).items()
+        }
 
 
 def _portable(host: Host, path: str) -> str:
@@ -121,11 +70,3 @@ def _portable(host: Host, path: str) -> str:
             if (file := PurePosixPath(path)).is_relative_to(spelling):
                 return printed(text(verbatim(name), f"/{file.relative_to(spelling)}"))
     return literal(path)
-
-
-def _kind(declared: str) -> Kind:
-    if "INT" in declared:
-        return Kind.INTEGER
-    if any(each in declared for each in ("CHAR", "CLOB", "TEXT")):
-        return Kind.TEXT
-    return Kind.BINARY if "BLOB" in declared else Kind.OTHER

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import itertools
 from abc import ABC, abstractmethod
-from collections.abc import Collection
 
 from planc.commands.init.learning.stores.footprints import Query
 from planc.commands.init.learning.stores.selections import Selection
 from planc.commands.init.learning.stores.tables import Row
+from planc_runtime.databases.tables import Omission
 
 _SERIALS = itertools.count()
 
@@ -21,11 +21,11 @@ class Store(ABC):
     def __init__(self, service: str) -> None:
         self.service = service
         self.serial = next(_SERIALS)
-        self.forbidden: list[str] = []
-        """The tables of which the login may not see all rows."""
+        self.omitted: dict[str, Omission] = {}
+        """The tables that are not read."""
 
     @abstractmethod
-    def read(self, numbers: Collection[int]) -> list[Row]:
+    def read(self) -> list[Row]:
         """Return at least the rows that were added since the first call. Raises Unreadable."""
 
     @abstractmethod

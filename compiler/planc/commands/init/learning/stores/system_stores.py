@@ -24,7 +24,6 @@ from planc_runtime.databases.servers import (
     Server,
     Unreadable,
 )
-from planc_runtime.databases.tables import Omission
 
 __all__ = ["Snapshot", "SystemStores"]
 
@@ -33,7 +32,7 @@ _SEARCH_SECONDS, _SEARCH_SHARE = 2.0, 0.1
 
 
 class SystemStores(Discovery[Store]):
-    """Create it before the first replay, because a large table is read only from then on."""
+    """Create it before the first replay, because the first rows of a large table are skipped."""
 
     def __init__(self, nodes: Mapping[str, Sequence[Any]]) -> None:
         """`nodes` has the nodes of each service, as a `python` step receives them."""
@@ -56,11 +55,6 @@ class SystemStores(Discovery[Store]):
     def readable(self) -> bool:
         """Whether a database has been found. A later snapshot may find the first one."""
         return bool(self._stores)
-
-    @property
-    def databases(self) -> set[str]:
-        """The services with SQL tables or with collections of MongoDB."""
-        return {each.service for each in self._stores.values() if not each.is_secondary}
 
     def snapshot(self, numbers: Collection[int]) -> Snapshot:
         """Return the rows with some numbers, and those that may be linked to them."""
@@ -110,7 +104,7 @@ class SystemStores(Discovery[Store]):
         answered = dict.fromkeys(self._stores, True)
         for serial, store in self._stores.items():
             try:
-                rows += store.read(numbers)
+                rows += store.read()
             except Unreadable:
                 answered[serial] = False
         return Snapshot(numbers, rows, answered)
@@ -130,12 +124,14 @@ class SystemStores(Discovery[Store]):
 
     def _adopt(self, database: Store, host: Host, path: str | None) -> None:
         try:
-            database.read(())
+            database.read()
         except Unreadable:
             database.close()
             raise
-        if database.forbidden:
-            names, (reason, fix) = ", ".join(database.forbidden), Omission.FORBIDDEN.value
-            self._notes[database] = f"{host.service} was read without {names} ({reason}): {fix}"
+        for name, omission in database.omitted.items():
+            reason, fix = omission.value
+            self._notes[database, name] = (
+                f"{host.service} was read without {name} ({reason}): {fix}"
+            )
         self._stores[database.serial] = database
         self._places[database.serial] = host, path

@@ -9,12 +9,14 @@ from enum import Enum, auto
 from functools import cached_property, lru_cache
 from typing import Any
 
+from planc.commands.init.binding.nouns import singular
+from planc.commands.init.learning.stores.doubts import Doubt
 from planc.commands.init.recording.survey.request_templates import leaves
 
 Place = tuple[str | int, ...]
 """A column, followed by the keys and indexes that lead to a part of its JSON value."""
 SMALL = 100
-"""The rows of a table that is read whole. Of a larger one, only the recent rows are read."""
+"""The rows of a table that is searched whole. Of a larger one, only the changed rows are."""
 LARGE = 10_000
 """The rows of a table from which a plan's query selects only those with the text of its writes."""
 
@@ -22,7 +24,6 @@ LARGE = 10_000
 class Kind(Enum):
     TEXT = auto()
     INTEGER = auto()
-    BOOLEAN = auto()
     JSON = auto()
     BINARY = auto()
     OTHER = auto()
@@ -31,8 +32,6 @@ class Kind(Enum):
 @dataclass(frozen=True)
 class Column:
     kind: Kind
-    default: str | None = None
-    """The declared default, as SQL."""
     type: str = ""
 
 
@@ -50,21 +49,15 @@ class Table:
     """The serial number of its database."""
     schema: str
     name: str
-    passing: str = ""
-    """Why the database itself does not keep its rows, as a phrase."""
+    passing: Doubt | None = None
+    """Why the database itself does not keep its rows."""
     columns: Mapping[str, Column] = field(default_factory=dict, compare=False)
     key: tuple[str, ...] = field(default=(), compare=False)
     foreign_keys: tuple[ForeignKey, ...] = field(default=(), compare=False)
     is_pattern: bool = field(default=False, compare=False)
     """Whether its name stands for many keys, as `order:*` does."""
-    doubt: str = field(default="", compare=False)
-    """Why it is left out if another table has the record, as a phrase."""
-
-
-class Hex(str):
-    """The digits of a binary id."""
-
-    __slots__ = ()
+    doubt: Doubt | None = field(default=None, compare=False)
+    """Why it is left out if another table has the record."""
 
 
 class Opaque(str):
@@ -102,14 +95,6 @@ class Row:
 def words_of(name: str) -> list[str]:
     """Split a name such as `OrderItems` or `order_items` into words in the singular."""
     return [singular(each.lower()) for each in re.findall(r"[A-Z]?[a-z]+|[A-Z]+(?![a-z])", name)]
-
-
-def singular(word: str) -> str:
-    if word.endswith(("sses", "shes", "xes", "tches", "statuses")):
-        return word[:-2]
-    if word.endswith("ies"):
-        return word[:-3] + "y"
-    return word if word.endswith(("ss", "us")) else word.removesuffix("s") or word
 
 
 def name_of(place: Place) -> str:

@@ -66,28 +66,7 @@ def translated(new: PlanIndex, old: PlanIndex, failing: Collection[OperationName
         name = free_name(each.name, uses, lambda e, client=each.client: (client, e) not in taken)  # type: ignore[misc]
         pairs[each] = each._replace(name=name)
         taken.add(pairs[each])
-    new = _edited(new, ((node, pairs[e].name) for node, e in _mentions(new) if e in pairs))
-    return _edited(new, _result_names(new, old))
-
-
-def _result_names(new: PlanIndex, old: PlanIndex) -> Iterator[_Edit]:
-    """Name the results in `explore together`, where the calls of both plans share one scope."""
-
-    def results(plan: PlanIndex) -> dict[str, OperationName | None]:
-        blocks = (each for each in plan.items() if isinstance(each.node, n.ExploreTogether))
-        return {e.name: plan.subject(e) for block in blocks for e in block.children if e.name}
-
-    own, learned = results(old), results(new)
-    names = paired(
-        learned,
-        own,
-        lambda a, b: a == b and learned[a] == own[b],
-        lambda a, b: learned[a] and learned[a] == own[b],
-    )
-    for name in (learned.keys() & own.keys()) - names.keys():
-        names[name] = free_name(name, (), lambda each: each not in own | learned)
-    blocks = all_of(n.ExploreTogether, tuple(each.node for each in new.declared()))
-    return ((each, names[each.id]) for each in all_of(n.Name, tuple(blocks)) if each.id in names)
+    return _edited(new, ((node, pairs[e].name) for node, e in _mentions(new) if e in pairs))
 
 
 def _declaration_names(new: PlanIndex, old: PlanIndex) -> dict[str, str]:

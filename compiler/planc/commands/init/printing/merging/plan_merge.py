@@ -179,13 +179,9 @@ class PlanMerge:
             self._update_operation(own, learned, parent)
         elif own.author is Author.INIT and not self._serves_others(own, learned):
             self._replace(own, learned.head)
-        elif isinstance(own.node, n.CallStatement) and isinstance(learned.node, n.Let):
-            self._replace(own, f"let {learned.name} = {own.head}")
 
     def _serves_others(self, own: Item, learned: Item) -> bool:
         """Return whether the lines of an earlier recording may need a line as it is."""
-        if isinstance(own.node, n.Let) and isinstance(learned.node, n.CallStatement):
-            return True
         is_larger = amount_of(own.node) > amount_of(learned.node)
         return self._is_partial and (is_larger or isinstance(own.node, n.For))
 
@@ -227,25 +223,48 @@ class PlanMerge:
             return True
         if isinstance(node, n.Use):
             return incident_library.PATH not in item.head
-        is_new_block = item.name in self._new.blocks and item.name not in self.plan.blocks
-        return is_new_block or self._new.job(item) == "overlaps"
+        return item.name in self._new.blocks and item.name not in self.plan.blocks
 
     def _prune(self, parent: Item, unpaired: Sequence[Item]) -> None:
-        for each in unpaired:
-            if isinstance(each.node, n.Together):
-                self._prune(each, list(each.children))
-            if self._is_obsolete(each):
-                parent.children.remove(each)
+        for item in unpaired:
+            if isinstance(item.node, n.Together):
+                self._prune(item, list(item.children))
+            elif self._is_overlap_scenario(item):
+                self._keep_working(item)
+            if self._is_obsolete(item):
+                parent.children.remove(item)
+
+    def _is_overlap_scenario(self, item: Item) -> bool:
+        """Release 0.8.0 began a plan with one. A learned load has no counterpart for it."""
+        has_block = any(isinstance(line.node, n.ExploreTogether) for line in item.children)
+        return isinstance(item.node, n.Scenario) and has_block
+
+    def _keep_working(self, scenario: Item) -> None:
+        """Give the overlaps the set-up that a new login needs, and drop the calls that fail."""
+        block = next(line for line in scenario.children if isinstance(line.node, n.ExploreTogether))
+        waits = (line for line in self._new.items() if isinstance(line.node, n.WaitUntil))
+        for subject, wait in {self._subjects[line]: line for line in waits}.items():
+            if subject and subject not in self._known:
+                scenario.children.insert(scenario.children.index(block), wait)
+        for call in list(block.children):
+            # A failing call whose request was recorded again is repaired with its operation.
+            is_repaired = self._subjects[call] in self._new.operations and not self._is_strict
+            if self._subjects[call] and not is_repaired and self._is_obsolete(call):
+                block.children.remove(call)
+        if not any(self._subjects[line] for line in block.walk()):
+            scenario.children.remove(block)
 
     def _is_obsolete(self, item: Item) -> bool:
         if isinstance(item.node, n.Together):
             return not item.children
-        if not item.is_unedited:
+        if not item.is_unedited or self._is_overlap_scenario(item):
             return False
         if subject := self._subjects[item]:
             fails = any(each in self._failing for each in calls_of(item.node))
             is_recorded = subject in self._new.operations or not self.plan.is_write(subject)
             return subject in self._retired or (is_recorded and (fails or self._is_strict))
+        if isinstance(item.node, n.Scenario) and self.plan.job(item) == "overlaps":
+            return True  # Its block has lost all calls.
         is_needed = self._is_partial or isinstance(item.node, _ON_DEMAND | n.Use | n.Header)
         return lacks_writes(item.node) or not is_needed
 
@@ -294,9 +313,7 @@ def _with_result(item: Item, other: Item) -> str:
 def _insert(item: Item, parents: Sequence[Item], previous: Item | None, *, is_last: bool) -> None:
     parent = parents[-1 if isinstance(item.node, n.Client) else 0]
     lines = parent.children
-    if isinstance(parent.node, n.ExploreTogether):
-        is_last = any(each.name.startswith(("delete_", "remove_")) for each in calls_of(item.node))
-    elif isinstance(item.node, n.Scenario) and previous and isinstance(previous.node, n.Use):
+    if isinstance(item.node, n.Scenario) and previous and isinstance(previous.node, n.Use):
         previous = [each for each in lines if isinstance(each.node, n.Use)][-1]
     at = lines.index(previous) + 1 if previous in lines else len(lines) if previous else 0
     is_unordered = isinstance(parent.node, n.Together) or isinstance(item.node, n.Operation)

@@ -1,1 +1,1 @@
-"""Survey of a running Compose stack. It runs in the test network, as a Python step of a plan."""
+"""The entry points of a stack and their requests, from its files and its open ports."""

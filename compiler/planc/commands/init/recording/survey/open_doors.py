@@ -5,9 +5,10 @@ from __future__ import annotations
 import time
 from collections.abc import Mapping, Sequence
 
+from planc.commands.init.recording.exchanges import SentRequest
+from planc.commands.init.recording.plan_client import send_to
 from planc.commands.init.recording.survey.entries import Entry
 from planc.commands.init.recording.survey.node_networks import NodeNetworks
-from planc.commands.init.recording.survey.visitor import Visitor
 from planc_formats.compose.ports import WELL_KNOWN_NAMES
 
 STARTS_WITHIN = 60.0
@@ -35,8 +36,8 @@ def responding(
         Entry(e.service, n, e.host, e.prefix) for e in entries for n in open_ports(e, networks)
     ]
     for entry in found:
-        visitor = Visitor(addresses[entry.service], entry.door)
-        while (status := visitor.get(f"{entry.prefix}/").status) in STARTING:
+        address, home = addresses[entry.service], SentRequest("GET", f"{entry.prefix}/", (), b"")
+        while (status := send_to(address, entry.door, home).status) in STARTING:
             if time.monotonic() > deadline:
                 break
             time.sleep(_POLL_SECONDS)

@@ -12,9 +12,9 @@ from typing import Protocol
 from urllib.parse import unquote, urlencode, urljoin, urlsplit
 
 from planc.commands.init.binding.offers import Page
+from planc.commands.init.guessing.html_pages import HtmlPage
 from planc.commands.init.recording.exchanges import Answer, Door, Exchange, SentRequest, header
 from planc.commands.init.recording.plan_client import exchange, new_jar, send_to
-from planc.commands.init.recording.survey.html_pages import HtmlPage
 from planc.commands.init.recording.survey.request_templates import LOGIN, Request
 from planc_runtime.clients.http_cookies import CookieJar
 from planc_runtime.clients.http_redirects import MAX_REDIRECTS, redirect_target

@@ -17,13 +17,13 @@ from typing import Any
 import grpc
 from google.protobuf.descriptor import FieldDescriptor
 
+from planc.commands.init.guessing.body_guesses import example_for
+from planc.commands.init.guessing.path_search import Candidate
+from planc.commands.init.guessing.visitor import Response
 from planc.commands.init.recording.exchanges import GRPC, Answer, Door, Exchange, SentRequest
 from planc.commands.init.recording.plan_client import TIMEOUT
-from planc.commands.init.recording.survey.body_guesses import example_for
 from planc.commands.init.recording.survey.openapi_requests import operation_name
-from planc.commands.init.recording.survey.path_search import Candidate
 from planc.commands.init.recording.survey.request_templates import KEY, Request, varied_bodies
-from planc.commands.init.recording.survey.visitor import Response
 from planc_formats.grpc import messages, schema
 from planc_runtime.clients.grpc.methods import Method, reflected_methods
 

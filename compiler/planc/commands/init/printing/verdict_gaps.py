@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.printing.draft import Draft
 from planc.commands.init.recording.survey.request_templates import KEY, Request
-from planc.commands.init.starting.stack_facts import StackFacts
 
 NO_WRITE = "a checked write (record one: run `planc init` in a terminal, or with --har or --record)"
 _ADVICE = "(not seen by planc init: fix that and generate the plan again)"
@@ -15,7 +15,7 @@ _ADVICE = "(not seen by planc init: fix that and generate the plan again)"
 def verdict_gaps(facts: StackFacts, draft: Draft) -> list[str]:
     """Return what a run would have to reach in order to pass, each as a phrase with its remedy."""
     gaps = [f"{each} {_ADVICE}" for each in dict.fromkeys(_gaps(facts, draft))]
-    return gaps if any(not each.write.overwrites for each in draft.checks) else [NO_WRITE, *gaps]
+    return gaps if draft.checks else [NO_WRITE, *gaps]
 
 
 def _gaps(facts: StackFacts, draft: Draft) -> Iterator[str]:

@@ -12,13 +12,13 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from planc.commands.init.recording.survey.api_discovery import project_files
-from planc.commands.init.recording.survey.example_bodies import (
+from planc.commands.init.guessing.example_bodies import (
     SUFFIXES,
     Example,
     examples_in,
     is_example_of,
 )
+from planc.commands.init.recording.survey.api_discovery import project_files
 from planc.commands.init.recording.survey.request_templates import KEY
 
 _SUFFIX = re.compile(

@@ -9,11 +9,9 @@ from dataclasses import dataclass, replace
 from urllib.parse import unquote
 
 from planc.commands.init.binding.steps import Source
-from planc.commands.init.recording.exchanges import Answer
-from planc.commands.init.recording.survey.body_repairs import repairing
-from planc.commands.init.recording.survey.entries import NEEDS_LOGIN
-from planc.commands.init.recording.survey.path_search import NO_ROUTE, Candidate, usual_steps
-from planc.commands.init.recording.survey.record_references import (
+from planc.commands.init.guessing.body_repairs import repairing
+from planc.commands.init.guessing.path_search import NO_ROUTE, Candidate, usual_steps
+from planc.commands.init.guessing.record_references import (
     Scope,
     names_record,
     noun_of,
@@ -21,6 +19,9 @@ from planc.commands.init.recording.survey.record_references import (
     references,
     within,
 )
+from planc.commands.init.guessing.visitor import Response, Sender
+from planc.commands.init.recording.exchanges import Answer
+from planc.commands.init.recording.survey.entries import NEEDS_LOGIN
 from planc.commands.init.recording.survey.request_templates import (
     FIRST_NUMBER,
     KEY,
@@ -30,7 +31,6 @@ from planc.commands.init.recording.survey.request_templates import (
     leaves,
     numbered,
 )
-from planc.commands.init.recording.survey.visitor import Response, Sender
 
 NUMBERS = itertools.count(FIRST_NUMBER)
 """All entry points share the numbers, because several may lead to one database."""

@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
+from planc.commands.init.learning.stack_facts import AssumedApi, StackFacts
 from planc.commands.init.recording.exchanges import Door
 from planc.commands.init.recording.survey.api_discovery import (
     ServedApi,
@@ -17,7 +18,7 @@ from planc.commands.init.recording.survey.api_discovery import (
 from planc.commands.init.recording.survey.entries import MAX_ENTRIES, MAX_READS, MAX_WRITES
 from planc.commands.init.recording.survey.openapi_requests import operation_name, with_varied_bodies
 from planc.commands.init.recording.survey.request_templates import HEALTH, Request
-from planc.commands.init.starting.stack_facts import AssumedApi, StackFacts, long_running
+from planc.commands.init.starting.stack_facts import long_running
 from planc_formats.compose.ports import WELL_KNOWN_NAMES
 from planc_formats.compose.service_links import service_links
 from planc_formats.compose.stack import Stack, StackService

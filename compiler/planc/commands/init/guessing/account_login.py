@@ -10,11 +10,12 @@ from typing import Any
 from urllib.parse import parse_qsl, urlencode
 
 from planc.commands.init.binding.offers import SCHEMES
+from planc.commands.init.guessing.body_guesses import PASSWORD
+from planc.commands.init.guessing.body_repairs import repairing
+from planc.commands.init.guessing.path_search import LOG_IN, SIGN_UP, Candidate
+from planc.commands.init.guessing.visitor import Response, Visitor
 from planc.commands.init.recording.plan_client import new_jar
-from planc.commands.init.recording.survey.body_guesses import PASSWORD
-from planc.commands.init.recording.survey.body_repairs import repairing
 from planc.commands.init.recording.survey.entries import NEEDS_LOGIN
-from planc.commands.init.recording.survey.path_search import LOG_IN, SIGN_UP, Candidate
 from planc.commands.init.recording.survey.request_templates import (
     FIRST_NUMBER,
     FORM,
@@ -23,7 +24,6 @@ from planc.commands.init.recording.survey.request_templates import (
     filled,
     numbered,
 )
-from planc.commands.init.recording.survey.visitor import Response, Visitor
 from planc_runtime.clients.http_cookies import CookieJar
 
 _USER, _EMAIL = "planctester", "planctester@example.com"

@@ -12,10 +12,20 @@ from pathlib import Path
 from typing import Any
 
 from planc.analysis.schema_file_loader import load_document
-from planc.commands.init.recording.survey.account_login import Account, changes_account, logged_in
-from planc.commands.init.recording.survey.api_descriptions import api_through, served_description
+from planc.commands.init.guessing.account_login import Account, changes_account, logged_in
+from planc.commands.init.guessing.api_descriptions import api_through, served_description
+from planc.commands.init.guessing.guessed_session import GuessedSession
+from planc.commands.init.guessing.path_search import (
+    LOG_IN,
+    Candidate,
+    PathProbe,
+    described,
+    search_paths,
+)
+from planc.commands.init.guessing.plain_words import PlainWords
+from planc.commands.init.guessing.source_hints import read_source_hints
+from planc.commands.init.guessing.visitor import Sender, Visitor
 from planc.commands.init.recording.survey.entries import MAX_ENTRIES, NEEDS_LOGIN, Entry, Guesses
-from planc.commands.init.recording.survey.guessed_session import GuessedSession
 from planc.commands.init.recording.survey.node_networks import (
     NodeNetworks,
     RunningNode,
@@ -23,16 +33,6 @@ from planc.commands.init.recording.survey.node_networks import (
 )
 from planc.commands.init.recording.survey.open_doors import STARTS_WITHIN, open_ports, responding
 from planc.commands.init.recording.survey.openapi_requests import Api
-from planc.commands.init.recording.survey.path_search import (
-    LOG_IN,
-    Candidate,
-    PathProbe,
-    described,
-    search_paths,
-)
-from planc.commands.init.recording.survey.plain_words import PlainWords
-from planc.commands.init.recording.survey.source_hints import read_source_hints
-from planc.commands.init.recording.survey.visitor import Sender, Visitor
 from planc_formats.compose.stack import plan_name
 from planc_formats.json_schema import Document
 
@@ -117,7 +117,7 @@ class StackSurvey:
                 "if it serves gRPC, install planc's extra `grpc` and generate the plan again"
             )
             return
-        from planc.commands.init.recording.survey.grpc_methods import GrpcSender
+        from planc.commands.init.guessing.grpc_methods import GrpcSender
 
         address, deadline = self._addresses[entry.service], time.monotonic() + _SECONDS_PER_ENTRY
         with closing(GrpcSender(address, entry.door, deadline)) as sender:

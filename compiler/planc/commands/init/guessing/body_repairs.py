@@ -8,7 +8,8 @@ from dataclasses import replace
 from typing import Any
 
 from planc.commands.init.binding.offers import Page
-from planc.commands.init.recording.survey.body_guesses import example_for
+from planc.commands.init.guessing.body_guesses import example_for
+from planc.commands.init.guessing.visitor import Response
 from planc.commands.init.recording.survey.request_templates import (
     DIGITS,
     NUMBER,
@@ -16,7 +17,6 @@ from planc.commands.init.recording.survey.request_templates import (
     leaves,
     varied,
 )
-from planc.commands.init.recording.survey.visitor import Response
 
 _MAX_ATTEMPTS = 4
 _INVALID = (400, 422)

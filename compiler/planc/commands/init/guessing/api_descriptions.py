@@ -9,8 +9,8 @@ from typing import Any
 from urllib.parse import urljoin
 
 from planc.analysis.schema_file_loader import parse_yaml
+from planc.commands.init.guessing.path_search import PathProbe
 from planc.commands.init.recording.survey.openapi_requests import Api, below, read_api, server_urls
-from planc.commands.init.recording.survey.path_search import PathProbe
 from planc_formats.json_schema import Document
 
 _DOCUMENTS = (

@@ -8,13 +8,15 @@ from dataclasses import dataclass, replace
 from typing import Any
 from urllib.parse import urljoin, urlsplit
 
-from planc.commands.init.recording.exchanges import header
-from planc.commands.init.recording.survey.body_guesses import (
+from planc.commands.init.guessing.body_guesses import (
     example_for,
     form_request,
     guessed_writes,
 )
-from planc.commands.init.recording.survey.html_pages import HtmlPage
+from planc.commands.init.guessing.html_pages import HtmlPage
+from planc.commands.init.guessing.source_hints import SourceHints
+from planc.commands.init.guessing.visitor import Response, Visitor
+from planc.commands.init.recording.exchanges import header
 from planc.commands.init.recording.survey.openapi_requests import operation_name, with_varied_bodies
 from planc.commands.init.recording.survey.request_templates import (
     DISRUPTIVE,
@@ -23,8 +25,6 @@ from planc.commands.init.recording.survey.request_templates import (
     Request,
     numbered,
 )
-from planc.commands.init.recording.survey.source_hints import SourceHints
-from planc.commands.init.recording.survey.visitor import Response, Visitor
 
 NO_ROUTE = (404, 405, 410, 501)
 LOG_IN = re.compile(r"(?i)(log_?in|sign[_-]?in|token|/sessions?|/auth(enticate)?|jwt/create)/?$")

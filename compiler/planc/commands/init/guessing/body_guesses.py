@@ -8,6 +8,7 @@ from dataclasses import replace
 from typing import Any
 from urllib.parse import quote
 
+from planc.commands.init.guessing.source_hints import SourceHints
 from planc.commands.init.recording.survey.request_templates import (
     FORM,
     NUMBER,
@@ -15,7 +16,6 @@ from planc.commands.init.recording.survey.request_templates import (
     is_unique,
     varied_bodies,
 )
-from planc.commands.init.recording.survey.source_hints import SourceHints
 
 PASSWORD = "Example!Pass19"
 """The usual rules demand a special character, and allow only a few."""

@@ -14,11 +14,10 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from planc.commands.init.binding.steps import JsonField
-from planc.commands.init.recording.survey import operation_trials
-from planc.commands.init.recording.survey.account_login import Account
-from planc.commands.init.recording.survey.body_repairs import repairing
-from planc.commands.init.recording.survey.entries import MAX_READS, MAX_WRITES, Entry
-from planc.commands.init.recording.survey.operation_trials import (
+from planc.commands.init.guessing import operation_trials
+from planc.commands.init.guessing.account_login import Account
+from planc.commands.init.guessing.body_repairs import repairing
+from planc.commands.init.guessing.operation_trials import (
     Key,
     OperationTrials,
     Record,
@@ -27,14 +26,16 @@ from planc.commands.init.recording.survey.operation_trials import (
     placed,
     succeeded,
 )
-from planc.commands.init.recording.survey.path_search import Candidate
-from planc.commands.init.recording.survey.plain_words import PlainWords
-from planc.commands.init.recording.survey.record_references import (
+from planc.commands.init.guessing.path_search import Candidate
+from planc.commands.init.guessing.plain_words import PlainWords
+from planc.commands.init.guessing.record_references import (
     names_record,
     noun_of,
     owners,
     within,
 )
+from planc.commands.init.guessing.visitor import NO_RESPONSE, Response, Sender
+from planc.commands.init.recording.survey.entries import MAX_READS, MAX_WRITES, Entry
 from planc.commands.init.recording.survey.request_templates import (
     HEALTH,
     KEY,
@@ -43,7 +44,6 @@ from planc.commands.init.recording.survey.request_templates import (
     numbered,
     part_at,
 )
-from planc.commands.init.recording.survey.visitor import NO_RESPONSE, Response, Sender
 
 _JOB = re.compile(r"(?i)task|job|status|result")
 _MAX_STEPS, _MAX_FORMS, _MAX_ATTEMPTS = 4, 4, 6
