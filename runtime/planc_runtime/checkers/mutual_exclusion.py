@@ -49,8 +49,7 @@ def mutually_exclusive(history: History, *, options: Mapping[str, Any], budget: 
     whatever the response.
     """
     property_name, count, contended = "mutually-exclusive", 0, False
-    for name, operations in _by_lock(history).items():
-        holdings = sorted(_holdings(operations, options.get("ttl")), key=lambda held: held.start)
+    for name, holdings in holdings_by_lock(history, options.get("ttl")).items():
         count += len(holdings)
         contended = contended or len({held.owner for held in holdings}) > 1
         overlap = _overlap(holdings)
@@ -63,6 +62,14 @@ def mutually_exclusive(history: History, *, options: Mapping[str, Any], budget: 
     return passed(
         property_name, f"{plural(count, 'critical section')} never overlapped", holdings=count
     )
+
+
+def holdings_by_lock(history: History, ttl: Any = None) -> dict[Hashable, list[Holding]]:
+    """Return the holdings of each lock, sorted by start."""
+    return {
+        name: sorted(_holdings(operations, ttl), key=lambda held: held.start)
+        for name, operations in _by_lock(history).items()
+    }
 
 
 def _by_lock(history: History) -> dict[Hashable, list[Operation]]:
@@ -113,16 +120,17 @@ def _expiry(acquire: Operation, renewals: Sequence[Operation], ttl: Any, release
     """Return the earliest expiry of a lease, counting the renewals that completed before it
     expired.
     """
-    expires_at = acquire.invoked + _ttl(acquire, ttl)
+    expires_at = acquire.invoked + lifetime(acquire, ttl)
     for renewal in sorted(renewals, key=invocation):
         if invocation(acquire) < invocation(renewal) and completion(renewal) < released:
             if completion(renewal)[0] > expires_at:
                 break
-            expires_at = max(expires_at, renewal.invoked + _ttl(renewal, ttl))
+            expires_at = max(expires_at, renewal.invoked + lifetime(renewal, ttl))
     return expires_at
 
 
-def _ttl(operation: Operation, default: Any) -> float:
+def lifetime(operation: Operation, default: Any = None) -> float:
+    """Return the seconds for which an acquire or a renewal grants a lock."""
     given = operation.args[2] if len(operation.args) > 2 else default
     seconds = inf if given is None else number(canonical(given))
     return inf if isnan(seconds) else seconds

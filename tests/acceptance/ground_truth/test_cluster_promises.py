@@ -68,6 +68,8 @@ def test_a_plan_without_the_promise_gets_a_remark_on_the_missing_failover(tmp_pa
         ("has_an_empty_follower", "tags every-replica", "failed", False),
         ("has_an_empty_follower", "", "passed", False),
         ("has_a_follower_with_unreadable_keys", "tags every-replica", "inconclusive", False),
+        ("has_an_unreadable_follower", "tags every-replica", "inconclusive", False),
+        ("has_a_late_follower", "tags every-replica", "passed", False),
         ("has_stale_followers", "tags every-replica", "passed", False),
         ("healthy", "tags every-replica", "passed", True),
     ],
@@ -78,6 +80,40 @@ def test_the_tag_reads_every_replica(tmp_path, behaviour, settings, verdict, is_
 
     assert summary.verdict == verdict, summary.because
     assert any("data of n2, n3 was not checked" in each for each in summary.remarks) == is_unread
+
+
+@pytest.mark.parametrize(
+    ("fault", "is_doubted"),
+    [("partition n3 | others", False), ("lose unsynced writes of n3\nstart n3", True)],
+)
+def test_only_a_fault_that_lasts_excuses_a_silent_replica(tmp_path, fault, is_doubted):
+    parts = {"settings": "tags every-replica", "run": f"run traffic for 2s\n{fault}"}
+    summary = summary_of(tmp_path, "has_an_unreadable_follower", check=DURABLE, **parts)
+
+    assert any("n3 failed final reads" in e.measured for e in summary.expectations) == is_doubted
+    assert any("data of n3 was not checked" in each for each in summary.remarks)
+
+
+COUNTING = """client counters over http on port http {
+  read(k)      GET "/read/{k}" returns json.value
+  increment(k) POST "/increment/{k}"
+  route leader
+}
+workload counting on store {
+  client counters
+  think 100ms
+  keys 2 uniform
+}"""
+
+
+def test_a_silent_replica_also_leaves_a_total_undecided(tmp_path):
+    parts = {"run": "run counting for 2s", "check": "history is counter-total", "more": COUNTING}
+    summary = summary_of(
+        tmp_path, "has_an_unreadable_follower", settings="tags every-replica", **parts
+    )
+
+    assert summary.verdict == "inconclusive"
+    assert "n3 failed final reads" in summary.because
 
 
 def test_unreadable_keys_share_one_deadline(tmp_path):

@@ -60,6 +60,18 @@ def test_the_defect_fails_and_the_healthy_service_passes(tmp_path, defect):
     assert len(list(islice(failures, 3))) == 3
 
 
+def test_a_lock_must_be_requested_after_the_restart(tmp_path):
+    body = "run traffic for 2s\n restart n1\n expect history is mutually-exclusive"
+    load = "rate 50/s\n clients 4\n mix acquire 50%, release 50%\n keys 1 uniform"
+    text = plan("forgetful", CLIENT, load, body)
+    text = text.replace("$behaviour", "frees_locks").replace("$expectations", "")
+
+    summary = run_plan(tmp_path, text).summary
+
+    assert summary.verdict == "inconclusive"
+    assert "no lock was held across `restart n1`" in summary.because
+
+
 TWO_SERVICES = """
 service other {
   python "contended:main"

@@ -36,6 +36,7 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state.version_switches import is_at_least
+from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.history import History
 from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation as Recorded
@@ -63,6 +64,7 @@ class FinalReads:
     client_factory: ClientFactory
     absent_keys: AbsentKeys
     reserved_keys: ReservedKeys
+    faults: ActiveFaults
     _retry_times: dict[float, RetryTime] = field(default_factory=dict)
     """One for all reads after each load or fault."""
 
@@ -101,7 +103,7 @@ class FinalReads:
     ) -> list[str]:
         from planc_runtime.engine.evidence.replica_reads import read_each_replica
 
-        report = await read_each_replica(reader, reference)
+        report = await read_each_replica(reader, reference, [e.record for e in self.faults.all])
         for remark in report.remarks:
             if remark not in self.recorder.summary.remarks:
                 self.recorder.summary.remarks.append(remark)

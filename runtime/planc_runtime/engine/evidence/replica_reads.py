@@ -11,10 +11,12 @@ from typing import Any
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.engine.clients.factory import may_choose_node
 from planc_runtime.engine.evidence.convergence_retries import CONVERGENCE
-from planc_runtime.engine.evidence.key_reader import PAUSE, KeyReader
+from planc_runtime.engine.evidence.key_reader import PAUSE, RECOVERY_TIMEOUT, KeyReader
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.operation_outcome import Outcome
+from planc_runtime.results.summary import FaultSummary
+from planc_vocabulary.faults import DAMAGING
 
 _REJOIN = 3.0
 """Seconds for which a replica may refuse reads that another follower answers."""
@@ -28,7 +30,9 @@ class ReplicaReport:
     """Why the checks of the final state cannot pass."""
 
 
-async def read_each_replica(reader: KeyReader, reference: Sequence[Operation]) -> ReplicaReport:
+async def read_each_replica(
+    reader: KeyReader, reference: Sequence[Operation], faults: Sequence[FaultSummary]
+) -> ReplicaReport:
     """Repeat some final reads at each running node.
 
     Only the answers that differ enter the history, where the checkers judge them. A follower
@@ -39,6 +43,12 @@ async def read_each_replica(reader: KeyReader, reference: Sequence[Operation]) -
     keys = [read.args for read in answered.values()]
     reads = {node: await _answers(reader, keys, node) for node in reader.running_nodes if keys}
     followers_serve = sum(map(bool, reads.values())) > 1
+    for node, own in reads.items():
+        must_answer = followers_serve and not _may_be_silent(reader, node, faults)
+        if must_answer and not own and (error := await _lasting_error(reader, keys[0], node)):
+            report.doubts.append(
+                f"{name_of(node)} failed final reads that several other nodes answered: {error}"
+            )
     # The lag of a follower that the client never reads from is no stale read.
     deadline = reader.world.now() + (0.0 if may_choose_node(reader.client) else CONVERGENCE)
     for node, own in reads.items():
@@ -63,6 +73,22 @@ async def read_each_replica(reader: KeyReader, reference: Sequence[Operation]) -
             "were refused or redirected"
         )
     return report
+
+
+def _may_be_silent(reader: KeyReader, name: str, faults: Sequence[FaultSummary]) -> bool:
+    """A spare node may be no member, and a node with damaged files is right to refuse."""
+    nodes = reader.client_factory.topology.nodes_of(reader.cluster_tag.name or "")
+    node = next(each for each in nodes if each.name == name)
+    own = (each for each in faults if node.display_name in each.targets and each.kind != "start")
+    return node.spare or any(e.end is None or e.kind in DAMAGING for e in own)
+
+
+async def _lasting_error(reader: KeyReader, key: tuple[Any, ...], node: str) -> str | None:
+    """Give a node the time to catch up. A redirect that leads to an answer is no error."""
+    trial = replace(reader, history=History())
+    await trial.read([key], node, RECOVERY_TIMEOUT)
+    last = trial.history.operations[-1]
+    return None if last.outcome is Outcome.OK else last.error or "a refusal"
 
 
 async def _after_convergence(

@@ -5,9 +5,11 @@ faults.
 from __future__ import annotations
 
 from collections.abc import Collection, Sequence
+from dataclasses import replace
 
 from planc_runtime.checkers.durability_coverage_check import Evidence, Fault
 from planc_runtime.checkers.fencing import is_accepted
+from planc_runtime.checkers.held_locks import HeldLocks
 from planc_runtime.checkers.sessions.across_restarts import OF_SESSIONS, untested_restarts
 from planc_runtime.checkers.verdicts import vacuous
 from planc_runtime.history.history import History
@@ -112,6 +114,26 @@ def holds_across(prop: str, verdict: Verdict, history: History, faults: Sequence
             reason = f"no {noun} was given out after {untested[0]}, so none could be repeated"
             return _inconclusive(verdict, f"{reason}: let the load go on after the restart")
     return verdict
+
+
+def locked_across(verdict: Verdict, history: History, faults: Sequence[Fault]) -> Verdict:
+    """Like `holds_across`, for `mutually-exclusive`."""
+    restarts = _restarts(faults)
+    if verdict.result is not Result.PASSED or not restarts:
+        return verdict
+    locks = HeldLocks(normalize_history(history))
+    threats = [fault for fault in restarts if locks.threatens(fault)]
+    tested = {fault.line for fault in threats if locks.spans(fault)}
+    untested = [fault for fault in threats if fault.line not in tested]
+    for fault in untested:
+        if not locks.may_expire_in(fault):
+            reason = (
+                f"no lock was held across {fault} and then requested by another owner, so its loss "
+                "could not be seen: let the load go on after the restart, with more keys"
+            )
+            return _inconclusive(verdict, reason)
+    remarks = [f"the leases were too short to show whether they survive {e}" for e in untested[:1]]
+    return replace(verdict, remarks=[*verdict.remarks, *remarks])
 
 
 def _not_read_back(fault: Fault, evidence: Evidence) -> str:

@@ -22,7 +22,7 @@ from planc_runtime.engine.state.client_sessions import session_links
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state.time_limit import TimeLimit
-from planc_runtime.engine.state.version_switches import keeps_evidence
+from planc_runtime.engine.state.version_switches import is_at_least, keeps_evidence
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.engine.usercode.loader import load_reference
 from planc_runtime.engine.verdicts.combinators import OPPOSITE, worst
@@ -33,6 +33,7 @@ from planc_runtime.engine.verdicts.fault_evidence_checks import (
     holds_across,
     lacks_sessions,
     lacks_survivors,
+    locked_across,
 )
 from planc_runtime.engine.verdicts.history_checker_runner import run_checker
 from planc_runtime.engine.verdicts.lock_lease_annotation import (
@@ -49,7 +50,8 @@ from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
 from planc_runtime.plan.expectations import AcknowledgedWrites, HistoryIs
 from planc_vocabulary.final_read_properties import NEED_DRAIN
-from planc_vocabulary.simulator_versions import CURRENT, STRESS_RUNS
+from planc_vocabulary.hunt_faults import EVERY_REPLICA
+from planc_vocabulary.simulator_versions import CONFIRMS, CURRENT, STRESS_RUNS
 from planc_vocabulary.windowed_properties import SESSION_PROPERTIES, WINDOWED_PROPERTIES
 
 LOST = "no-acknowledged-write-lost"
@@ -103,8 +105,9 @@ class HistoryChecks:
         faults = self._faults()
         each_node = prop in NEED_FINAL_READS_OF_EACH_NODE
         reads_finals = each_node or prop in NEED_FINAL_READS
+        obstacle = None
         if reads_finals:
-            await self.final_reads.read_finals(each_node=each_node)
+            obstacle = await self.final_reads.read_finals(each_node=each_node)
             await self.final_reads.read_finals_of_calls(each_node=each_node)
         if prop in NEED_DRAIN:
             await self.queue_drain.drain()
@@ -125,6 +128,11 @@ class HistoryChecks:
             await self.final_reads.read_survivors(_SURVIVOR_TIMEOUT)
             verdict = check()
         verdict = self._unless_paged(prop, verdict, self._history(wanted), options)
+        needs_replicas = EVERY_REPLICA in self.config.declaration.all_tags and self.phases.workloads
+        if obstacle and needs_replicas and verdict.result is Result.PASSED:
+            return Verdict(Result.INCONCLUSIVE, obstacle, wanted.describe())
+        if prop == "mutually-exclusive" and is_at_least(CONFIRMS, self.config):
+            return locked_across(verdict, self._history(wanted), faults)
         return holds_across(prop, verdict, self._history(wanted), faults)
 
     def _unless_paged(

@@ -54,7 +54,15 @@ def build_evidence(run: RunState, monitoring: Monitoring, requests: Requests) ->
         monitoring.aim,
     )
     final_reads = FinalReads(
-        config, run.world, run.recorder, oplog, phases, clients, requests.absent_keys, reserved_keys
+        config,
+        run.world,
+        run.recorder,
+        oplog,
+        phases,
+        clients,
+        requests.absent_keys,
+        reserved_keys,
+        faults,
     )
     return Evidence(
         load_policy,

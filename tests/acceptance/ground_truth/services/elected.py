@@ -72,12 +72,20 @@ class Member(Service, asyncio.DatagramProtocol):
     async def on_write(self, key, value):
         return await self.commit({key: value}, None)
 
+    async def on_increment(self, key):
+        return await self.on_write(key, self.state[2].get(key, 0) + 1)
+
     async def on_read(self, key):
         if self.has("cannot_read_odd_keys") and key[-1] in "13579":
             return Status(500)
         if not self.leads and self.has("has_a_follower_with_unreadable_keys"):
             is_unreadable = self.node.index == 3 and key[-1] in "13579"
             return Status(500) if is_unreadable else self.state[2].get(key)
+        if not self.leads and self.has("has_an_unreadable_follower"):
+            return Status(500) if self.node.index == 3 else self.state[2].get(key)
+        if not self.leads and self.has("has_a_late_follower"):
+            is_late = self.node.index == 3 and self.elapsed() < 12
+            return Status(500) if is_late else self.state[2].get(key)
         if not self.leads and self.has("has_an_empty_follower"):
             return None if self.node.index == 3 else self.state[2].get(key)
         has_lease = self.has("counts_its_lease_in_ticks") and self.silence < 3
