@@ -179,7 +179,8 @@ DATA_KINDS = {
     ),
     "lock": DataKind(
         (_ACQUIRE, _RELEASE),
-        (_KEYS,),
+        # With fewer locks or more releases, the holders give up all of them during an outage.
+        ("mix acquire 75%, release 25%", "keys 10 uniform"),
         ("history is mutually-exclusive",),
         "`acquire` fails while the lock is held. If locks expire, give it a parameter `ttl`.",
         _TEXTS,

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
+from collections.abc import Hashable
 from math import inf
 
 from planc_runtime.checkers.canonical_values import canonical
@@ -10,12 +12,15 @@ from planc_runtime.checkers.mutual_exclusion import (
     ACQUIRE,
     Holding,
     holdings_by_lock,
+    is_granted,
     lifetime,
     owner_of,
 )
-from planc_runtime.history import History, Operation
-from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_runtime.history import History, Operation, Outcome
+from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass
 
+_BLOCKED = 0.5
+"""Seconds from which an acquire counts as waiting for the lock, and not merely on its way."""
 _TIME_TO_ASK = 1.0
 """Seconds by which a lease must outlast an outage, so that another owner can ask for it."""
 
@@ -25,22 +30,33 @@ class HeldLocks:
 
     def __init__(self, history: History) -> None:
         self._holdings = [held for own in holdings_by_lock(history).values() for held in own]
-        self._attempts = [each for each in history if each.f in ACQUIRE]
+        self._attempts: dict[Hashable, list[Operation]] = defaultdict(list)
+        for each in history:
+            if each.f in ACQUIRE:
+                self._attempts[canonical(each.key)].append(each)
         self._answered = [each for each in history if _is_answered(each)]
 
     def threatens(self, restart: Fault) -> bool:
         return bool(self._before(restart))
 
     def spans(self, restart: Fault) -> bool:
-        """Return whether an owner asked after a restart for a lock that another had kept."""
+        """Return whether a lock from before a restart kept an acquire out after it."""
         back = self._first_answer_after(restart)
-        return any(
-            _challenges(attempt, held, back)
-            for held in self._before(restart)
-            if held.end[0] >= back
-            for attempt in self._attempts
-            if attempt.invoked >= restart.start
-        )
+        latest = {canonical(held.acquire.key): held for held in self._before(restart)}
+        serving = {each.node for each in self._answered if _end(each) >= back}
+        for lock, held in latest.items():
+            later = [each for each in self._attempts[lock] if _end(each) >= back]
+            # A follower may turn every request away with an error whose outcome is unknown.
+            later = [e for e in later if e.node in serving or e.reply_class in UNANSWERED]
+            # Any new grant hides a loss, even one to the holder itself.
+            grants = [each for each in later if _may_be_granted(each)]
+            retaken = min((each.invoked for each in grants), default=inf)
+            refusals = (e for e in later if _is_answered(e) and not _may_be_granted(e))
+            if any(each.invoked >= restart.start and _end(each) < retaken for each in refusals):
+                return True
+            if grants and _was_blocked(grants[0], held, back):
+                return True
+        return False
 
     def may_expire_in(self, restart: Fault) -> bool:
         """Return whether leases are too short to be sure of outlasting a restart."""
@@ -66,10 +82,17 @@ def _is_answered(operation: Operation) -> bool:
     return operation.served and operation.reply_class is not ReplyClass.REDIRECTED
 
 
-def _challenges(attempt: Operation, held: Holding, back: float) -> bool:
-    is_rival = canonical(attempt.key) == canonical(held.acquire.key)
-    if not is_rival or owner_of(attempt) == held.owner or attempt.invoked >= held.end[0]:
+def _end(operation: Operation) -> float:
+    return inf if operation.completed is None else operation.completed
+
+
+def _may_be_granted(attempt: Operation) -> bool:
+    return is_granted(attempt) or attempt.outcome not in (Outcome.OK, Outcome.FAIL)
+
+
+def _was_blocked(attempt: Operation, held: Holding, back: float) -> bool:
+    """Return whether an acquire waited for the holder, as some do instead of refusing."""
+    if attempt.invoked < back or owner_of(attempt) == held.owner:
         return False
-    if attempt.reply_class is ReplyClass.TIMEOUT:
-        return attempt.invoked >= back  # An acquire may block instead of refusing.
-    return _is_answered(attempt) and (attempt.completed or 0.0) >= back
+    has_waited = min(_end(attempt), held.end[0]) >= attempt.invoked + _BLOCKED
+    return has_waited and (is_granted(attempt) or attempt.reply_class is ReplyClass.TIMEOUT)

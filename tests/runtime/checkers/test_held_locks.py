@@ -21,20 +21,33 @@ def refusal(at, owner="bob", **options):
     return call("acquire", owner, at, ReplyClass.REJECTED, **options)
 
 
+def unclear(node):
+    operation = call("acquire", "eve", 5.5, ReplyClass.ERROR, node=node)
+    operation.outcome = Outcome.UNKNOWN
+    return [refusal(5, lock="b"), operation, refusal(6)]
+
+
 def verdict(*operations):
     return locked_across(Verdict(Result.PASSED, ""), History(list(operations)), [CRASH])
 
 
 BLOCKED = call("acquire", "bob", 6, ReplyClass.TIMEOUT)
+BLOCKED.outcome, BLOCKED.completed = Outcome.UNKNOWN, 7.0
 CASES = {
     "refused afterwards": ([refusal(5)], True),
     "refused by a survivor": ([refusal(3, node="n2")], True),
     "blocked by a node that serves": ([refusal(5, lock="b"), BLOCKED], True),
     "a node that hangs": ([BLOCKED], False),
     "refused while the node stops": ([refusal(2.1)], False),
+    "perhaps taken again": (unclear("n1"), False),
+    "turned away by a follower": (unclear("n2"), True),
     "another lock": ([refusal(5, lock="b")], False),
-    "its own holder": ([refusal(5, "ann")], False),
-    "given up": ([call("release", "ann", 3, ReplyClass.CONNECTION_REFUSED), refusal(5)], False),
+    "taken again by its holder": ([call("acquire", "ann", 5), refusal(6)], False),
+    "granted beside its release": (
+        [call("acquire", "bob", 5), call("release", "ann", 5.05)],
+        False,
+    ),
+    "not released": ([call("release", "ann", 3, ReplyClass.CONNECTION_REFUSED), refusal(5)], True),
 }
 
 

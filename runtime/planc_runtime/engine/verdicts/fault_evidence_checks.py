@@ -128,7 +128,7 @@ def locked_across(verdict: Verdict, history: History, faults: Sequence[Fault]) -
     for fault in untested:
         if not locks.may_expire_in(fault):
             reason = (
-                f"no lock was held across {fault} and then requested by another owner, so its loss "
+                f"no lock was held across {fault} and then refused to another owner, so a loss "
                 "could not be seen: let the load go on after the restart, with more keys"
             )
             return _inconclusive(verdict, reason)
