@@ -14,6 +14,7 @@ import pytest
 from planc.cli.engine_options import Place
 from planc.cli.init import command_route, compose_route
 from planc.cli.main import main
+from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.printing.plan_summary import plan_notes
 from planc.commands.init.printing.stack_plan import StackPlan
 from planc.commands.init.recording.exchanges import Door
@@ -22,7 +23,7 @@ from planc.commands.init.starting.service.library_printer import StartLibrary
 from planc.commands.init.starting.service.library_stack import library_stack
 from planc.commands.init.starting.service.start_options import StartOptions
 from planc.commands.init.starting.service.wiring import wire
-from planc.commands.init.starting.stack_facts import StackFacts, long_running
+from planc.commands.init.starting.stack_facts import long_running
 
 PROCFILE = "web: touch ran && python3 app.py --port $PORT\nrelease: python3 migrate.py\n"
 DATABASES = "services:\n  db: {image: 'postgres:16'}\n  cache: {image: redis}\n"

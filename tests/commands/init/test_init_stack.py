@@ -14,9 +14,9 @@ from planc.cli.init import compose_route
 from planc.cli.main import main
 from planc.cli.output.progress import NoticeDisplay
 from planc.commands.init import project_files
+from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.learning.stack_observer import StackObserver
 from planc.commands.init.recording.survey.entries import Guesses
-from planc.commands.init.starting.stack_facts import StackFacts
 from planc.commands.init.starting.stack_session import NotObserved, StackSessions
 from planc_formats.build_context import IgnoreRules
 from planc_formats.compose.loader import DEFAULT_FILES

@@ -57,6 +57,7 @@ class IncidentTrials(Interruptions):
             trial
             for turn, fault in enumerate(incidents.faults)
             for trial in _trials(fault, turn, is_witness=is_witness)
+            if trial.is_thorough or fault.kind != Incident.CRASH or incidents.ends_service(fault)
         ]
 
     @property
@@ -66,7 +67,7 @@ class IncidentTrials(Interruptions):
     async def attempt(self, trial: Trial) -> list[Alarm]:
         runner, fault = self._runner, trial.incident
         assert fault is not None
-        nodes = await self._incidents.nodes_of(fault)
+        nodes = self._incidents.nodes_of(fault)
         if self._incidents.unrecoverable.intersection(nodes):
             return []
         if self._starts != self._services.starts and not await self.study():
@@ -122,7 +123,7 @@ class IncidentTrials(Interruptions):
         is_acknowledged = call.done() and self._entry.acknowledgement.matches(call.result())
         crashed = []
         if is_acknowledged or trial.is_thorough:
-            crashed = [node for node in await self._mortal_servers() if node not in nodes]
+            crashed = [node for node in self._mortal_servers() if node not in nodes]
             await self._incidents.crash(crashed)
         if crashed and trial.is_thorough:
             await self._services.start_alone(crashed)
@@ -131,10 +132,10 @@ class IncidentTrials(Interruptions):
         await self._services.restart(crashed)
         return await call
 
-    async def _mortal_servers(self) -> list[ClusterNode]:
+    def _mortal_servers(self) -> list[ClusterNode]:
         """Return the nodes of the write that the block allows to crash."""
         crashes = [fault for fault in self._incidents.faults if fault.kind == Incident.CRASH]
-        mortal = [node for fault in crashes for node in await self._incidents.nodes_of(fault)]
+        mortal = [node for fault in crashes for node in self._incidents.nodes_of(fault)]
         return [node for node in self._servers if node in mortal]
 
     async def _send_before_end(
@@ -142,7 +143,6 @@ class IncidentTrials(Interruptions):
     ) -> Reply | None:
         """Return None if the answer waits for the last commit, so that no crash can precede it."""
         runner, watch = self._runner, self._runner.observer.watch
-        is_service = any(node in self._services.nodes for node in nodes)
         point = None if trial.is_thorough else self._before_last_commit(nodes)
         hold = await watch.hold(point.matcher()) if watch and point else None
         call = asyncio.create_task(runner.send(stage, self._write))
@@ -155,7 +155,7 @@ class IncidentTrials(Interruptions):
                 await hold.release()
             if not self._entry.acknowledgement.matches(reply := await call):
                 raise Void
-            if not (trial.is_thorough or (is_service and (is_early or self._entry.late.tables))):
+            if not (trial.is_thorough or is_early or self._entry.late.tables):
                 return None
             if isinstance(trial.incident, Upgrade):
                 await self._incidents.replace(nodes, trial.incident)

@@ -28,12 +28,22 @@ class Incidents:
     unrecoverable: set[ClusterNode] = field(default_factory=set)
     """The nodes after whose absence the service is known to stay broken."""
 
-    async def nodes_of(self, fault: Fault) -> list[ClusterNode]:
+    _nodes: dict[int, list[ClusterNode]] = field(default_factory=dict)
+
+    async def select_nodes(self) -> None:
+        """All trials of a fault hit the same nodes, so that each can be repeated."""
         topology = self.services.topology
-        groups = [await wait_for_nodes(target, topology, self.context) for target in fault.targets]
-        if not (nodes := [node for group in groups for node in group]):
-            raise Inconclusive(f"`{fault.describe()}` selected no node")
-        return nodes
+        for fault in self.faults:
+            groups = [await wait_for_nodes(each, topology, self.context) for each in fault.targets]
+            self._nodes[id(fault)] = [node for group in groups for node in group]
+            if not self.nodes_of(fault):
+                raise Inconclusive(f"`{fault.describe()}` selected no node")
+
+    def nodes_of(self, fault: Fault) -> list[ClusterNode]:
+        return self._nodes[id(fault)]
+
+    def ends_service(self, fault: Fault) -> bool:
+        return any(node in self.services.nodes for node in self.nodes_of(fault))
 
     def seconds_of(self, fault: Fault) -> float:
         return number(fault.seconds, self.context.scope())

@@ -62,6 +62,7 @@ async def explore_together(
             runner = Runner(session, sender, observer, invariants)
             versions = statements.upgrader.versions
             incidents = Incidents(block.incidents, services, versions, run.context)
+            await incidents.select_nodes()
             search = Search(runner, services, run.config.options.calls, block, incidents)
             await explore(run.config, run.recorder, block, search)
     except DatabaseError as error:

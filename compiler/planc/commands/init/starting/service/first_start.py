@@ -16,12 +16,12 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from planc.commands.init.guessing.path_search import PathProbe
+from planc.commands.init.guessing.visitor import Visitor
 from planc.commands.init.recording.exchanges import Door, SentRequest
 from planc.commands.init.recording.plan_client import ask
 from planc.commands.init.recording.survey.node_networks import NodeNetworks, running_nodes
 from planc.commands.init.recording.survey.open_doors import STARTING
-from planc.commands.init.recording.survey.path_search import PathProbe
-from planc.commands.init.recording.survey.visitor import Visitor
 from planc_runtime.clients.errors import NoResponse, NotSent
 
 OPENS_WITHIN = 120
