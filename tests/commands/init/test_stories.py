@@ -77,7 +77,7 @@ class InProcess:
         return Stores(has_tables=True)
 
 
-def told(exchanges, application=None, *, restores=True):
+def replayed(exchanges, application=None, *, restores=True):
     """Return a plan, and its text with its summary. The plan has been compiled."""
     stack = InProcess(application or Shop())
     story = tell(Recording("", exchanges), stack, stack.save() if restores else None, {}, print)
@@ -106,7 +106,7 @@ def test_each_write_replays_and_no_private_value_is_written(name, restores):
     use(person := Person())
     exchanges = [sanitized(each) if is_sanitized else each for each in person.exchanges]
 
-    plan, text = told(exchanges, restores=restores)
+    plan, text = replayed(exchanges, restores=restores)
 
     writes = [
         e for e in exchanges if e.request.method != "GET" and b'"query(' not in e.request.body
@@ -130,7 +130,7 @@ def test_two_users_take_turns(style, restores):
 
     member_club.use(record, style)
 
-    plan, text = told(person.exchanges, club, restores=restores)
+    plan, text = replayed(person.exchanges, club, restores=restores)
 
     assert (len(plan.story.writes), plan.story.refused_writes) == (9, [])
     assert club.one("select fan || idol from follows") == "12"
@@ -151,7 +151,9 @@ def test_a_marked_value_is_a_secret_if_it_is_needed_and_otherwise_made_up(
         marks = {"entrar": {}, "notes": {}, "note": {}} | {route: {position: mark}}
         keys = keys_of(marks) if denial else {each: [] for each in marks}
 
-        plan, text = told(recorded(marks), GuardedNotes(keys, denial, limit=3), restores=restores)
+        plan, text = replayed(
+            recorded(marks), GuardedNotes(keys, denial, limit=3), restores=restores
+        )
 
         assert plan.story.refused_writes == []
         assert not shows(text, mark)
@@ -162,7 +164,7 @@ def test_a_marked_value_is_a_secret_if_it_is_needed_and_otherwise_made_up(
 def test_a_word_in_a_path_is_a_secret_if_it_is_the_only_key():
     marks = {"notes": {"path": "open-sesame"}, "note": {}}
 
-    plan, text = told(recorded(marks), GuardedNotes(keys_of(marks)))
+    plan, text = replayed(recorded(marks), GuardedNotes(keys_of(marks)))
 
     assert list(plan.variables.values()) == ["open-sesame"]
     assert "sesame" not in text
@@ -176,7 +178,7 @@ def test_a_value_is_kept_if_only_a_later_write_needs_it():
 
     bearer(person := Person())
 
-    plan, _ = told(person.exchanges, WithOwner())
+    plan, _ = replayed(person.exchanges, WithOwner())
 
     assert (plan.story.refused_writes, list(plan.variables.values())) == ([], ["tester"])
 
@@ -188,7 +190,7 @@ def test_a_value_is_kept_if_its_replacement_is_accepted_without_an_effect():
 
     (person := with_key()).api("POST", "1/boards", {"title": "My plans", "shelf": "upper"})
 
-    _, text = told(person.exchanges, Quiet())
+    _, text = replayed(person.exchanges, Quiet())
 
     assert 'in POST /api/1/boards: shelf "upper"\n' in f"{text}\n"
 
@@ -204,7 +206,7 @@ def test_a_write_that_does_not_replay_stays_with_its_reason():
 
     bearer(person := Person())
 
-    _, text = told(person.exchanges, WithoutCards())
+    _, text = replayed(person.exchanges, WithoutCards())
 
     assert re.search(r"# This did not replay: it got 422 .*closed.*\n.*\.create_card\(", text)
     assert re.search(r"# This did not replay: it needs .*\n.*\.delete_card\(", text)
@@ -215,7 +217,7 @@ def test_a_date_keeps_its_distance_and_a_birthday_is_made_up():
     due = f"{datetime.now(UTC) + timedelta(days=7):%Y-%m-%d}"
     (person := with_key()).api("POST", "1/boards", {"title": "x", "due": due, "born": "1987-06-23"})
 
-    plan, text = told(person.exchanges, shop := Shop())
+    plan, text = replayed(person.exchanges, shop := Shop())
 
     assert 'due: today(7, "%Y-%m-%d"), born: "1985-01-01"' in text
     assert (shop.rows["board/1"]["due"], list(plan.variables.values())) == (due, [API_KEY])
@@ -234,7 +236,7 @@ def saved(*paths):
     person = with_key()
     for path in paths:
         person.api("POST", path, {"title": "My plans", "text": "Buy paint", "colour": "red"})
-    files = files_of(told(person.exchanges)[0])
+    files = files_of(replayed(person.exchanges)[0])
     for path, text in files.texts.items():
         Path(path).write_text(text)
     return files

@@ -1,4 +1,4 @@
-"""The private copy of a project's last live recording, which lies beside its secrets."""
+"""The private copy of a project's last live recording, which is next to its secrets."""
 
 from __future__ import annotations
 

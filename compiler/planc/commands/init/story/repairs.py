@@ -34,7 +34,7 @@ def repair(
 
 
 def _repairs(story: Story, player: Player, request: Request) -> Iterator[_Repair]:
-    step, told = request.step, {each.step.index for each in story.requests if not each.refusal}
+    step, working = request.step, {each.step.index for each in story.requests if not each.refusal}
     if step.spare_cookies and "cookie" not in step.headers:
         yield partial(_add_headers, story, request, {"cookie": step.spare_cookies})
     for headers in spare_headers(player.replayer, step):
@@ -43,7 +43,7 @@ def _repairs(story: Story, player: Player, request: Request) -> Iterator[_Repair
     for slot in step.slots:
         is_computed = isinstance(slot.origin, Given | RelativeDate)
         for option in slot.options[1:]:
-            is_given = isinstance(option, Given) and option.step in told
+            is_given = isinstance(option, Given) and option.step in working
             if is_given or (is_computed and option == Fixed(slot.recorded)):
                 yield partial(slot.try_out, option)
 

@@ -1,4 +1,4 @@
-"""The users of a recording, who are told apart by the cookies that they send back."""
+"""The users of a recording, who are distinguished by the cookies that they send back."""
 
 from __future__ import annotations
 
