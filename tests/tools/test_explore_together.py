@@ -17,12 +17,13 @@ MARK = '    xfail lost-update by shop.edit in "jars" "ticket 12"\n'
 ALLOWANCE = '    allow untested by shop.create "it only fills a cache"\n'
 INVARIANT = "    expect call shop.show(jar) has json.grams >= 0\n"
 STRICTNESS = "    expect no advisory by shop.edit\n"
+INCIDENT = "    crash app\n"
 BLOCK = f"""  explore together {{
     let id = unique_number()
     let jar = call shop.create(id)
     call shop.edit(jar, "top") on app
     call shop.show(jar)
-{INVARIANT}{STRICTNESS}{MARK}  }}
+{INVARIANT}{STRICTNESS}{INCIDENT}{MARK}  }}
 """
 PLAN = f"""plan "Jars"
 
@@ -62,7 +63,10 @@ def test_the_tools_accept_and_describe_it(project: Path, planc: Planc) -> None:
 @pytest.mark.parametrize(
     ("old", "new", "message"),
     [
-        (MARK, "wait 1s\n", "only `call`, `let`, `expect`, `allow` and `xfail`"),
+        (MARK, "wait 1s\n", "only `call`, `let`, `expect`, `allow`, `xfail` and faults"),
+        (MARK, "isolate n1\n", "cannot meet this fault"),
+        (MARK, "pause n1\n", "cannot meet this fault"),
+        (MARK, "crash n1 for 1s\n", "cannot meet this fault"),
         (MARK, "expect error rate < 1%\n", "can only check the state after a trial"),
         ("xfail lost-update", "xfail untested", "there is no harm"),
         (MARK, 'let x = exec "true" on n1\n', "declare it as an operation"),
@@ -108,6 +112,8 @@ def test_a_machine_may_still_be_named_together(project: Path, planc: Planc) -> N
         (MARK, MARK + ALLOWANCE),
         ("xfail lost-update", "allow lost-update"),
         (INVARIANT, ""),
+        (INCIDENT, ""),
+        (MARK, MARK + ALLOWANCE.replace("untested", "skipped")),
         (">= 0", ">= -5"),
         (STRICTNESS, ""),
     ],

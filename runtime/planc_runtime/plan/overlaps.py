@@ -88,7 +88,7 @@ class ExploreTogether:
     @property
     def skipped(self) -> set[str]:
         """The calls that only run in order."""
-        return {rule.call for rule in self.rules if rule.subject == SKIPPED}
+        return {rule.call for rule in self.rules if rule.subject == SKIPPED and not rule.table}
 
     @classmethod
     def of(

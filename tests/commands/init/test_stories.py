@@ -276,3 +276,12 @@ def test_a_kept_recording_is_whole_and_private():
     assert (kept.file.stat().st_mode & 0o077, kept.is_unused) == (0, True)
     kept.file.write_text("[]")
     assert kept.read() is None
+
+
+def test_a_reason_has_no_private_part_of_a_path():
+    marks = {"notes": {"path": (key := "kq83Hd7sLw02mZx5")}, "note": {}}
+
+    plan, text = replayed(recorded(marks), GuardedNotes({"notes": ["another"], "note": []}))
+
+    assert plan.story.requests[-1].refusal == "it needs the response to POST /notes/***"
+    assert key not in text

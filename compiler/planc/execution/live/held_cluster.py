@@ -102,6 +102,10 @@ class HeldCluster:
         self._has_invariant = False
         return self._request("check", numbers=list(numbers))
 
+    def revive(self) -> None:
+        """Start the nodes that have exited by themselves."""
+        self._request("check", numbers=[])
+
     def label(self, node: HeldNode) -> str:
         """Return the name by which a statement refers to a node."""
         is_unique = sum(each["name"] == node["name"] for each in self.nodes) == 1

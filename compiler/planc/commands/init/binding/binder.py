@@ -81,7 +81,7 @@ def unfolded_script(
     binder = _Binder(usable, credentials)
     for exchange in usable:
         if not binder.add(exchange):
-            notes.append(f"{_label(exchange)} is left out, because its body is too large")
+            notes.append(f"{label_of(exchange.request)} is left out, because its body is too large")
     return binder.finish()
 
 
@@ -90,16 +90,19 @@ def _has_succeeded(exchange: Exchange) -> bool:
     return 200 <= status < 400 and status not in _REPEATED
 
 
-def _label(exchange: Exchange) -> str:
-    parts = exchange.request.target.partition("?")[0].split("/")
+def label_of(request: SentRequest) -> str:
+    """Return the method and the path, without the parts that may be private."""
+    parts = request.target.partition("?")[0].split("/")
     words = (each if is_plain(each) and not each.isdigit() else "{id}" for each in parts)
-    return f"{exchange.request.method} {'/'.join(words)}"
+    return f"{request.method} {'/'.join(words)}"
 
 
 def _refused_writes(exchanges: Sequence[Exchange], usable: Sequence[Exchange]) -> Iterator[str]:
     writes = (each for each in exchanges if is_write(each.request.method))
-    refused = {_label(each): each.answer.status for each in writes if each.answer.status >= 400}
-    for label in sorted(refused.keys() - set(map(_label, usable))):
+    refused = {
+        label_of(each.request): each.answer.status for each in writes if each.answer.status >= 400
+    }
+    for label in sorted(refused.keys() - {label_of(exchange.request) for exchange in usable}):
         yield f"{label} is left out, because it got {refused[label]} in the recording"
 
 
@@ -291,7 +294,7 @@ def _operation(exchange: Exchange) -> object:
     """Return the route and the words of a request, by which GraphQL and RPC calls differ."""
     fields = list(leaves((decoded(exchange.request) or (None, None))[1]))
     names = (str(place[-1]) if place else "query" for place, _ in fields)
-    return _label(exchange), [
+    return label_of(exchange.request), [
         (name, value if name == "query" or (CHOICE.fullmatch(name) and name != "next") else None)
         for name, (_, value) in zip(names, fields, strict=True)
     ]

@@ -14,6 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from planc.commands.init.binding.binder import label_of
 from planc.commands.init.learning.learner import Learner, sessions_of
 from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.learning.stores.system_stores import SystemStores
@@ -23,6 +24,7 @@ from planc.commands.init.recording.survey.entries import Entry
 from planc.commands.init.recording.survey.node_networks import NodeNetworks, running_nodes
 from planc.commands.init.recording.survey.open_doors import STARTS_WITHIN, responding
 from planc.commands.init.starting.stack_facts import has_containers
+from planc.commands.init.starting.survey_exchange import progress_file
 from planc_formats.compose.stack import Stack
 
 _QUIET_SECONDS = 1.0
@@ -43,7 +45,8 @@ class LearningOrder:
 
 
 class _Learning:
-    def __init__(self, order: LearningOrder, groups: Sequence[Any]) -> None:
+    def __init__(self, order: LearningOrder, groups: Sequence[Any], progress: Path) -> None:
+        self._progress = progress
         self._order, self._closing = order, ExitStack()
         nodes = running_nodes(order.services, groups)
         self._addresses = {each.service: each.addresses[0] for each in reversed(nodes)}
@@ -75,6 +78,7 @@ class _Learning:
             learner.prepare(self._stores, has_worker=bool(self.workers))
 
     def _send(self, door: Door, request: SentRequest) -> Answer:
+        self._progress.write_text(label_of(request), "utf-8")
         if (address := self._addresses.get(door.service)) is None:
             return Answer(0)
         if request.method == GRPC:
@@ -127,7 +131,8 @@ _RUNNING: dict[str, _Learning] = {}
 
 def begin(order_file: str, *groups: Any) -> list[str]:
     """Fit the recording and prepare its writes. Return the workers."""
-    _RUNNING[order_file] = learning = _Learning(pickle.loads(Path(order_file).read_bytes()), groups)
+    order = pickle.loads(Path(order_file).read_bytes())
+    _RUNNING[order_file] = learning = _Learning(order, groups, progress_file(order_file))
     return learning.workers
 
 

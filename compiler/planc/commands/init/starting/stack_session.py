@@ -5,8 +5,9 @@ from __future__ import annotations
 import copy
 import os
 import shutil
+import time
 from collections.abc import Callable, Iterable, Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from pathlib import Path, PurePath
 
@@ -17,15 +18,18 @@ from planc.execution.live.held_cluster import HeldCluster, Released
 from planc.execution.live.holder import Holder
 from planc.execution.runner.executor import Executor
 from planc.execution.runner.purposes import HOLD, LEARN
-from planc.execution.runner.pytest_supervisor import RunObserver, on_stop_signal
+from planc.execution.runner.pytest_supervisor import RunObserver, SilentObserver, on_stop_signal
 from planc.execution.runner.report_dir import LOG, scratch_dir
 from planc.execution.runner.request import RunRequest, new_run_id
+from planc.execution.runner.result import RunProgress
 from planc.pipeline.build import Build
 from planc.pipeline.lint_driver import EditedInputs
 from planc.syntax.printer import literal
 from planc_formats.compose.stack import Stack, plan_name
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_vocabulary.products import PRODUCTS
+
+_SILENT_SECONDS = 10
 
 
 class NotObserved(Exception):
@@ -56,6 +60,20 @@ class SessionResult:
     def error(self, stack: Stack) -> NotObserved:
         exits = dict(exits_of(self.summary, stack)) if self.summary else {}
         return NotObserved(self.reason, exits)
+
+
+class _RequestProgress(SilentObserver):
+    """Names the request that a step is sending, because its replays may take minutes."""
+
+    def __init__(self, display: RunObserver, file: Path) -> None:
+        self._display, self._file, self._shown = display, file, time.monotonic()
+
+    def tick(self, progress: RunProgress) -> None:
+        if time.monotonic() - self._shown >= _SILENT_SECONDS:
+            self._shown = time.monotonic()
+            with suppress(OSError):
+                progress.notices.append(f"  replaying {self._file.read_text('utf-8')}")
+        self._display.tick(progress)
 
 
 class Attendant:
@@ -139,7 +157,10 @@ class StackSessions:
                 )
                 executor = Holder(Executor(HOLD, root), attendant)
             with on_stop_signal(executor.stop), exported(self.variables):
-                result = executor.run(request, self.observer)
+                result = executor.run(
+                    request,
+                    _RequestProgress(self.observer, survey_exchange.progress_file(exchange)),
+                )
             data = exchange.read_bytes()
         answer = None if data == ordered or result.interrupted else survey_exchange.loads(data)
         files = [self.reports / each.folder / "summary.json" for each in result.outcomes]

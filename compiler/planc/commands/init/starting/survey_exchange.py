@@ -26,6 +26,11 @@ def session_path(path: PurePath) -> PurePath:
     return in_runner(path)
 
 
+def progress_file(exchanged: str | Path) -> Path:
+    """Return the file into which a step writes the request that it is sending."""
+    return Path(exchanged).with_suffix(".progress")
+
+
 def dumps(value: object) -> bytes:
     """Pickle a value whose paths are valid in the session."""
     buffer = io.BytesIO()

@@ -3,14 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Any, NamedTuple, Protocol
 
 from planc.commands.init.recording.exchanges import Answer, Door, SentRequest
+from planc.commands.init.recording.live_recording import await_answers
 from planc.commands.init.recording.plan_client import send_to
 from planc.commands.init.starting.held_stack import first_node, service_of
+from planc.commands.init.starting.stack_facts import has_containers
+from planc.commands.init.starting.stack_session import NotObserved
 from planc.execution.live.held_cluster import HeldCluster
 from planc.execution.live.loopback_port import LOOPBACK
+from planc_formats.compose.stack import Stack
 
 
 class Touch(NamedTuple):
@@ -58,15 +63,22 @@ class RunningStack(Protocol):
 class HeldStack:
     """The `RunningStack` of a held cluster."""
 
-    def __init__(self, cluster: HeldCluster) -> None:
-        self._cluster = cluster
+    def __init__(self, cluster: HeldCluster, stack: Stack) -> None:
+        self._cluster, self._stack = cluster, stack
 
     def send(self, door: Door, request: SentRequest) -> Answer:
         self._cluster.poll()
         if (node := first_node(self._cluster, door.service)) is None:
             return Answer(0)
         port = self._cluster.forward(node, door.port)
-        return send_to(LOOPBACK, replace(door, port=port), request)
+        answer = send_to(LOOPBACK, replace(door, port=port), request)
+        if not answer.status and not has_containers(self._stack):
+            # A made-up value may crash a service, which has no restart policy at its first start.
+            self._cluster.revive()
+        if not answer.status:
+            with suppress(NotObserved):
+                await_answers(self._cluster, self._stack)
+        return answer
 
     def save(self) -> int:
         return int(self._cluster.ask("save_tables"))

@@ -89,7 +89,7 @@ class StoryPlan:
                 found[call] = SKIPPED, "it only opens or closes a session"
             elif request.purpose is Purpose.SESSION_WRITE:
                 found[call] = UNTESTED, "it changes only its session, which may not be compared"
-            elif not (request.effect or request.refusal or self.blind_spot):
+            elif _may_be_search(request) and not self.blind_spot:
                 found[call] = UNTESTED, "it changes no table, as a search does"
             elif kinds[kind] > _ALIKE and request.effect:
                 found[call] = SKIPPED, f"{_ALIKE} writes like it come before it"
@@ -184,3 +184,9 @@ class StoryPlan:
             if new := [field for field in fields if field not in seen]:
                 seen.update(new)
                 yield f"in {step.label}: {', '.join(new)}"
+
+
+def _may_be_search(request: Request) -> bool:
+    """Any other write without an effect may have been refused, which its user must decide."""
+    is_answered = request.step.method == "POST" and request.step.answer.status == 200
+    return is_answered and not (request.effect or request.refusal)

@@ -34,7 +34,7 @@ class StorySession:
             show(f"using the last recording; to make a new one, delete {KeptRecording(root).file}")
 
     def attend(self, stack: Stack, cluster: HeldCluster) -> None:
-        upstreams, running = await_answers(cluster, stack), HeldStack(cluster)
+        upstreams, running = await_answers(cluster, stack), HeldStack(cluster, stack)
         stores, first_state = running.stores(), running.save()
         may_restore = self._may_restore and stores.has_tables and not stores.restore_obstacle
         self.recording = self.recording or self._source.existing(stack)

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterator
 from functools import partial
+from urllib.parse import unquote
 
 from planc.commands.init.binding.credentials import Credentials
 from planc.commands.init.binding.nouns import ID, USER, VERBS, path_noun, path_words, short_name
@@ -63,6 +65,8 @@ def tell(
     story.stores = stack.stores(sorted(player.cookies))
     _find_purposes(story, values)
     _rename(story, private_words)
+    for request in story.requests:
+        request.refusal = _without_private_paths(request.refusal, private_words)
     story.requests = list(_without_idle_reads(story))
     return story
 
@@ -127,6 +131,15 @@ def _find_purposes(story: Story, values: PrivateValues) -> None:
             request.purpose = Purpose.WRITE
         if request.purpose is not Purpose.READ and request.step.method == "GET":
             request.step.is_writing_link = True
+
+
+def _without_private_paths(reason: str, private_words: set[str]) -> str:
+    """A reason may have a path with the recorded values, such as the target of a redirect."""
+
+    def masked(part: re.Match[str]) -> str:
+        return "/***" if words_of(unquote(part[0])) & private_words else part[0]
+
+    return re.sub(r"/[^/\s,;]+", masked, reason)
 
 
 def _rename(story: Story, private_words: set[str]) -> None:
