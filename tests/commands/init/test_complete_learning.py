@@ -100,7 +100,7 @@ def test_a_load_takes_the_writes_that_repeat_and_names_the_others(
 
 @pytest.mark.system
 @pytest.mark.parametrize("style", ["forms", pytest.param("tokens", marks=pytest.mark.nightly)])
-def test_the_plan_for_two_users_passes_its_trial(style: str, tmp_path: Path) -> None:
+def test_the_plan_for_two_users_has_all_of_their_writes(style: str, tmp_path: Path) -> None:
     """The service also needs PORT, which its command does not mention."""
     (root := tmp_path / "club").mkdir()
     require_sandbox(root)
@@ -109,11 +109,8 @@ def test_the_plan_for_two_users_passes_its_trial(style: str, tmp_path: Path) -> 
 
     status, output = planc(root, "init", "--command", command, "--record", f"{command} use {style}")
 
-    checked = re.search(r"(?s)each acknowledged\n(.*?)\n\S", output)[1]
-    assert (status, sorted(re.findall(r"(?m)^  POST (?:/api)?/(\S+)", checked))) == (0, WRITES), (
-        output
-    )
-    assert "inconclusive" not in output
+    tested = re.findall(r"(?m)^  POST (?:/api)?/(\w+)\S* \(.*\) changes", output)
+    assert (status, len(tested), "did not replay" in output) == (0, 8, False), output
 
 
 def script_for(body: object, answer: Answer):

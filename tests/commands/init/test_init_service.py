@@ -18,11 +18,11 @@ from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.printing.plan_summary import plan_notes
 from planc.commands.init.printing.stack_plan import StackPlan
 from planc.commands.init.recording.exchanges import Door
-from planc.commands.init.starting.service.first_start import OpenPort, probed
-from planc.commands.init.starting.service.library_printer import StartLibrary
-from planc.commands.init.starting.service.library_stack import library_stack
-from planc.commands.init.starting.service.start_options import StartOptions
-from planc.commands.init.starting.service.wiring import wire
+from planc.commands.init.service.first_start import OpenPort, probed
+from planc.commands.init.service.library_printer import StartLibrary
+from planc.commands.init.service.library_stack import library_stack
+from planc.commands.init.service.start_options import StartOptions
+from planc.commands.init.service.wiring import wire
 from planc.commands.init.starting.stack_facts import long_running
 
 PROCFILE = "web: touch ran && python3 app.py --port $PORT\nrelease: python3 migrate.py\n"

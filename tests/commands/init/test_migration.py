@@ -41,4 +41,4 @@ def test_that_command_repairs_the_plan(plan: Path, capfd: pytest.CaptureFixture[
     assert "commit plans/service.plan.sum, plans/service.plan" in output
     assert re.findall(r"select (\w+) from entries", text) == ["remark"]
     assert "on web within 1s  # Ours." in text
-    assert "let csrf_value = call account.get_entries() on web" in text
+    assert "explore together" in Path("plans/service_recording.plan").read_text()

@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from planc.commands.init.learning import stores
-from planc.commands.init.starting.service import wiring
+from planc.commands.init.service import wiring
 from planc.commands.init.system_project import starters, system_project
 from planc_host import bundled_libraries
 from planc_vocabulary.products import PRODUCTS, Product, bundled_servers, product_named
@@ -112,7 +112,7 @@ import planc_libraries
 from planc.commands.init.learning import stores
 from planc.commands.init.learning.stores.system_stores import SystemStores
 from planc.commands.init.recording.survey.api_discovery import is_database
-from planc.commands.init.starting.service.wiring import suggested, wire
+from planc.commands.init.service.wiring import suggested, wire
 from planc.commands.init.system_project import system_project
 from planc_formats.compose.ports import named_ports
 from planc_host.program_lookup import driver_extras

@@ -46,7 +46,7 @@ from planc.commands.init.printing.plan_summary import summary_lines
 from planc.commands.init.printing.stack_plan import StackPlan
 from planc.commands.init.project_files import StackProject, project_settings
 from planc.commands.init.recording.exchanges import Exchange
-from planc.commands.init.starting.service.library_secrets import without_secrets
+from planc.commands.init.service.library_secrets import without_secrets
 from planc.syntax.printer import literal
 from planc_host.kept_secrets import export_kept_secrets, kept_secrets, secrets_file
 from planc_host.output_folders import BUILD_OUTPUTS, BUILD_RECORDS
@@ -151,11 +151,13 @@ def test_a_marked_secret_at_every_position_is_in_no_file_of_the_project(tmp_path
         *("--build", f"echo {owner}", "--setup", f"echo '{owner}' > seeded"),
         *("--env", f"OWNER={owner}", "--env", f"KEYS={tmp_path}/keys.json"),
     )
-    assert (status, output.count("leaves a row in notes")) == (0, len(IN_BODY)), output
+    assert (status, output.count(") changes notes")) == (0, len(IN_BODY)), output
     assert leaks() == []
     assert str(secrets_file(root)) in output
     assert stat.S_IMODE(secrets_file(root).stat().st_mode) == 0o600
 
+    plan, allowance = root / "plans/service.plan", 'allow idle-faults "it has one worker"'
+    plan.write_text(plan.read_text().replace("explore together", f"{allowance}\nexplore together"))
     status, output = planc(root, "run")
     assert status == 0, output
     assert leaks() == []

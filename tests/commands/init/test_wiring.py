@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from planc.commands.init.starting.service import wiring
-from planc.commands.init.starting.service.wiring import Wiring, suggested, wire
+from planc.commands.init.service import wiring
+from planc.commands.init.service.wiring import Wiring, suggested, wire
 from planc.errors import UsageError
 
 Wire = Callable[..., Wiring]

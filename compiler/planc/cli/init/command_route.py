@@ -13,10 +13,10 @@ from planc.cli.output.progress import NoticeDisplay
 from planc.commands.init.init_command import init_command
 from planc.commands.init.printable_text import printable
 from planc.commands.init.recording.sources import has_person, source_of
-from planc.commands.init.starting.service.proposal import Proposal, unused_options
-from planc.commands.init.starting.service.service_project import BACKEND, ServiceProject
-from planc.commands.init.starting.service.start_options import StartOptions, variables_of
-from planc.commands.init.starting.service.wiring import suggested
+from planc.commands.init.service.proposal import Proposal, unused_options
+from planc.commands.init.service.service_project import BACKEND, ServiceProject
+from planc.commands.init.service.start_options import StartOptions, variables_of
+from planc.commands.init.service.wiring import suggested
 from planc.commands.init.starting.stack_session import NotObserved
 from planc.commands.init.story.story_session import StorySession
 from planc.errors import UsageError

@@ -21,9 +21,9 @@ from planc.commands.init.project_files import StackProject, stack_project
 from planc.commands.init.recording.entrances import entrances
 from planc.commands.init.recording.sources import Source, source_of
 from planc.commands.init.recording.survey.api_discovery import is_database, published_entries
+from planc.commands.init.service.declared_commands import looks_like_service
+from planc.commands.init.service.proposal import proposal_for
 from planc.commands.init.starting.compose_files import origin_of_files
-from planc.commands.init.starting.service.declared_commands import looks_like_service
-from planc.commands.init.starting.service.proposal import proposal_for
 from planc.commands.init.starting.stack_facts import long_running
 from planc.commands.init.starting.stack_session import NotObserved, StackSessions, naming_drivers
 from planc.commands.init.story.story_session import StorySession

@@ -14,7 +14,7 @@ from planc.commands.init.recording.exchanges import GRPC, Recording
 from planc.commands.init.recording.kept_recording import KeptRecording
 from planc.commands.init.recording.sources import Source
 from planc.commands.init.recording_again import record_again
-from planc.commands.init.starting.service.service_project import ServiceProject
+from planc.commands.init.service.service_project import ServiceProject
 from planc.commands.init.starting.stack_session import NotObserved, StackSessions
 from planc.commands.init.story.story_plan import StoryPlan
 from planc.commands.init.story.story_session import StorySession

@@ -185,7 +185,7 @@ def _init_cluster(folder: Path, given: Namespace) -> int:
     from planc.cli.init.secret_notices import keep_variables
     from planc.commands.init.printing.cluster_plan import cluster_plan
     from planc.commands.init.project_files import project_settings
-    from planc.commands.init.starting.service.library_secrets import secrets_of, without_secrets
+    from planc.commands.init.service.library_secrets import secrets_of, without_secrets
     from planc.commands.init.system_project import BACKEND
 
     if len(given.commands) != 1 or given.databases or given.har or given.record is not None:
@@ -224,9 +224,9 @@ def _add_start_options(parser: Parser) -> None:
 def _init_own_system(folder: Path, again: str, given: Namespace) -> int | None:
     """Return None if the folder shows no system, and the command line needs none."""
     from planc.cli.init import command_route, compose_route
+    from planc.commands.init.service.proposal import proposal_for
+    from planc.commands.init.service.service_project import has_library
     from planc.commands.init.starting.compose_files import compose_files
-    from planc.commands.init.starting.service.proposal import proposal_for
-    from planc.commands.init.starting.service.service_project import has_library
 
     root, options = Path(os.path.abspath(folder)), command_route.options_of(given)
     is_compose = given.file or given.no_start

@@ -1,12 +1,13 @@
-"""The command `planc init`, which writes the first plan for an existing system.
+"""The command `planc init`, which writes the first plans for an existing system.
 
-    starting    finds out how the system starts, from a command or a Compose file
+    starting    starts a stack
     recording   records the requests of one use
-    binding     finds where each value of a request comes from, so that it can be sent again
-    guessing    makes a recording with a survey, if the user has made none
-    learning    replays the requests, and finds the reads and rows that show each write
-    printing    writes the plan, or merges it into an existing one
-    trying      runs the plan without faults, and keeps what has passed
+    binding     finds where each recorded value comes from
+    guessing    proposes requests if there is no recording
+    learning    repeats the writes for a load, and finds the reads and rows that show each one
+    printing    writes requests and loads, or merges a load into an existing plan
+    trying      runs a load without faults, and keeps what has passed
+    story       replays the whole recording, and writes it as the first plan
 
-`project_files` leads a Compose stack through these stages, and `recording_again` updates a plan.
+`project_files` leads a Compose stack through these stages, and `service` a start command.
 """

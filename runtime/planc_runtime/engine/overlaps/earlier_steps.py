@@ -39,6 +39,20 @@ def substituted(source: Any, results: Mapping[int, Expr]) -> Any:
     return parts if isinstance(source, Mapping) else replace(source, **parts)
 
 
+def texts_in(source: Any) -> Iterator[str]:
+    """Yield the constant texts in the values of a body, such as the title in a recorded form."""
+    if isinstance(source, str):
+        yield source
+    elif isinstance(source, Expr):
+        # A text that is a field of the expression itself is a name.
+        for part in _parts(source).values():
+            if not isinstance(part, str):
+                yield from texts_in(part)
+    else:
+        for part in _parts(source).values():
+            yield from texts_in(part)
+
+
 def _results_in(source: Any) -> Iterator[int]:
     if isinstance(source, NamedValue):
         yield id(source)

@@ -65,6 +65,16 @@ class IncidentTrials(Interruptions):
         return list(self._entry.call.nodes)
 
     async def attempt(self, trial: Trial) -> list[Alarm]:
+        try:
+            return await self._attempt(trial)
+        except Void:
+            # The late work of the last run may have held a lock, or the hold caused a timeout.
+            await asyncio.sleep(_OUTAGE)
+            assert trial.incident is not None
+            is_crash = trial.incident.kind == Incident.CRASH
+            return await self._attempt(trial._replace(is_thorough=trial.is_thorough or is_crash))
+
+    async def _attempt(self, trial: Trial) -> list[Alarm]:
         runner, fault = self._runner, trial.incident
         assert fault is not None
         nodes = self._incidents.nodes_of(fault)

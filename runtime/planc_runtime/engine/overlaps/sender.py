@@ -14,6 +14,7 @@ from planc_runtime.engine.calls.outcome_capture import outcome_of_reply
 from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.engine.clients.sent_operations import is_read
 from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.overlaps.earlier_steps import texts_in
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.errors import StepFailed
 from planc_runtime.interfaces.client import Connection, Reply
@@ -23,7 +24,7 @@ from planc_runtime.plan.compound_expr import Text
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.expr import describe, evaluate
 from planc_runtime.plan.flows import Flow
-from planc_runtime.plan.requests import Query
+from planc_runtime.plan.requests import Http, Query
 from planc_runtime.plan.scope import Missing
 from planc_runtime.results.known_secrets import SECRETS
 
@@ -45,6 +46,15 @@ class Call:
     @property
     def name(self) -> str:
         return f"{self.client.name}.{self.operation}"
+
+    @property
+    def constants(self) -> list[str]:
+        """The texts that its bodies spell out."""
+        client = self.client
+        actions = (
+            client.operations[name].action for name in client.operations_within(self.operation)
+        )
+        return [*texts_in([(each.json, each.body) for each in actions if isinstance(each, Http)])]
 
     @property
     def is_declared_read(self) -> bool:

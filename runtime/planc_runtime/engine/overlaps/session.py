@@ -229,6 +229,8 @@ class Session:
         if entry.call.is_declared_read and entry.change.is_repeatable:
             entry.is_cached = await self._needs_fewer_queries(entry, stage)
         arguments = set(map(str, stage.call_of(entry).values))
+        if entry.variant is None:
+            arguments.update(entry.call.constants)
         observer.relevance.bookkeeping.learn_input(entry.change, arguments)
         observer.relevance.bookkeeping.learn_shown(entry.change, values_in(entry.reply) - arguments)
 

@@ -14,9 +14,9 @@ from string import Template
 
 from planc.commands.init.printing.cluster_client import ClusterClient
 from planc.commands.init.printing.cluster_scenarios import scenario_lines
-from planc.commands.init.starting.service.library_printer import SHELL_SYNTAX
-from planc.commands.init.starting.service.shell_lines import PROGRAM_FILE
-from planc.commands.init.starting.service.start_options import StartOptions
+from planc.commands.init.service.library_printer import SHELL_SYNTAX
+from planc.commands.init.service.shell_lines import PROGRAM_FILE
+from planc.commands.init.service.start_options import StartOptions
 from planc.errors import UsageError
 from planc.source.load import from_text
 from planc.syntax import parse

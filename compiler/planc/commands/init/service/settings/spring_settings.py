@@ -7,10 +7,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from planc.commands.init.starting.service.repository_files import text_of
-from planc.commands.init.starting.service.settings.setting import Origin, Setting
-from planc.commands.init.starting.service.settings.variable_names import Part
-from planc.commands.init.starting.service.settings.yaml_documents import scalar_text, yaml_mappings
+from planc.commands.init.service.repository_files import text_of
+from planc.commands.init.service.settings.setting import Origin, Setting
+from planc.commands.init.service.settings.variable_names import Part
+from planc.commands.init.service.settings.yaml_documents import scalar_text, yaml_mappings
 from planc_vocabulary.products import Product, product_named
 
 _FILE = re.compile(r"application(?:-([\w-]+))?\.(properties|ya?ml)")

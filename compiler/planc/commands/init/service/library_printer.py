@@ -7,9 +7,9 @@ import shlex
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
-from planc.commands.init.starting.service.first_start import OPENS_WITHIN, OpenPort
-from planc.commands.init.starting.service.start_options import StartOptions
-from planc.commands.init.starting.service.wiring import Database, Wiring
+from planc.commands.init.service.first_start import OPENS_WITHIN, OpenPort
+from planc.commands.init.service.start_options import StartOptions
+from planc.commands.init.service.wiring import Database, Wiring
 from planc.syntax.printer import literal
 from planc.tools.format import format_source
 

@@ -6,8 +6,8 @@ import re
 from collections.abc import Collection
 from dataclasses import dataclass, field
 
-from planc.commands.init.starting.service.settings.project_settings import ProjectSettings
-from planc.commands.init.starting.service.settings.setting import Origin, Setting
+from planc.commands.init.service.settings.project_settings import ProjectSettings
+from planc.commands.init.service.settings.setting import Origin, Setting
 
 _FILLER = "cafe"
 """Valid as hexadecimal and as Base64, and too regular for anyone to take it for a real key."""

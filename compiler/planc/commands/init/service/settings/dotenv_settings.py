@@ -9,8 +9,8 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from planc.commands.init.starting.service.repository_files import is_aside, text_of
-from planc.commands.init.starting.service.settings.setting import Origin, Setting
+from planc.commands.init.service.repository_files import is_aside, text_of
+from planc.commands.init.service.settings.setting import Origin, Setting
 from planc_formats.env_files import BadEnvFile, assignments, expanded, read_text
 from planc_vocabulary.products import Product, product_named
 

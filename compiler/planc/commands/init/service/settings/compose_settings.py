@@ -11,10 +11,10 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from planc.commands.init.service.repository_files import text_of
+from planc.commands.init.service.settings.setting import Origin, Setting
+from planc.commands.init.service.settings.yaml_documents import scalar_text, yaml_mappings
 from planc.commands.init.starting.compose_files import candidates
-from planc.commands.init.starting.service.repository_files import text_of
-from planc.commands.init.starting.service.settings.setting import Origin, Setting
-from planc.commands.init.starting.service.settings.yaml_documents import scalar_text, yaml_mappings
 from planc_formats.compose.interpolation import BadTemplate, Interpolator
 from planc_vocabulary.products import PRODUCTS, Product, product_named
 

@@ -6,9 +6,9 @@ import posixpath
 from dataclasses import dataclass
 from pathlib import Path
 
-from planc.commands.init.starting.service.declared_commands import declared, declared_below
-from planc.commands.init.starting.service.start_options import MAX_COMMANDS, StartOptions
-from planc.commands.init.starting.service.wiring import suggested
+from planc.commands.init.service.declared_commands import declared, declared_below
+from planc.commands.init.service.start_options import MAX_COMMANDS, StartOptions
+from planc.commands.init.service.wiring import suggested
 
 
 @dataclass(frozen=True)

@@ -7,13 +7,13 @@ from collections.abc import Sequence
 from functools import cached_property
 from pathlib import Path
 
-from planc.commands.init.starting.service.repository_files import package_section, sources, text_of
-from planc.commands.init.starting.service.settings.code_settings import SUFFIXES, code_settings
-from planc.commands.init.starting.service.settings.compose_settings import compose_settings
-from planc.commands.init.starting.service.settings.dotenv_settings import dotenv_files
-from planc.commands.init.starting.service.settings.setting import Origin, Setting
-from planc.commands.init.starting.service.settings.spring_settings import spring_settings
-from planc.commands.init.starting.service.settings.variable_names import Part
+from planc.commands.init.service.repository_files import package_section, sources, text_of
+from planc.commands.init.service.settings.code_settings import SUFFIXES, code_settings
+from planc.commands.init.service.settings.compose_settings import compose_settings
+from planc.commands.init.service.settings.dotenv_settings import dotenv_files
+from planc.commands.init.service.settings.setting import Origin, Setting
+from planc.commands.init.service.settings.spring_settings import spring_settings
+from planc.commands.init.service.settings.variable_names import Part
 from planc_vocabulary.products import PRODUCTS, Product, product_named
 
 _MANIFESTS = (

@@ -14,18 +14,18 @@ from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.printable_text import printable
 from planc.commands.init.printing.stack_plan import StackPlan
 from planc.commands.init.project_files import StackProject, project_settings
-from planc.commands.init.starting.service import first_start
-from planc.commands.init.starting.service.first_start import (
+from planc.commands.init.service import first_start
+from planc.commands.init.service.first_start import (
     FIRST_RANDOM_PORT,
     OPENS_WITHIN,
     OpenPort,
     main_port,
 )
-from planc.commands.init.starting.service.library_printer import StartLibrary
-from planc.commands.init.starting.service.library_secrets import secrets_of, without_secrets
-from planc.commands.init.starting.service.library_stack import library_stack
-from planc.commands.init.starting.service.start_options import StartOptions
-from planc.commands.init.starting.service.wiring import wire
+from planc.commands.init.service.library_printer import StartLibrary
+from planc.commands.init.service.library_secrets import secrets_of, without_secrets
+from planc.commands.init.service.library_stack import library_stack
+from planc.commands.init.service.start_options import StartOptions
+from planc.commands.init.service.wiring import wire
 from planc.commands.init.starting.stack_session import NotObserved, StackSessions, python_step
 from planc.errors import UsageError
 from planc.execution.live.held_cluster import HeldCluster

@@ -7,12 +7,12 @@ from collections.abc import Iterator, Sequence
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
 
-from planc.commands.init.starting.service.database_variables import DatabaseVariables, server_for
-from planc.commands.init.starting.service.settings.connection_strings import Login
-from planc.commands.init.starting.service.settings.project_settings import ProjectSettings
-from planc.commands.init.starting.service.settings.setting import Setting
-from planc.commands.init.starting.service.settings.variable_names import LOCATORS, Part
-from planc.commands.init.starting.service.start_values import start_values
+from planc.commands.init.service.database_variables import DatabaseVariables, server_for
+from planc.commands.init.service.settings.connection_strings import Login
+from planc.commands.init.service.settings.project_settings import ProjectSettings
+from planc.commands.init.service.settings.setting import Setting
+from planc.commands.init.service.settings.variable_names import LOCATORS, Part
+from planc.commands.init.service.start_values import start_values
 from planc.errors import UsageError, suggestion
 from planc_host import bundled_libraries
 from planc_host.program_lookup import on_path

@@ -7,11 +7,11 @@ from dataclasses import dataclass, field, replace
 from enum import IntEnum, auto
 from functools import cached_property
 
-from planc.commands.init.starting.service.settings.connection_strings import (
+from planc.commands.init.service.settings.connection_strings import (
     Connection,
     connection_in,
 )
-from planc.commands.init.starting.service.settings.variable_names import Meaning, Part, meaning_of
+from planc.commands.init.service.settings.variable_names import Meaning, Part, meaning_of
 
 _PLACEHOLDER = re.compile(
     r"(?i)<.*>|\{.*\}|\[[a-z _-]+\]|x{3,}|\*{3,}|\.{3}|todo|(your|my)[ _-].*|your\w+|.*[ _-]here"

@@ -17,7 +17,7 @@ from urllib.parse import quote, quote_plus
 from planc.commands.init.binding.credentials import pattern_of, variable_for
 from planc.commands.init.binding.shapes import is_plain, is_trivial
 from planc.commands.init.printing.merging.plan_items import all_of, file_item, with_edits
-from planc.commands.init.starting.service.start_options import StartOptions
+from planc.commands.init.service.start_options import StartOptions
 from planc.syntax import nodes as n
 from planc.syntax.printer import printed
 from planc.syntax.printer.generated_nodes import text as text_node

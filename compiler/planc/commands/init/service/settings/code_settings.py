@@ -7,13 +7,13 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from planc.commands.init.starting.service.repository_files import text_of
-from planc.commands.init.starting.service.settings.connection_strings import (
+from planc.commands.init.service.repository_files import text_of
+from planc.commands.init.service.settings.connection_strings import (
     Connection,
     Login,
     connection_in,
 )
-from planc.commands.init.starting.service.settings.setting import Origin, Setting
+from planc.commands.init.service.settings.setting import Origin, Setting
 from planc_vocabulary.products import PRODUCTS, product_named
 
 _SOURCES = (

@@ -7,8 +7,8 @@ import re
 import shlex
 from pathlib import Path
 
-from planc.commands.init.starting.service.image_commands import MAX_LINE
-from planc.commands.init.starting.service.repository_files import package_section, text_of
+from planc.commands.init.service.image_commands import MAX_LINE
+from planc.commands.init.service.repository_files import package_section, text_of
 
 NODE_PROGRAMS = ("node", "npm", "npx", "pnpm", "yarn", "bun")
 _COMMON_PROGRAMS = re.compile(

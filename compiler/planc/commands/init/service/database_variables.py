@@ -7,10 +7,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import groupby
 
-from planc.commands.init.starting.service.settings.connection_strings import Connection, Form, Login
-from planc.commands.init.starting.service.settings.project_settings import ProjectSettings
-from planc.commands.init.starting.service.settings.setting import Origin, Setting, is_blank
-from planc.commands.init.starting.service.settings.variable_names import LOCATORS, Part, meaning_of
+from planc.commands.init.service.settings.connection_strings import Connection, Form, Login
+from planc.commands.init.service.settings.project_settings import ProjectSettings
+from planc.commands.init.service.settings.setting import Origin, Setting, is_blank
+from planc.commands.init.service.settings.variable_names import LOCATORS, Part, meaning_of
 from planc_vocabulary.products import MYSQL, POSTGRES, Kind, Product, product_named
 
 PASSWORD, DATABASE, _USER = "planc", "app", "app"

@@ -16,20 +16,20 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from planc.commands.init.starting.compose_files import candidates
-from planc.commands.init.starting.service.image_commands import Stage, final_stage
-from planc.commands.init.starting.service.repository_files import (
+from planc.commands.init.service.image_commands import Stage, final_stage
+from planc.commands.init.service.repository_files import (
     is_aside,
     package_section,
     sources,
     text_of,
 )
-from planc.commands.init.starting.service.shell_lines import (
+from planc.commands.init.service.shell_lines import (
     NODE_PROGRAMS,
     runs_here,
     simple_commands,
     started,
 )
+from planc.commands.init.starting.compose_files import candidates
 from planc_formats.compose.loader import load_stack
 from planc_formats.compose.ports import declared_ports, dockerfile_of
 from planc_formats.compose.stack import StackService
