@@ -64,6 +64,9 @@ class Handler(BaseHTTPRequestHandler):
     def do_GET(self):
         self.do_POST()
 
+    def do_DELETE(self):
+        self.do_POST()
+
     def answer(self, body):
         match self.command, self.path:
             case "GET", "/health":
@@ -84,6 +87,8 @@ class Handler(BaseHTTPRequestHandler):
                     connection.execute("select 1")
                 book(body["text"])
                 return 201, {}
+            case "DELETE", "/entries/1":
+                return (200 if sql("delete from entries where id = 1 returning 1") else 404), {}
             case "GET", "/entries":
                 return 200, sql("select text from entries")
         return 404, {}

@@ -113,3 +113,14 @@ def test_a_refused_write_is_named_and_the_others_are_tested(on_postgres, tmp_pat
     account = summary.expectations[-1].data["writes"]
     assert (summary.verdict, account["visitor.sign_up"]) == ("inconclusive", "tested")
     assert re.search(r"service.plan:\d+, where it gets 404", account["web_client.create_entry"])
+
+
+def test_a_constant_id_works_again_after_a_crash_has_ended_the_session(on_postgres, tmp_path):
+    project = shutil.copytree(on_postgres, tmp_path / "ledger")
+    edit(
+        project / "plans/service_requests.plan", "cookies", 'cookies\nundo_it() DELETE "/entries/1"'
+    )
+    steps = "call web_client.undo_it() on web\ncrash web"
+    edit(project / "plans/service.plan", "(?s)crash web.*crash postgres", steps)
+
+    assert run(project, "--calls", "web_client.undo_it").verdict == "passed"

@@ -183,7 +183,7 @@ def _init_system(folder: Path, system: str) -> int:
 def _init_cluster(folder: Path, given: Namespace) -> int:
     from planc.cli.init.command_route import options_of
     from planc.cli.init.secret_notices import keep_variables
-    from planc.commands.init.printing.cluster_plan import cluster_plan
+    from planc.commands.init.cluster.cluster_plan import cluster_plan
     from planc.commands.init.project_files import project_settings
     from planc.commands.init.service.library_secrets import secrets_of, without_secrets
     from planc.commands.init.system_project import BACKEND

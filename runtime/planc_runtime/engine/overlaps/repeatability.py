@@ -28,7 +28,12 @@ async def repeatable_run(runner: Runner, entry: Entry) -> Run | None:
         missing -= _columns(relevance.of(restored.change))
         if not missing:
             return restored
-    fresh = await _on_fresh_records(runner, entry)
+    session, fresh = runner.session, await _on_fresh_records(runner, entry)
+    if not (fresh or restored or session.rewinds_ids) and session.may_start_over():
+        # A recorded request may spell out a small id, because no response had it.
+        session.rewinds_ids = True
+        fresh = await _on_fresh_records(runner, entry)
+        session.rewinds_ids = fresh is not None
     # The first run of all may have done more than any later one, such as filling a table on demand.
     if fresh is None or (restored and missing.isdisjoint(_columns(relevance.of(fresh.change)))):
         return restored

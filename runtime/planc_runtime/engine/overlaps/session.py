@@ -8,7 +8,7 @@ from dataclasses import replace
 from itertools import takewhile
 from typing import Any
 
-from planc_runtime.databases.contents import Contents, DatabaseError
+from planc_runtime.databases.contents import Contents, Counters, DatabaseError
 from planc_runtime.engine.overlaps.answers import Acknowledgement, is_served, result_of, values_in
 from planc_runtime.engine.overlaps.bookkeeping import Sighting
 from planc_runtime.engine.overlaps.changes import (
@@ -49,7 +49,10 @@ class Session:
         has_worker: bool,
     ) -> None:
         self.steps, self.skipped = block.steps, block.skipped
-        self._has_incidents = bool(block.incidents)
+        self._may_end_sessions = bool(block.incidents or block.skipped)
+        self._first_counters: Sequence[Counters] = ()
+        self.rewinds_ids = False
+        """Whether fresh records get the ids of the first ones, which a cache would confuse."""
         unbound = [each.bound({name: var(name) for name in each.uses}) for each in block.steps]
         self._earlier = needed_by(unbound, earlier)
         self._sender = sender
@@ -85,6 +88,8 @@ class Session:
 
     async def run(self) -> None:
         """Run the block in order, as far as its calls work."""
+        if self.may_start_over():
+            self._first_counters = await self._databases.counters()
         available: dict[str, int] = {}
         lacking: dict[str | None, Entry] = {}
         for position, step in enumerate(self.steps):
@@ -303,10 +308,12 @@ class Session:
 
     async def _fresh_records(self, start: Start) -> Stage:
         """Repeat the steps before a position. One that works only once keeps its first result."""
-        starts_over = self._may_start_over()
+        starts_over = self.may_start_over()
         if starts_over:
             self._sender.forget_cookies()
             await self.return_to(self._states[min(self._states)])
+            if self.rewinds_ids:
+                await self._databases.rewind(self._first_counters)
         before = await self._databases.read()
         renewed: dict[int, Expr] = {}
         for result, source in self._earlier:
@@ -334,13 +341,13 @@ class Session:
         sent, fresh = self._observer.effects.count(), names_of_new_rows(before, contents)
         return Stage(start, contents, results, sent, fresh, calls, renewed)
 
-    def _may_start_over(self) -> bool:
+    def may_start_over(self) -> bool:
         """Calls with constant values can make their accounts again only in the first tables.
 
         Their logins then replace the sessions that a logout or an incident has ended.
         """
         is_constant = not (self._earlier or any(e.variant for e in self.entries.values()))
-        return (self._has_incidents or bool(self.skipped)) and is_constant and self.may_restore
+        return self._may_end_sessions and is_constant and self.may_restore
 
     async def _repeat(self, source: Any, first: Expr) -> Expr:
         if isinstance(source, Step):

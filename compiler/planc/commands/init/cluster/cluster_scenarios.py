@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from planc.commands.init.printing.cluster_client import ClusterClient
+from planc.commands.init.cluster.cluster_client import ClusterClient
 from planc.vocabulary.data_kinds import DataKind
 
 _ACTION = "at 2s {\n      compact()\n      wait 2s\n    }"

@@ -12,8 +12,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from string import Template
 
-from planc.commands.init.printing.cluster_client import ClusterClient
-from planc.commands.init.printing.cluster_scenarios import scenario_lines
+from planc.commands.init.cluster.cluster_client import ClusterClient
+from planc.commands.init.cluster.cluster_scenarios import scenario_lines
 from planc.commands.init.service.library_printer import SHELL_SYNTAX
 from planc.commands.init.service.shell_lines import PROGRAM_FILE
 from planc.commands.init.service.start_options import StartOptions

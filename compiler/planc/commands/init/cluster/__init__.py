@@ -1,0 +1,1 @@
+"""The first plan for a replicated system, which `planc init --nodes` writes."""
