@@ -7,11 +7,14 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from planc_runtime.engine.overlaps.answers import is_broken
+from planc_runtime.engine.overlaps.answers import is_broken, is_page
+from planc_runtime.engine.overlaps.points import tables_seen
 from planc_runtime.engine.overlaps.runs import Runner
 from planc_runtime.engine.overlaps.services import Services
 from planc_runtime.engine.overlaps.stages import Entry, Stage, Start, Write
 from planc_runtime.interfaces.client import Reply
+from planc_runtime.plan.expr import describe
+from planc_runtime.plan.requests import Http
 
 _PAUSES = (0.0, 0.0, 0.05, 0.1)
 _PATIENT_PAUSES = (0.0, 0.1, 0.4, 0.5, 1.0)
@@ -39,11 +42,25 @@ class BrokenReads:
             await self._learn(start, orders)
 
     async def after(
-        self, stage: Stage, start: Start, orders: Sequence[tuple[Write, ...]]
+        self,
+        stage: Stage,
+        start: Start,
+        orders: Sequence[tuple[Write, ...]],
+        *,
+        looks_serial: bool = False,
     ) -> Breakage:
-        """Return the reads that keep failing, although they work after each of these orders."""
+        """Return the reads that keep failing, although they work after each of these orders.
+
+        If the tables look as after an order, a read that queries only other tables is spared.
+        """
         session, is_in_memory = self.runner.session, False
-        broken = await self._failing(stage, self._judged(session.reads, orders))
+        reads = session.reads
+        if looks_serial:
+            tables = {
+                table for order in orders for each in order for table in each.entry.change.tables
+            }
+            reads = [read for read in reads if tables_seen(read, tables)] or reads
+        broken = await self._failing(stage, distinct(self._judged(reads, orders)))
         if broken and session.may_restore:
             read = next(iter(broken))
             if await self._failing(await session.stage(Start(read.home, is_fresh=False)), [read]):
@@ -74,3 +91,16 @@ class BrokenReads:
             if not broken or runner.observer.now() > began + _HANG:
                 break
         return broken
+
+
+def distinct(reads: Sequence[Entry]) -> list[Entry]:
+    """A recording opens one page again and again, each time for another value on it."""
+    found: dict[object, Entry] = {}
+    for read in reads:
+        call = read.call
+        action = call.client.operations[call.operation].action
+        request: object = read
+        if isinstance(action, Http) and call.is_declared_read and is_page(read.reply):
+            request = call.client, call.nodes, describe(action.path), repr(call.values)
+        found.setdefault(request, read)
+    return list(found.values())

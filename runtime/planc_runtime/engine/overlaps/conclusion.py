@@ -191,6 +191,14 @@ class Conclusion:
                     f"a trial went wrong once and could not be repeated: {_symptom(alarm)} by "
                     f"{alarm.culprit.call.name}; try `{self._replay(alarm)}`"
                 )
+        statements = [each for entry in session.writes for each in entry.statements]
+        if statements and all(each.is_embedded for each in statements):
+            idle = (e for e in self.block.incidents if not self.search.incidents.ends_service(e))
+            if self.search.runner.observer.databases.servers and (fault := next(idle, None)):
+                yield (
+                    f"`{fault.describe()}` tests nothing, because the writes use only SQLite: "
+                    "point the service at that server, or delete its incidents"
+                )
         if not session.writes:
             yield (
                 "no call of the block has changed a table that planc can read: "

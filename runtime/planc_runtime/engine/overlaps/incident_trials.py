@@ -14,6 +14,7 @@ from dataclasses import replace
 from planc_runtime.databases.contents import DatabaseError
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.overlaps.answers import is_broken, is_throttled
+from planc_runtime.engine.overlaps.broken_reads import distinct
 from planc_runtime.engine.overlaps.incidents import Incidents
 from planc_runtime.engine.overlaps.interruption_trials import Interruptions
 from planc_runtime.engine.overlaps.oracle import Difference, Outcome, judge_interruption
@@ -248,7 +249,7 @@ class IncidentTrials(Interruptions):
 
     async def _working_reads(self) -> list[Entry]:
         stage = (await self._runner.alone(self._start, self._write)).stage
-        reads = self._runner.session.reads
+        reads = distinct(self._runner.session.reads)
         broken = await self._broken(stage, reads)
         return [read for read in reads if read not in broken]
 

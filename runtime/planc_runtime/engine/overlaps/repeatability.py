@@ -7,7 +7,8 @@ from decimal import Decimal
 
 from planc_runtime.engine.overlaps.cell_values import is_reference
 from planc_runtime.engine.overlaps.changes import Aspect, Change, Facts
-from planc_runtime.engine.overlaps.points import cached_reads
+from planc_runtime.engine.overlaps.observer import LateWork
+from planc_runtime.engine.overlaps.points import cached_reads, tables_of
 from planc_runtime.engine.overlaps.runs import Run, Runner
 from planc_runtime.engine.overlaps.session import NoFreshRecords
 from planc_runtime.engine.overlaps.stages import Entry, Start, Write
@@ -43,7 +44,10 @@ async def repeatable_run(runner: Runner, entry: Entry) -> Run | None:
 
 async def _after_restore(runner: Runner, entry: Entry) -> Run | None:
     relevance, start = runner.observer.relevance, Start(entry.home, is_fresh=False)
-    if not runner.has_worked(run := await runner.alone(start, Write(entry))):
+    run = await runner.alone(start, Write(entry))
+    if not runner.has_worked(run) and runner.outcome(run).acknowledged[0]:
+        run = await _after_late_work(runner, run, entry)
+    if not runner.has_worked(run):
         return None
     first, second = relevance.of(entry.change), relevance.of(run.change)
     if any(e.aspect is Aspect.CELL and first[e] != second.get(e, first[e]) for e in first):
@@ -51,6 +55,15 @@ async def _after_restore(runner: Runner, entry: Entry) -> Run | None:
         if not runner.has_worked(run) or _remembers(first, second, run.change):
             return None
     relevance.learn_repetition(entry.change, run.change)
+    return run
+
+
+async def _after_late_work(runner: Runner, run: Run, entry: Entry) -> Run:
+    """Work after the answer may have been so quick in the first run that it was not noticed."""
+    quiet, awaited = runner.session.quiet, LateWork(frozenset(tables_of(entry))).with_margin()
+    _, late = await runner.observer.settle(run.end.contents, quiet, awaited)
+    if runner.has_worked(run := await runner.reread(run)):
+        entry.late = LateWork(late.tables, late.seconds + quiet)
     return run
 
 
