@@ -10,6 +10,8 @@ incidents, `explore together`, a file of requests and a file of checksums. Its `
 an entry for each test, and omits the checks of the bundled library, whose lines may move.
 `eighth_release/learned/cluster` is the plan of `planc init --nodes 3` for etcd, with its TODO lines
 filled in, and with the verdict of its first scenario.
+
+`ninth_release/learned/ledger` is the plan of a recording of 0.9.0, with an incident in its block.
 """
 
 import json
@@ -33,6 +35,7 @@ LEARNED = {
     "guestbook": "seventh_release/learned/guestbook",
     "notes-0.8.0": "eighth_release/learned/notes",
     "cluster-0.8.0": "eighth_release/learned/cluster",
+    "ledger-0.9.0": "ninth_release/learned/ledger",
 }
 COMMANDS = {
     "stored": ("pytest", "-q", *STORED_MODULES, "--planc-backend", "local", "generated"),
@@ -86,6 +89,7 @@ def test_the_stored_checksums_tell_an_edit_from_a_learned_line(project: Path) ->
     [
         ("notes", "recompiled"),
         ("cluster-0.8.0", "stored"),
+        ("ledger-0.9.0", "stored"),
         pytest.param("cluster-0.8.0", "recompiled", marks=pytest.mark.nightly),
         pytest.param("guestbook", "stored", marks=pytest.mark.nightly),
         pytest.param("notes", "stored", marks=pytest.mark.nightly),

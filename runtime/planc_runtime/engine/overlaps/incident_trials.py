@@ -244,7 +244,7 @@ class IncidentTrials(Interruptions):
         if is_late and (self._is_polled or self._services.workers):
             return True  # The job may be delivered again once its lease has ended.
         if not (self._runner.outcome(run).facts or self._was_disturbed):
-            return False  # The page came before the fault, so it cannot have told of an error.
+            return False  # The page came before the fault, so it cannot have reported an error.
         return super()._is_doubtful(run, difference)
 
     async def _working_reads(self) -> list[Entry]:

@@ -54,7 +54,8 @@ def tell(
         player.return_to(start)
     MadeUpReplay(story, player, values, start).run(partial(_show_progress, show, "made-up"))
     for slot in story.script.slots:
-        _spell_out_default(slot, player)
+        if slot.recorded not in credentials.found:
+            _spell_out_default(slot, player)
     values.finish()
     private_words = story.private_words
     for request in story.requests:
