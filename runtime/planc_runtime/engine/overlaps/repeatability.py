@@ -30,11 +30,14 @@ async def repeatable_run(runner: Runner, entry: Entry) -> Run | None:
         if not missing:
             return restored
     session, fresh = runner.session, await _on_fresh_records(runner, entry)
-    if not (fresh or restored or session.rewinds_ids) and session.may_start_over():
-        # A recorded request may spell out a small id, because no response had it.
-        session.rewinds_ids = True
-        fresh = await _on_fresh_records(runner, entry)
-        session.rewinds_ids = fresh is not None
+    is_whole = fresh and missing <= _columns(relevance.of(fresh.change))
+    if not (is_whole or restored) and session.may_start_over():
+        # A recorded request may spell out a small id, or take an equal one from another record.
+        session.with_first_ids ^= {entry.home}
+        if other := await _on_fresh_records(runner, entry):
+            fresh = other
+        else:
+            session.with_first_ids ^= {entry.home}
     # The first run of all may have done more than any later one, such as filling a table on demand.
     if fresh is None or (restored and missing.isdisjoint(_columns(relevance.of(fresh.change)))):
         return restored

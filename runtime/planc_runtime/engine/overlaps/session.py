@@ -51,8 +51,8 @@ class Session:
         self.steps, self.skipped = block.steps, block.skipped
         self._may_end_sessions = bool(block.incidents or block.skipped)
         self._first_counters: Sequence[Counters] = ()
-        self.rewinds_ids = False
-        """Whether fresh records get the ids of the first ones, which a cache would confuse."""
+        self.with_first_ids: set[int] = set()
+        """The positions whose fresh records get the first ids again, which a cache may confuse."""
         unbound = [each.bound({name: var(name) for name in each.uses}) for each in block.steps]
         self._earlier = needed_by(unbound, earlier)
         self._sender = sender
@@ -312,7 +312,7 @@ class Session:
         if starts_over:
             self._sender.forget_cookies()
             await self.return_to(self._states[min(self._states)])
-            if self.rewinds_ids:
+            if start.position in self.with_first_ids:
                 await self._databases.rewind(self._first_counters)
         before = await self._databases.read()
         renewed: dict[int, Expr] = {}

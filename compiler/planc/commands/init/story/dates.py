@@ -13,7 +13,7 @@ _DATE = re.compile(r"(\d{1,4}[-./]\d\d?[-./]\d{1,4})([T ][\d:.+ APMZ-]+)?")
 _FORMATS = ("%Y-%m-%d", "%Y/%m/%d", "%d.%m.%Y", "%m/%d/%Y", "%d/%m/%Y", "%d-%m-%Y")
 _CLOCK = re.compile(r"([T ])(\d\d):(\d\d)(.*)")
 _EPOCH = re.compile(r"(\d{10})(\d{3})?")
-_LONG_AGO = -5 * 365
+_LONG_AGO = -365
 """An earlier day may be a birthday, which its distance from today would give away."""
 
 

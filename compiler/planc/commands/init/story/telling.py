@@ -16,6 +16,7 @@ from planc.commands.init.binding.steps import (
     Fixed,
     FormField,
     Given,
+    JsonField,
     Slot,
     as_constant,
     slots_of,
@@ -88,15 +89,18 @@ def _publish(story: Story) -> None:
 
 
 def _spell_out_default(slot: Slot, player: Player) -> None:
-    """A form has many fields that its page fills in, and most are neither ids nor tokens."""
+    """An edit sends back many fields of its form or its record, and few are ids or tokens."""
     given, value = slot.origin, str(slot.recorded)
-    if not (isinstance(given, Given) and isinstance(given.source, FormField)):
+    if not isinstance(given, Given) or slot.spelling:
+        return
+    may_be_id = value.isdigit() and value != "0"
+    if not isinstance(given.source, FormField if may_be_id else FormField | JsonField):
         return
     is_made = ID.fullmatch(short_name(slot.name)) or SECRET_FIELD.search(slot.name)
     is_word = (is_plain(value) or is_trivial(value) or value.isdigit()) and sum(
         map(str.isdigit, value)
     ) < 5
-    if is_word and not is_made and player.value_of(given) == value:
+    if is_word and not is_made and str(player.value_of(given)) == value:
         slot.choose(Fixed(slot.recorded))
         slot.is_choice = True
 
