@@ -124,3 +124,12 @@ def test_a_constant_id_works_again_after_a_crash_has_ended_the_session(on_postgr
     edit(project / "plans/service.plan", "(?s)crash web.*crash postgres", steps)
 
     assert run(project, "--calls", "web_client.undo_it").verdict == "passed"
+
+
+def test_allow_untested_accepts_no_server_error(on_postgres, tmp_path):
+    project = shutil.copytree(on_postgres, tmp_path / "ledger")
+    edit(project / "plans/service_requests.plan", "text:", "misspelled:")
+    allowance = 'allow untested by web_client.create_entry "it is slow"'
+    edit(project / "plans/service.plan", "(?s)crash web.*crash postgres", allowance)
+
+    assert run(project).verdict == "failed"

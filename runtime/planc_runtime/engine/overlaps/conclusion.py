@@ -48,7 +48,7 @@ class Conclusion:
 
     def record_broken_calls(self) -> None:
         for entry in self.search.runner.session.refused:
-            if is_refusal(entry.reply) or self._is_accepted(Gap(entry.call.name, "")):
+            if is_refusal(entry.reply):
                 continue
             error = error_text(entry.reply.last_step or entry.reply) or entry.reply.error
             measured = f"{entry.call.name} does not work even without an overlap: {error}"

@@ -79,8 +79,6 @@ class IncidentTrials(Interruptions):
         runner, fault = self._runner, trial.incident
         assert fault is not None
         nodes = self._incidents.nodes_of(fault)
-        if self._incidents.unrecoverable.intersection(nodes):
-            return []
         if self._starts != self._services.starts and not await self.study():
             raise Void
         reads = await self._working_reads() if trial.is_thorough else []
@@ -102,6 +100,10 @@ class IncidentTrials(Interruptions):
         run = await self._read_outcome(stage, reply, fault)
         alarm = Alarm(Advisory.REMAINDER, self._entry, trial, run, (), {"whole": self._whole})
         alarms = await self._judge(alarm)
+        if self._incidents.unrecoverable.intersection(nodes):
+            # That is reported already, and waiting for it again would cost a minute per write.
+            await self._services.restart(self._servers)
+            await runner.sender.close()
         if failure := await self._await_recovery(reads):
             if runner.is_patient:
                 self._incidents.unrecoverable.update(nodes)

@@ -38,6 +38,11 @@ class Incidents:
             self._nodes[id(fault)] = [node for group in groups for node in group]
             if not self.nodes_of(fault):
                 raise Inconclusive(f"`{fault.describe()}` selected no node")
+            if any(node.external for node in self.nodes_of(fault)):
+                raise Inconclusive(
+                    f"`{fault.describe()}` is not repeated on a system that planc has not "
+                    "started: put it before or after `explore together`"
+                )
 
     def nodes_of(self, fault: Fault) -> list[ClusterNode]:
         return self._nodes[id(fault)]
