@@ -30,10 +30,11 @@ _DATABASES = """select datname from pg_database where datallowconn and not datis
 and has_database_privilege(oid, 'connect') and not pg_is_in_recovery() order by oid"""
 _REFUSALS = ("password", "authenticat", "does not exist", "pg_hba", "not permitted", "denied")
 """The driver has no code for an error of a new connection."""
+# GMT is the only time zone that a server without zone files knows.
 _SETTINGS = f"""set local lock_timeout = '{LOCK_TIMEOUT}s'; set local jit = off;
 set local statement_timeout = '{TIMEOUT}s'; set local max_parallel_workers_per_gather = 0;
 set local extra_float_digits = 3; set local bytea_output = hex; set local datestyle = iso;
-set local timezone = utc"""
+set local timezone = gmt"""
 """They are local to a transaction, because a pooler may give the session to the service."""
 _HAS_OBJECTS = "exists (select from pg_largeobject_metadata)"
 _VERSION = f"""select {_HAS_OBJECTS}, count(*), sum(hashtext(xmin::text)) from (
