@@ -90,6 +90,11 @@ class ExploreTogether:
         """The calls that only run in order."""
         return {rule.call for rule in self.rules if rule.subject == SKIPPED and not rule.table}
 
+    @property
+    def is_whole_session(self) -> bool:
+        """Whether it has the incidents or the skipped logins of a recorded plan."""
+        return bool(self.incidents or self.skipped)
+
     @classmethod
     def of(
         cls, entries: Sequence[BlockEntry], seconds: float | None, location: SourceLocation

@@ -46,15 +46,20 @@ class Conclusion:
         for alarm, _ in () if self.block.known else self._findings():
             self.recorder.announce(_location_of(alarm), TEXT, finding_text.headline(alarm))
 
-    def record_broken_calls(self) -> None:
+    def record_broken_calls(self) -> bool:
+        """Return whether there are any. A recorded request that is refused is merely untested."""
+        has_any = False
         for entry in self.search.runner.session.refused:
-            if is_refusal(entry.reply):
+            is_expected = self.block.is_whole_session or self._is_accepted(Gap(entry.call.name, ""))
+            if is_expected and is_refusal(entry.reply):
                 continue
+            has_any = True
             error = error_text(entry.reply.last_step or entry.reply) or entry.reply.error
             measured = f"{entry.call.name} does not work even without an overlap: {error}"
             examples = [exchange_of(entry.reply)]
             verdict = Verdict(Result.FAILED, measured, kind=ResultKind.STEP, examples=examples)
             self.recorder.record_expectation(entry.location, TEXT, verdict, Concern.STEP)
+        return has_any
 
     def record_findings(self) -> None:
         for location, measured in self.search.runner.invariants.in_series:

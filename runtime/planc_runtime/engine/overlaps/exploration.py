@@ -22,7 +22,8 @@ async def explore(
     search.on_alarm = conclusion.announce_findings
     try:
         await session.run()
-        conclusion.record_broken_calls()
+        if conclusion.record_broken_calls() and not block.is_whole_session:
+            return
         # An invariant may need the result of any call.
         is_usable = not (session.refused and block.invariants)
         if is_usable:

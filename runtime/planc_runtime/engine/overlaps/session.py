@@ -49,7 +49,7 @@ class Session:
         has_worker: bool,
     ) -> None:
         self.steps, self.skipped = block.steps, block.skipped
-        self._may_end_sessions = bool(block.incidents or block.skipped)
+        self._may_end_sessions = block.is_whole_session
         self._first_counters: Sequence[Counters] = ()
         self.with_first_ids: set[int] = set()
         """The positions whose fresh records get the first ids again, which a cache may confuse."""

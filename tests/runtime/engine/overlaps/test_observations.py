@@ -100,7 +100,13 @@ def test_a_hold_after_a_change_outlasts_the_worker(monkeypatch, late_tables, has
 
 
 def new_search():
-    return Search(MagicMock(observer=Mock(now=lambda: 0.0)), None, (), Mock(rules=(), known=()))
+    return Search(
+        MagicMock(observer=Mock(now=lambda: 0.0)),
+        None,
+        (),
+        Mock(rules=(), known=(), incidents=()),
+        None,
+    )
 
 
 @pytest.mark.parametrize("still_differs", [True, False])
@@ -118,7 +124,7 @@ def test_the_search_after_a_failed_restore_gets_all_its_further_trials(monkeypat
     first, second = (Mock(Pair, entries=(), pending=[TRIAL] * 30) for _ in range(2))
     first.attempt.side_effect = [[], [], RestoreFailed]
     second.attempt.return_value = []
-    subjects = AsyncMock()
+    subjects = AsyncMock(under=lambda *_: [])
     subjects.repeatable_writes.return_value = {}
     subjects.of.side_effect = [[first], [second]]
     monkeypatch.setattr("planc_runtime.engine.overlaps.search.Subjects", lambda *_: subjects)
