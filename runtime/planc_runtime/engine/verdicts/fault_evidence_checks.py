@@ -9,7 +9,6 @@ from dataclasses import replace
 
 from planc_runtime.checkers.durability_coverage_check import Evidence, Fault
 from planc_runtime.checkers.fencing import is_accepted
-from planc_runtime.checkers.held_locks import HeldLocks
 from planc_runtime.checkers.sessions.across_restarts import OF_SESSIONS, untested_restarts
 from planc_runtime.checkers.verdicts import vacuous
 from planc_runtime.history.history import History
@@ -121,6 +120,9 @@ def locked_across(verdict: Verdict, history: History, faults: Sequence[Fault]) -
     restarts = _restarts(faults)
     if verdict.result is not Result.PASSED or not restarts:
         return verdict
+    # Imported late, because few plans have locks.
+    from planc_runtime.checkers.held_locks import HeldLocks
+
     locks = HeldLocks(normalize_history(history))
     threats = [fault for fault in restarts if locks.threatens(fault)]
     tested = {fault.line for fault in threats if locks.spans(fault)}
