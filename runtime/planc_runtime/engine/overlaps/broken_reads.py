@@ -8,7 +8,6 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from planc_runtime.engine.overlaps.answers import is_broken, is_page
-from planc_runtime.engine.overlaps.points import tables_seen
 from planc_runtime.engine.overlaps.runs import Runner
 from planc_runtime.engine.overlaps.services import Services
 from planc_runtime.engine.overlaps.stages import Entry, Stage, Start, Write
@@ -42,25 +41,11 @@ class BrokenReads:
             await self._learn(start, orders)
 
     async def after(
-        self,
-        stage: Stage,
-        start: Start,
-        orders: Sequence[tuple[Write, ...]],
-        *,
-        looks_serial: bool = False,
+        self, stage: Stage, start: Start, orders: Sequence[tuple[Write, ...]]
     ) -> Breakage:
-        """Return the reads that keep failing, although they work after each of these orders.
-
-        If the tables look as after an order, a read that queries only other tables is spared.
-        """
+        """Return the reads that keep failing, although they work after each of these orders."""
         session, is_in_memory = self.runner.session, False
-        reads = session.reads
-        if looks_serial:
-            tables = {
-                table for order in orders for each in order for table in each.entry.change.tables
-            }
-            reads = [read for read in reads if tables_seen(read, tables)] or reads
-        broken = await self._failing(stage, distinct(self._judged(reads, orders)))
+        broken = await self._failing(stage, distinct(self._judged(session.reads, orders)))
         if broken and session.may_restore:
             read = next(iter(broken))
             if await self._failing(await session.stage(Start(read.home, is_fresh=False)), [read]):
@@ -101,6 +86,7 @@ def distinct(reads: Sequence[Entry]) -> list[Entry]:
         action = call.client.operations[call.operation].action
         request: object = read
         if isinstance(action, Http) and call.is_declared_read and is_page(read.reply):
-            request = call.client, call.nodes, describe(action.path), repr(call.values)
+            headers = tuple((name, describe(value)) for name, value in action.headers.items())
+            request = call.client, call.nodes, describe(action.path), headers, repr(call.values)
         found.setdefault(request, read)
     return list(found.values())

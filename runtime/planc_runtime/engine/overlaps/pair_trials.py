@@ -292,9 +292,7 @@ class Pair:
         is_open = both_succeed and difference is not None and difference.harm is None
         view = await self._views.read(run.stage) if is_open else {}
         orders = self._orders(has_refusal=not both_succeed)
-        broken, _ = await self._reads.after(
-            run.stage, self._start, orders, looks_serial=difference is None
-        )
+        broken, _ = await self._reads.after(run.stage, self._start, orders)
         if difference is not None and difference.culprit is not None:
             alarm = replace(alarm, culprit=self._writes[difference.culprit].entry)
         if difference is not None and difference.harm is not None:
