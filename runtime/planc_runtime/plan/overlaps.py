@@ -88,7 +88,11 @@ class ExploreTogether:
     @property
     def skipped(self) -> set[str]:
         """The calls that only run in order."""
-        return {rule.call for rule in self.rules if rule.subject == SKIPPED and not rule.table}
+        return self.calls_with(SKIPPED)
+
+    def calls_with(self, subject: str) -> set[str]:
+        """Return the calls that have a rule which is not limited to one table."""
+        return {rule.call for rule in self.rules if rule.subject == subject and not rule.table}
 
     @property
     def is_whole_session(self) -> bool:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 import pickle
-import secrets
+import random
 import socket
 import sqlite3
 from collections.abc import Callable, Iterator, Sequence
@@ -32,6 +32,7 @@ class Case:
     """The starts of the phrases that are expected."""
 
 
+_RANDOM = random.Random(0)
 PASSWORD = "hunter@2/2"
 APPLICATION = """service app {
   command "sleep 999"
@@ -370,14 +371,19 @@ def repeat(kind: str, nodes: Any) -> bool:
     return True
 
 
+def _random_hex(pairs: int) -> str:
+    """Letters and digits alternate, so that it never contains the number of a write."""
+    return "".join(_RANDOM.choice("abcdef") + _RANDOM.choice("0123456789") for _ in range(pairs))
+
+
 def _phases(
     send: Callable[[str], None], case: Case, replays: Replays, count: int
 ) -> Iterator[None]:
-    uuids = [secrets.token_hex(16) for _ in range(3)]
+    uuids = [_random_hex(16) for _ in range(3)]
     for script, times in ((case.subject, 3), (case.write, count), (case.job, count)):
         for index, digits in enumerate(uuids[:times]):
             marks = {"#N": replays.own[index:][:1], "#S": replays.subject[index:][:1]}
-            text = script.replace("#R", f"r{secrets.token_hex(4)}0").replace("#O", digits[:24])
+            text = script.replace("#R", f"r{_random_hex(4)}0").replace("#O", digits[:24])
             parts = (digits[:8], digits[8:12], digits[12:16], digits[16:20], digits[20:])
             text = text.replace("#U", "-".join(parts))
             for mark, number in marks.items():

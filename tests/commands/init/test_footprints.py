@@ -43,7 +43,9 @@ def test_the_marks_of_each_write_select_its_rows_in_a_fresh_system(
     assert {
         name: {each.partition(" in db ")[0] for each in footprint.left_out}
         for name, footprint in footprints.items()
-    } == {name: set(case.left_out) for name, case in cases.items()}
+    } == {name: set(case.left_out) for name, case in cases.items()}, "\n".join(
+        phrase for footprint in footprints.values() for phrase in footprint.left_out
+    )
 
     declarations, steps = [], ["expect ready(apps)"]
     steps.append(f'python "store_cases:repeat"("{kind}", nodes(db))')

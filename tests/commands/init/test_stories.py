@@ -35,8 +35,7 @@ def project(tmp_path, monkeypatch):
     (root := tmp_path / "project/plans").mkdir(parents=True)
     monkeypatch.chdir(root.parent)
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
-    for module in ("player", "made_up_replay"):
-        monkeypatch.setattr(f"planc.commands.init.story.{module}.LATE_WORK", 0)
+    monkeypatch.setattr("planc.commands.init.story.player.LATE_WORK", 0)
     Path("compose.yaml").write_text("services: {web: {image: x, ports: ['8000']}}\n")
 
 
@@ -72,6 +71,12 @@ class InProcess:
             else:
                 self.application.state[name].clear()
                 self.application.state[name].update(rows)
+
+    def spread_ids(self, first, last):
+        kinds = self.states[last].get("serials", ())
+        for number, kind in enumerate(kinds, start=1):
+            self.application.state["serials"][kind] = 1000 * number
+        return bool(kinds)
 
     def stores(self, cookies=()):
         return Stores(has_tables=True)
@@ -285,3 +290,50 @@ def test_a_reason_has_no_private_part_of_a_path():
 
     assert plan.story.requests[-1].refusal == "it needs the response to POST /notes/***"
     assert key not in text
+
+
+class WithPins(Shop):
+    """A pin refers to a card and to a seeded wall. The title of a board is unique."""
+
+    def api(self, method, path, headers, body):
+        if path == "1/boards" and any(e.get("title") == body["title"] for e in self.rows.values()):
+            return 409, {}
+        if path != "1/pins":
+            return super().api(method, path, headers, body)
+        is_known = f"card/{body['target']}" in self.rows and body["wall_id"] == 1
+        return (201, self.add("pin", body)) if is_known else (404, {})
+
+
+def pinned(**fields):
+    person = with_key()
+    person.send = sender(WithPins())
+    person.api("POST", "1/boards", {"title": "My plans"})
+    person.api("POST", "1/boards/1/cards", {"text": "Buy paint", "colour": "red"})
+    person.api("POST", "1/pins", {"count": 1, "target": 1, "wall_id": 1, **fields})
+    return replayed(person.exchanges, WithPins())[1]
+
+
+def test_equal_ids_get_their_true_origins_whatever_their_names():
+    text = pinned()
+
+    assert re.search(r"let target_value = call \w+\.create_card\(board_id\)", text)
+    assert "json { count: 1, target: target_value, wall_id: 1 }" in text
+
+
+def test_only_a_write_that_needs_another_text_for_its_repetition_gets_a_number():
+    text = pinned()
+
+    assert re.findall(r"(\w+)\(.*unique_number", text) == ["create_board"]
+    assert re.findall(r'(\w+): "[\w ]+{n}"', text) == ["title"]
+
+
+def test_a_later_request_repeats_a_text_with_its_number():
+    text = pinned(caption="My plans")
+
+    assert re.findall(r"(\w+)\(.*board_number", text) == ["create_board", "create_pin"]
+    first, second = re.findall(r'"([\w ]+){n}"', text)
+    assert first == second
+
+
+def test_a_text_stays_constant_if_a_later_request_has_its_slug():
+    assert "unique_number" not in pinned(caption="my-plans")

@@ -25,6 +25,7 @@ from planc_runtime.interfaces.client import Reply
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.expr import Expr, NamedValue, var
 from planc_runtime.plan.overlaps import ExploreTogether
+from planc_vocabulary.overlaps import UNTESTED
 
 _QUIET, _WORKER_QUIET = 0.15, 1.2
 """Seconds for which a write's late work is awaited. Many workers poll once a second."""
@@ -49,7 +50,8 @@ class Session:
         has_worker: bool,
     ) -> None:
         self.steps, self.skipped = block.steps, block.skipped
-        self._may_end_sessions = block.is_whole_session
+        self._is_whole_session = block.is_whole_session
+        self._may_be_untested = block.calls_with(UNTESTED)
         self._first_counters: Sequence[Counters] = ()
         self.with_first_ids: set[int] = set()
         """The positions whose fresh records get the first ids again, which a cache may confuse."""
@@ -234,7 +236,7 @@ class Session:
         if entry.call.is_declared_read and entry.change.is_repeatable:
             entry.is_cached = await self._needs_fewer_queries(entry, stage)
         arguments = set(map(str, stage.call_of(entry).values))
-        if entry.variant is None:
+        if entry.variant is None or self._is_whole_session:
             arguments.update(entry.call.constants)
         observer.relevance.bookkeeping.learn_input(entry.change, arguments)
         observer.relevance.bookkeeping.learn_shown(entry.change, values_in(entry.reply) - arguments)
@@ -259,6 +261,8 @@ class Session:
         if self._has_worked(entry) or entry.call.name in self.skipped:
             return
         was_served = is_served(entry.reply)
+        if was_served and self._is_whole_session and entry.call.name in self._may_be_untested:
+            return  # It is known to store nothing, so an effect elsewhere would not be its own.
         while positions:
             attempt = replace(entry, home=positions.pop())
             try:
@@ -346,8 +350,7 @@ class Session:
 
         Their logins then replace the sessions that a logout or an incident has ended.
         """
-        is_constant = not (self._earlier or any(e.variant for e in self.entries.values()))
-        return self._may_end_sessions and is_constant and self.may_restore
+        return self._is_whole_session and not self._earlier and self.may_restore
 
     async def _repeat(self, source: Any, first: Expr) -> Expr:
         if isinstance(source, Step):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Sequence
+from itertools import count, zip_longest
 from typing import NamedTuple
 
 from planc_runtime.databases.contents import Contents, Counters, DatabaseError, Databases
@@ -10,6 +11,9 @@ from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.engine.overlaps.bookkeeping import Bookkeeping
 from planc_runtime.engine.overlaps.changes import Aspect, change_between
 from planc_runtime.engine.overlaps.database_access import open_databases
+
+_ID_DISTANCE = 1000
+"""It is more than the rows that a recording adds to one table."""
 
 
 class _State(NamedTuple):
@@ -30,6 +34,7 @@ class TableStates:
             "save_tables": self._save,
             "compare_tables": self._compare,
             "restore_tables": self._restore,
+            "spread_ids": self._spread_ids,
         }
 
     async def _open(self) -> Databases:
@@ -56,6 +61,7 @@ class TableStates:
         return {
             "has_tables": bool(present),
             "servers": list(databases.servers),
+            "has_sql": bool(databases.servers) or not databases.nodes,
             "restore_obstacle": databases.restore_obstacle or self._error,
             "unread": list(databases.unread),
             "session_tables": sorted(bookkeeping.keyed_by_credential),
@@ -92,3 +98,20 @@ class TableStates:
         except DatabaseError as error:
             return str(error)
         return ""
+
+    async def _spread_ids(self, first: int, last: int) -> bool:
+        """Give a range of its own to each sequence that has moved between two states."""
+        before, after = self._states[first].counters, self._states[last].counters
+        distances = count(_ID_DISTANCE, _ID_DISTANCE)
+        spread = [
+            {
+                name: value if value == old.get(name) else (value or 0) + next(distances)
+                for name, value in new.items()
+            }
+            for old, new in zip_longest(before, after, fillvalue=dict[str, int | None]())
+        ]
+        try:
+            await (await self._open()).rewind(spread)
+        except DatabaseError:
+            return False  # The type of an id may be too small.
+        return spread != list(after)

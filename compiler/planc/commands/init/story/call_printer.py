@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import ExitStack
 from dataclasses import replace
 
 from planc.commands.init.binding.acknowledgements import Acknowledgement, State, acknowledgement_of
 from planc.commands.init.binding.offers import Page
 from planc.commands.init.binding.shapes import is_plain
-from planc.commands.init.binding.steps import Credential, Given, JarCookie, slots_of
+from planc.commands.init.binding.steps import Credential, Given, JarCookie, Unique, slots_of
 from planc.commands.init.printable_text import printable
 from planc.commands.init.printing.draft import Client
 from planc.commands.init.printing.operation_names import (
@@ -41,7 +42,9 @@ class CallPrinter:
         self._proposals: dict[Given, str] = {}
         self._in_block: dict[Given, str] = {}
         self._operations: dict[Request, str] = {}
-        self._private_words = story.private_words
+        # A redirect may have the slug of a text, which differs for each of its variants.
+        varied_words = (words_of(variant.shape) for variant in story.varied.values())
+        self._private_words = story.private_words.union(*varied_words)
         for request in story.requests:
             for slot in request.step.slots:
                 if isinstance(given := slot.origin, Given) and given in request.givens:
@@ -49,7 +52,12 @@ class CallPrinter:
                     self._proposals.setdefault(
                         given, value_name(slot, giver, is_in_path=is_in_path)
                     )
-        self.lines = [line for request in story.requests for line in self._lines(request)]
+        self._numbers: dict[int, str] = {}
+        """What the block passes as the unique number of each step."""
+        with ExitStack() as undo:
+            for slot, variant in story.varied.items():
+                slot.try_out(variant, undo)
+            self.lines = [line for request in story.requests for line in self._lines(request)]
 
     def _lines(self, request: Request) -> Iterator[str]:
         client, results = self._client(request), self._results(request)
@@ -57,6 +65,8 @@ class CallPrinter:
         if request.own_pages:
             operation = self._declare_flow(request)
         arguments = [self._in_block[given] for given in self._arguments(request)]
+        yield from self._draw_number(request)
+        arguments += (self._numbers[index] for index in self._numbers_of(request))
         if request.step.is_writing_link:
             arguments.append('"a write"')
         self.calls[request] = f"{client.name}.{operation}"
@@ -71,10 +81,28 @@ class CallPrinter:
             line = f"let {variable} = {line}"
         yield line
 
+    def _draw_number(self, request: Request) -> Iterator[str]:
+        """Yield a `let` if later requests repeat the unique texts of this one."""
+        index = request.step.index
+        self._numbers[index] = "unique_number()"
+        if any(index in self._numbers_of(e) for e in self._story.requests if e is not request):
+            self._numbers[index] = self._free_name(f"{noun_of(request.step)}_number")
+            yield f"let {self._numbers[index]} = unique_number()"
+
+    def _numbers_of(self, request: Request) -> dict[int, str]:
+        """Return the steps whose unique numbers a call takes, each with its parameter."""
+        requests = [request, *map(self._story.request_at, request.own_pages)]
+        origins = (slot.origin for each in requests for slot in each.step.slots)
+        steps = dict.fromkeys(origin.step for origin in origins if isinstance(origin, Unique))
+        return dict(zip(steps, _numbered("n"), strict=False))
+
     def _variable(self, request: Request) -> str:
         proposal, *others = self._results(request).values()
         if others:
             proposal = f"{noun_of(request.step)}_{'page' if request.step.is_read else 'answer'}"
+        return self._free_name(proposal)
+
+    def _free_name(self, proposal: str) -> str:
         return self._names.unique(next(filter(self._names.is_free, _numbered(proposal))))
 
     def _named(self, givens: Sequence[Given]) -> dict[Given, str]:
@@ -92,7 +120,9 @@ class CallPrinter:
         givens = dict.fromkeys(given for each in requests for given in each.givens)
         return [given for given in givens if given.step not in request.own_pages]
 
-    def _printer(self, parameters: Mapping[Given, str]) -> RequestPrinter:
+    def _printer(
+        self, parameters: Mapping[Given, str], numbers: Mapping[int, str]
+    ) -> RequestPrinter:
         def value(given: Given) -> n.Expr:
             if isinstance(given.source, JarCookie):
                 return call("cookie", given.source.name)
@@ -102,7 +132,7 @@ class CallPrinter:
             self.variables[credential.variable] = credential.recorded
             return member(name("env"), [credential.variable])
 
-        return RequestPrinter(lambda _: None, value, secret)
+        return RequestPrinter(numbers.get, value, secret)
 
     def _of_same_client(self, request: Request) -> list[Request]:
         owner = request.user, request.step.door
@@ -139,13 +169,13 @@ class CallPrinter:
 
     def _shared_headers(self, request: Request) -> dict[str, str]:
         """Return the constant headers that all requests of a client have."""
-        printer = self._printer({})
+        printer = self._printer({}, {})
         first, *others = (
             {
                 header: printed(printer.text(pieces))
                 for header, pieces in other.step.headers.items()
                 if header not in ("content-type", "host")
-                if not any(isinstance(slot.origin, Given) for slot in slots_of(pieces))
+                if not any(isinstance(slot.origin, Given | Unique) for slot in slots_of(pieces))
             }
             for other in self._of_same_client(request)
         )
@@ -157,7 +187,8 @@ class CallPrinter:
 
     def _declare(self, request: Request) -> str:
         step, script, parameters = request.step, self._story.script, self._named(request.givens)
-        printer = self._printer(parameters)
+        numbers = self._numbers_of(request)
+        printer = self._printer(parameters, numbers)
         fields = {
             field: printer.extraction(step, given.source)
             for given, field in self._results(request).items()
@@ -165,7 +196,7 @@ class CallPrinter:
         proposal = operation_name(script, step).removesuffix("_another")
         rivals = [other.step for other, taken in self._operations.items() if taken == proposal]
         qualifiers = [e for e in differences(step, rivals) if e not in proposal.split("_")]
-        words, unknown = list(parameters.values()), None
+        words, unknown = [*parameters.values(), *numbers.values()], None
         if request.purpose is not Purpose.READ:
             unknown = doubt(step, self._acknowledgement(request))
         if step.is_writing_link:
@@ -183,16 +214,19 @@ class CallPrinter:
 
     def _declare_flow(self, request: Request) -> str:
         parameters = self._named(self._arguments(request))
-        known, lines = dict(parameters), []
+        known, numbers, lines = dict(parameters), self._numbers_of(request), []
         for at, each in enumerate(
             [*map(self._story.request_at, request.own_pages), request], start=1
         ):
-            line = f"call {self._operations[each]}({', '.join(known[e] for e in each.givens)})"
+            arguments = [known[given] for given in each.givens]
+            arguments += (numbers[index] for index in self._numbers_of(each))
+            line = f"call {self._operations[each]}({', '.join(arguments)})"
             variable = f"answer_{at}" if self._results(each) else ""
             known |= _parts(variable, self._results(each))
             lines.append(f"let {variable} = {line}" if variable else line)
         proposal = f"{self._operations[request]}_from_page"
-        return self._client(request).flow(proposal, [*parameters.values()], lines, variable)
+        words = [*parameters.values(), *numbers.values()]
+        return self._client(request).flow(proposal, words, lines, variable)
 
     def _acknowledgement(self, request: Request) -> Acknowledgement:
         """Return what tells a refusal with the status 200 or a redirect from a success."""

@@ -6,36 +6,34 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from datetime import datetime
+from itertools import islice
 from urllib.parse import unquote, urlsplit
 
 from planc.commands.init.binding.binder import unfolded_script
 from planc.commands.init.binding.bodies import decoded
 from planc.commands.init.binding.credentials import LONG, Credentials
 from planc.commands.init.binding.nouns import path_noun
-from planc.commands.init.binding.offers import Page, loose_pattern
+from planc.commands.init.binding.offers import Page
 from planc.commands.init.binding.shapes import is_plain, is_trivial
 from planc.commands.init.binding.steps import (
     Credential,
     Fixed,
     FormField,
     Given,
-    HeaderPart,
     Script,
     Slot,
     Step,
-    TextPart,
     slots_of,
 )
 from planc.commands.init.recording.exchanges import Exchange, Recording, header
 from planc.commands.init.story.dates import relative_date
 from planc.commands.init.story.story import Purpose, Request, Story, words_of
 from planc.commands.init.story.users import users_of
+from planc.commands.init.story.value_places import found_by_context
 
 _LOGOUT = re.compile(r"(?i)(?<![a-z])(log|sign)[_-]?out(?![a-z])")
 _TOKEN = re.compile(r"[\w.~+=:-]{5,}")
 _FORGERY = re.compile(r"(?i)(?!x-).*([cx]srf|authenticity)")
-_CONTEXT = 80
-"""The most characters before a value by which it is found in a response."""
 
 
 def first_draft(recording: Recording, credentials: Credentials) -> Story:
@@ -132,7 +130,7 @@ def _choose_origin(slot: Slot, earlier: Sequence[Step], typed: set[str], made_at
     if value in typed and not value.isdigit():
         givens = []
     elif not givens and _TOKEN.fullmatch(value) and not (is_plain(value) or value in typed):
-        givens = list(_found_by_context(value, earlier))
+        givens = list(islice(found_by_context(value, {e: Page(e.answer) for e in earlier}), 1))
     page = next((step for step in reversed(earlier) if step.answer.status == 200), None)
     if not givens and _FORGERY.match(slot.name) and page and page.answer.text is None:
         givens = [Given(page.index, FormField(slot.name))]  # The recording lacks that page.
@@ -143,36 +141,3 @@ def _choose_origin(slot: Slot, earlier: Sequence[Step], typed: set[str], made_at
     slot.options[:0] = givens
     if not (givens or slot.spelling):
         typed.add(value)
-
-
-def _found_by_context(value: str, earlier: Sequence[Step]) -> Iterator[Given]:
-    """Yield the first response with a value, and the shortest text before it that finds it."""
-    signs = re.escape("".join(sorted(set(re.findall(r"[^\w-]", value)))))
-    group = r"(\d+)" if value.isdigit() else rf"([\w{signs}-]+)"
-    typed = {
-        word
-        for step in earlier
-        for slot in step.body_slots
-        if not slot.is_choice
-        for word in words_of(slot.recorded)
-        if not is_trivial(word)
-    }
-    for step in earlier:
-        page = Page(step.answer)
-        for text in (page.location, page.text):
-            if (at := text.find(value)) < 0:
-                continue
-            window = text[max(0, at - _CONTEXT) : at]
-            for start in reversed(list(re.finditer(r"(?<![\w-])\w|^\W", window))):
-                context = window[start.start() :]
-                # With a digit, a typed word becomes a wildcard like any id.
-                context = re.sub(
-                    r"[^\W_]+", lambda e: "0" if e[0].lower() in typed else e[0], context
-                )
-                pattern = loose_pattern(context) + group
-                source = (
-                    HeaderPart("location", pattern) if text == page.location else TextPart(pattern)
-                )
-                if page.read(source, {}) == value:
-                    yield Given(step.index, source)
-                    return

@@ -6,13 +6,12 @@ recorded values. If it is refused with all of them, the cause is a value of an e
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Collection, Iterator, Sequence
 from functools import partial
 
 from planc.commands.init.binding.replay import Refusal
 from planc.commands.init.binding.shapes import is_plain
-from planc.commands.init.story.player import LATE_WORK, Moment, Player
+from planc.commands.init.story.player import Moment, Player
 from planc.commands.init.story.private_values import PrivateValues, Values, is_free_text
 from planc.commands.init.story.reference_replay import missing_giver
 from planc.commands.init.story.repairs import repair
@@ -33,6 +32,8 @@ class MadeUpReplay:
         self._done: list[Request] = []
         self._before = player.now()
         self._is_repetition = False
+        self.ends: dict[Request, Moment] = {}
+        """The moment after each write that has worked."""
 
     def run(self, on_request: Callable[[Request], None]) -> None:
         """Raises NotRestored."""
@@ -51,6 +52,8 @@ class MadeUpReplay:
             else:
                 request.page = self._player.page_of(request)
                 request.effect = request.effect or self._player.effect_since(self._before)
+                if not request.step.is_read:
+                    self.ends[request] = self._player.now()
             self._done.append(request)
 
     def _replay(self, request: Request, values: Values, new: Sequence[str]) -> Refusal | None:
@@ -102,26 +105,7 @@ class MadeUpReplay:
             player.send_all(player.token_pages(request))
         self._is_repetition = True
         self._values.choose(values, kept)
-        return self._send_like_reference(request)
-
-    def _send_like_reference(self, request: Request) -> Refusal | None:
-        player = self._player
-        if (refusal := player.send(request)) or request.page is None:
-            return refusal
-        page, reference = player.page_of(request), request.page
-        is_alike = page.status == reference.status and _outline(page.json) == _outline(
-            reference.json
-        )
-        if is_alike and (request.step.is_read or self._has_its_effect(request)):
-            return None
-        return Refusal(request.step, page, script=self._story.script)
-
-    def _has_its_effect(self, request: Request) -> bool:
-        for pause in (0, LATE_WORK / 5):
-            time.sleep(pause)
-            if request.effect <= self._player.effect_since(self._before):
-                return True
-        return False
+        return self._player.send_as_before(request, self._before)
 
     def _keep_earlier_values(self, request: Request, own: Values, refusal: Refusal) -> bool:
         """Search with replays from the start. If that fails, stop just before the request."""
@@ -130,7 +114,7 @@ class MadeUpReplay:
 
         def attempt(kept: Collection[str]) -> Refusal | None:
             self._values.choose(values, kept)
-            return self._replay_from_start() or self._send_like_reference(request)
+            return self._replay_from_start() or self._player.send_as_before(request, self._before)
 
         if attempt(values) is None:
             return self._keep_fewest(values, list(values), attempt, refusal) is None
@@ -174,12 +158,3 @@ class MadeUpReplay:
 def _halves(values: Sequence[str]) -> list[Sequence[str]]:
     middle = len(values) // 2
     return [values[:middle], values[middle:]] if middle else []
-
-
-def _outline(document: object) -> object:
-    """A made-up filter or list of fields must not empty a read, which would then show no harm."""
-    if isinstance(document, list):
-        return bool(document)
-    if isinstance(document, dict):
-        return sum(value not in (None, [], {}) for value in document.values())
-    return None

@@ -82,6 +82,23 @@ class Player:
             return Refusal(step, self.page_of(request), script=self._story.script)
         return refusal
 
+    def send_as_before(self, request: Request, before: Moment) -> Refusal | None:
+        """Also require the kind of response and the effect of the last accepted replay."""
+        if (refusal := self.send(request)) or request.page is None:
+            return refusal
+        page, earlier = self.page_of(request), request.page
+        is_alike = (page.status, _outline(page.json)) == (earlier.status, _outline(earlier.json))
+        if is_alike and (request.step.is_read or self._has_its_effect(request, before)):
+            return None
+        return Refusal(request.step, page, script=self._story.script)
+
+    def _has_its_effect(self, request: Request, before: Moment) -> bool:
+        for pause in (0, LATE_WORK / 5):
+            time.sleep(pause)
+            if request.effect <= self.effect_since(before):
+                return True
+        return False
+
     def token_pages(self, request: Request) -> list[Request]:
         """Return the reads since the last write of its user that give a write its values."""
         givers, pages = {given.step for given in request.givens}, list[Request]()
@@ -138,3 +155,12 @@ class Player:
             if " " in text and not re.search(r"\d", text) and typed.isdisjoint(words_of(text))
         ]
         return bool(phrases) and not any(phrase in page.text for phrase in phrases)
+
+
+def _outline(document: object) -> object:
+    """A made-up filter or list of fields must not empty a read, which would then show no harm."""
+    if isinstance(document, list):
+        return bool(document)
+    if isinstance(document, dict):
+        return sum(value not in (None, [], {}) for value in document.values())
+    return None

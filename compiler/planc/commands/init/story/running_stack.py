@@ -39,6 +39,7 @@ class Stores:
     unread: Sequence[str] = ()
     """A sentence for each database or table that is not compared."""
     session_tables: Sequence[str] = ()
+    has_sql: bool = True
 
 
 class NotRestored(Exception):
@@ -55,6 +56,9 @@ class RunningStack(Protocol):
 
     def restore(self, state: int) -> None:
         """Also rewind the counters of ids. Raises NotRestored."""
+
+    def spread_ids(self, first: int, last: int) -> bool:
+        """Let each table that got ids between two states go on far from all others, if any did."""
 
     def stores(self, cookies: Sequence[str] = ()) -> Stores:
         """Look for databases. A table that has held one of the cookies is one of sessions."""
@@ -90,6 +94,9 @@ class HeldStack:
     def restore(self, state: int) -> None:
         if obstacle := self._cluster.ask("restore_tables", state=state):
             raise NotRestored(obstacle)
+
+    def spread_ids(self, first: int, last: int) -> bool:
+        return bool(self._cluster.ask("spread_ids", first=first, last=last))
 
     def stores(self, cookies: Sequence[str] = ()) -> Stores:
         found: dict[str, Any] = self._cluster.ask("describe_tables", cookies=list(cookies))

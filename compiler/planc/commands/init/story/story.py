@@ -7,7 +7,16 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 
 from planc.commands.init.binding.offers import Page
-from planc.commands.init.binding.steps import Credential, Given, JarCookie, MadeUp, Script, Step
+from planc.commands.init.binding.steps import (
+    Credential,
+    Given,
+    JarCookie,
+    MadeUp,
+    Script,
+    Slot,
+    Step,
+    Unique,
+)
 from planc.commands.init.story.running_stack import Effect, Stores
 
 
@@ -55,6 +64,8 @@ class Story:
     requests: list[Request]
     notes: list[str]
     stores: Stores = field(default_factory=Stores)
+    varied: dict[Slot, Unique] = field(default_factory=dict)
+    """The made-up texts to which its plan adds a unique number."""
 
     @property
     def writes(self) -> list[Request]:

@@ -23,12 +23,14 @@ from planc.commands.init.binding.steps import (
 )
 from planc.commands.init.recording.exchanges import Recording
 from planc.commands.init.story.first_draft import first_draft
+from planc.commands.init.story.id_replay import IdReplay
 from planc.commands.init.story.made_up_replay import MadeUpReplay
 from planc.commands.init.story.player import Moment, Player
 from planc.commands.init.story.private_values import PrivateValues
 from planc.commands.init.story.reference_replay import ReferenceReplay
 from planc.commands.init.story.running_stack import RunningStack
 from planc.commands.init.story.story import Purpose, Request, Story, words_of
+from planc.commands.init.story.varied_texts import varied_texts
 from planc_host.secret_variables import PASSWORD_FIELD, SECRET_FIELD
 
 
@@ -51,33 +53,49 @@ def tell(
     start = None if first_state is None else Moment(first_state, {}, {})
     if start is not None:
         player.return_to(start)
-        ReferenceReplay(story, player).run(partial(_show_progress, show, "recorded"))
+        ReferenceReplay(story, player).run(partial(_show_progress, show, "recorded values"))
         player.return_to(start)
-    MadeUpReplay(story, player, values, start).run(partial(_show_progress, show, "made-up"))
+    made_up_replay = MadeUpReplay(story, player, values, start)
+    made_up_replay.run(partial(_show_progress, show, "made-up values"))
     for slot in story.script.slots:
         if slot.recorded not in credentials.found:
             _spell_out_default(slot, player)
+    if start is not None:
+        _check_ids(story, stack, player, start, show)
     values.finish()
     private_words = story.private_words
     for request in story.requests:
         for slot in request.step.slots:
             player.bind(slot)
         request.step.path = [as_constant(part) for part in request.step.path]
-        request.user = request.user if player.cookies or story.refused_writes else None
     story.stores = stack.stores(sorted(player.cookies))
     _find_purposes(story, values)
+    if start is not None:
+        story.varied = varied_texts(story, player, made_up_replay.ends)
     _rename(story, private_words)
     for request in story.requests:
+        request.user = request.user if player.cookies or story.refused_writes else None
         request.refusal = _without_private_paths(request.refusal, private_words)
     story.requests = list(_without_idle_reads(story))
     return story
+
+
+def _check_ids(
+    story: Story, stack: RunningStack, player: Player, start: Moment, show: Callable[[str], None]
+) -> None:
+    end, replay = player.now(), IdReplay(story, player)
+    if replay.requests:
+        player.return_to(start)
+        if stack.spread_ids(start.state, end.state):
+            replay.run(partial(_show_progress, show, "other ids"))
+        player.return_to(end)
 
 
 def _show_progress(show: Callable[[str], None], kind: str, request: Request) -> None:
     if not request.step.is_read:
         # A label spells out the constant parts of a path, one of which may be a secret.
         parts = (part if isinstance(part, str) else "{id}" for part in request.step.path)
-        show(f"  replaying {request.step.method} /{'/'.join(parts)} with {kind} values")
+        show(f"  replaying {request.step.method} /{'/'.join(parts)} with {kind}")
 
 
 def _publish(story: Story) -> None:
