@@ -142,7 +142,9 @@ class Database(ABC):
     def rewind(self, counters: Counters) -> None:
         present = self.counters()
         moved = {
-            name: counters.get(name) for name in present if present[name] != counters.get(name)
+            name: counters.get(name)
+            for name in {**present, **counters}
+            if present.get(name) != counters.get(name)
         }
 
         def write() -> None:

@@ -9,7 +9,7 @@ from contextlib import closing, suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 MODE, URL = os.environ.get("MODE", "").split(), os.environ.get("DATABASE_URL")
-SESSIONS, POOL = {}, []
+SESSIONS, POOL, REFUNDED = {}, [], set()
 
 
 def connect():
@@ -43,6 +43,25 @@ def book(text):
             store()
     else:
         store()
+
+
+def open_bill(title):
+    """Titles are unique, and the check of the quota has a race."""
+    if len(sql("select 1 from bills")) >= 3:
+        return 409, {}
+    added = sql("insert into bills (title) values (?) on conflict do nothing returning id", title)
+    return (201, {"serial": added[0][0]}) if added else (409, {})
+
+
+def refund(bill):
+    """The check has a race, and caches its refusals, which no restore undoes."""
+    if not sql("select 1 from bills where id = ?", bill):
+        return 404
+    if bill in REFUNDED or sql("select 1 from refunds where bill = ?", bill):
+        REFUNDED.add(bill)
+        return 409
+    sql("insert into refunds values (?)", bill)
+    return 201
 
 
 class Handler(BaseHTTPRequestHandler):
@@ -89,15 +108,23 @@ class Handler(BaseHTTPRequestHandler):
                 return 201, {}
             case "DELETE", "/entries/1":
                 return (200 if sql("delete from entries where id = 1 returning 1") else 404), {}
+            case "POST", "/bills":
+                return open_bill(body["title"])
+            case "POST", "/refunds":
+                return refund(body["target"]), {}
             case "GET", "/entries":
                 return 200, sql("select text from entries")
         return 404, {}
 
 
 if __name__ == "__main__":
-    unlogged, key = "unlogged" * ("unlogged" in MODE), "serial" if URL else "integer"
+    unlogged, key = "unlogged" * ("unlogged" in MODE), "serial primary key"
+    if not URL:
+        key = "integer primary key autoincrement"
     sql("create table if not exists users (name text primary key, password text)")
-    sql(f"create {unlogged} table if not exists entries (id {key} primary key, text text)")
+    sql(f"create {unlogged} table if not exists entries (id {key}, text text)")
+    sql(f"create table if not exists bills (id {key}, title text unique)")
+    sql("create table if not exists refunds (bill integer)")
     if "forgets" in MODE:
         sql("delete from entries")
     if "connects-once" in MODE:

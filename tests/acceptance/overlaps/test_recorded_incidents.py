@@ -30,10 +30,10 @@ send("/entries")
 COMMAND = ("init", "--command", f"{sys.executable} ledger.py")
 
 
-def record(project, *options):
+def record(project, *options, use=USE):
     require_sandbox(project)
     shutil.copy(ledger.__file__, project)
-    (project / "use.py").write_text(USE)
+    (project / "use.py").write_text(use)
     status, output = planc(
         project, *COMMAND, *options, "--env", "MODE=healthy", "--record", "python3 use.py"
     )
@@ -68,6 +68,7 @@ def test_a_healthy_service_passes_although_a_crash_ends_its_sessions(on_postgres
 
     assert summary.verdict == "passed"
     assert set(summary.expectations[-1].data["writes"].values()) == {"tested"}
+    assert any("only some writes met `crash postgres`" in each for each in summary.remarks)
     assert "9 under an incident" in summary.expectations[-1].measured
 
 
@@ -133,3 +134,14 @@ def test_allow_untested_accepts_no_server_error(on_postgres, tmp_path):
     edit(project / "plans/service.plan", "(?s)crash web.*crash postgres", allowance)
 
     assert run(project).verdict == "failed"
+
+
+def test_a_quota_of_unique_names_and_a_check_behind_a_cache_are_tested(tmp_path):
+    use = USE.partition('send("/entries"')[0]
+    record(tmp_path, use=f'{use}send("/bills", title="Office chairs"); send("/refunds", target=1)')
+    edit(tmp_path / "plans/service.plan", "crash web", "")
+
+    assert sorted(findings(run(tmp_path))) == [
+        'duplicate by web_client.create_bill in "bills"',
+        'duplicate by web_client.create_refund in "refunds"',
+    ]

@@ -337,3 +337,23 @@ def test_a_later_request_repeats_a_text_with_its_number():
 
 def test_a_text_stays_constant_if_a_later_request_has_its_slug():
     assert "unique_number" not in pinned(caption="my-plans")
+
+
+def test_only_the_writes_that_a_load_checks_are_left_to_it():
+    class InMemory(InProcess):
+        def effect(self, before, after):
+            return frozenset()
+
+        def stores(self, cookies=()):
+            return Stores()
+
+    bearer(person := Person())
+    story = tell(Recording("", person.exchanges), InMemory(Shop()), None, {}, print)
+    plan = StoryPlan(story, load_stack(".", ["compose.yaml"]), [], [], {})
+
+    untested = plan.leave_to_load([e.step for e in story.writes if e.step.method != "DELETE"])
+
+    allowances = re.findall(r"allow (?:untested by )?(\S+)", plan.text('use "compose.yaml"'))
+    assert untested == ["web_client.delete_card"]
+    assert "web_client.create_card" in allowances
+    assert {"idle-faults", *untested}.isdisjoint(allowances)

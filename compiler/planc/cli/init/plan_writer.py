@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
 from planc.cli.init.learned_plan import conclude, describe, print_notes, save
 from planc.cli.init.secret_notices import keep_secrets
 from planc.commands.init.printable_text import printable
+from planc.commands.init.printing.plan_files import PlanFiles
 from planc.commands.init.project_files import StackProject, complete_story, observe_project
 from planc.commands.init.recording.exchanges import GRPC, Recording
 from planc.commands.init.recording.kept_recording import KeptRecording
@@ -62,7 +64,7 @@ class PlanWriter:
         if not plan.story.requests:
             print_notes(plan.story.notes)
             raise NotObserved("no request of the recording has succeeded")
-        self._save_story(
+        files = self._save_story(
             plan, may_take_main=plan.story.stores.has_tables and not self._main_must_stay
         )
         path = load_path(self._root, self._main)
@@ -71,6 +73,7 @@ class PlanWriter:
                 printable(f"learning a load for {path}, because {plan.blind_spot or 'it has one'}")
             )
             self._save_load(session.recording)
+            self._accept_loaded_writes(plan, files)
         KeptRecording(self._root).mark_used()
         return True
 
@@ -104,7 +107,7 @@ class PlanWriter:
         except Unprintable as error:
             raise NotObserved(f"a plan cannot express a request: {error}") from error
 
-    def _save_story(self, plan: StoryPlan, *, may_take_main: bool) -> None:
+    def _save_story(self, plan: StoryPlan, *, may_take_main: bool) -> StoryFiles:
         project, story = self._project, plan.story
         project.plan_path, text = self._main, plan.text(project.use)
         files = StoryFiles(self._root, project, text, may_take_main=may_take_main)
@@ -117,6 +120,24 @@ class PlanWriter:
         print_notes([*project.left_out.values(), *story.notes, *story.stores.unread, *files.notes])
         keep_secrets(self._root, project, text, plan.variables, story.script.steps)
         self._conclude()
+        return files
+
+    def _accept_loaded_writes(self, plan: StoryPlan, files: StoryFiles) -> None:
+        project = self._project
+        assert project.plan is not None
+        untested = plan.leave_to_load([check.write.step for check in project.plan.checks])
+        texts = files.texts_for(plan.text(project.use))
+        # Its user may have begun to edit the first plan while the load was learned.
+        is_unedited = PlanFiles(self._root, files.path).existing().items() <= files.texts.items()
+        if texts != files.texts and is_unedited:
+            save(self._folder, replace(project, plan_path=files.path, files={}, replaced=texts))
+        print_notes(
+            [
+                f"neither plan tests {call}, so no run passes until its block in {files.path} "
+                f'has `allow untested by {call} "REASON"`'
+                for call in untested
+            ]
+        )
 
     def _save_load(self, recording: Recording | None) -> Recording:
         project = self._project

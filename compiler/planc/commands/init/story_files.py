@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import itertools
 import os
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
+from planc.commands.init.printing.merging.checksums import Checksums
 from planc.commands.init.printing.merging.plan_index import PlanIndex
 from planc.commands.init.printing.merging.plan_items import NotMerged
 from planc.commands.init.printing.plan_files import PlanFiles
@@ -30,40 +32,42 @@ class StoryFiles:
         self, root: Path, project: StackProject, text: str, *, may_take_main: bool
     ) -> None:
         """Raises NotObserved if the text does not compile."""
-        self._root, self._project, self._text = root, project, text
+        self._root, self._project = root, project
         if errors := errors_in(root, project, text)[0]:
             raise NotObserved(f"its plan does not compile: {next(iter(errors)).message}")
         self.notes: list[str] = []
-        main, stem = project.plan_path, project.plan_path.removesuffix(".plan")
-        self.path, self.texts = next(self._choices(main, stem, may_take_main=may_take_main))
+        for path, texts_for in self._choices(project.plan_path, may_take_main=may_take_main):
+            try:
+                self.path, self.texts = path, texts_for(text)
+            except NotMerged as reason:
+                self.notes.append(f"{path} is unchanged, because {reason}")
+            else:
+                self.texts_for = texts_for
+                """Returns the files for a later version, as if the first had not been saved."""
+                return
 
     def _choices(
-        self, main: str, stem: str, *, may_take_main: bool
-    ) -> Iterator[tuple[str, dict[str, str]]]:
+        self, main: str, *, may_take_main: bool
+    ) -> Iterator[tuple[str, Callable[[str], dict[str, str]]]]:
+        stem = main.removesuffix(".plan")
         further = (f"{stem}_recording_{number}.plan" for number in itertools.count(2))
         for path in itertools.chain([main, f"{stem}_recording.plan"], further):
             files = PlanFiles(self._root, path)
-            if old := _story_in(files):
-                try:
-                    yield path, self._updated(files, old)
-                except NotMerged as reason:
-                    self.notes.append(f"{path} is unchanged, because {reason}")
+            if _has_story(files):
+                yield path, partial(self._updated, files, files.existing(), files.checksums())
             elif may_take_main if path == main else not os.path.lexists(self._root / path):
-                texts = (
-                    files.split(self._text) if files.may_write_requests() else {path: self._text}
-                )
-                yield path, {**texts, files.sums: str(checksums_of(PlanIndex(texts)))}
+                yield path, partial(_fresh, files, is_split=files.may_write_requests())
 
-    def _updated(self, files: PlanFiles, old: PlanIndex) -> dict[str, str]:
-        existing, earlier_sums = files.existing(), files.checksums()
+    def _updated(
+        self, files: PlanFiles, existing: dict[str, str], earlier_sums: Checksums, text: str
+    ) -> dict[str, str]:
+        old = PlanIndex(existing)
         if not earlier_sums.authors:
             raise NotMerged(
                 f"without {files.sums}, planc cannot tell your edits from its own lines"
             )
         earlier_sums.attribute(old.declared())
-        new = PlanIndex(
-            files.split(self._text) if files.requests in existing else {files.plan: self._text}
-        )
+        new = PlanIndex(files.split(text) if files.requests in existing else {files.plan: text})
         if lacking := lacking_writes(old, new):
             raise NotMerged(
                 f"the recording lacks {', '.join(lacking)}; delete the plan if that is gone"
@@ -76,17 +80,21 @@ class StoryFiles:
         )
         if errors := errors_in(self._root, project, texts[files.plan])[0]:
             raise NotMerged(f"your edits do not fit the recording: {next(iter(errors)).message}")
-        styled = {path: in_style(text, existing[path]) for path, text in texts.items()}
+        styled = {path: in_style(each, existing[path]) for path, each in texts.items()}
         return {**styled, files.sums: str(sums)}
 
 
 def load_path(root: Path, main: str) -> str:
-    has_story = _story_in(PlanFiles(root, main)) is not None
+    has_story = _has_story(PlanFiles(root, main))
     return f"{main.removesuffix('.plan')}_load.plan" if has_story else main
 
 
-def _story_in(files: PlanFiles) -> PlanIndex | None:
+def _has_story(files: PlanFiles) -> bool:
     with suppress(NotMerged):
-        if is_story(plan := PlanIndex(files.existing())):
-            return plan
-    return None
+        return is_story(PlanIndex(files.existing()))
+    return False
+
+
+def _fresh(files: PlanFiles, text: str, *, is_split: bool) -> dict[str, str]:
+    texts = files.split(text) if is_split else {files.plan: text}
+    return {**texts, files.sums: str(checksums_of(PlanIndex(texts)))}

@@ -33,6 +33,14 @@ def calls_without_a_run(search: Search, line_of: Callable[[SourceLocation], str]
             yield Gap(call, f"it needs the result of {cause.call.name}")
 
 
+def gaps_without_trials(search: Search) -> Iterator[Gap]:
+    session = search.runner.session
+    for entry in session.entries.values():
+        is_write = entry in session.writes or entry.call.may_write
+        if is_write and entry.call.name not in session.skipped:
+            yield Gap(entry.call.name, "the block has no time for trials", is_idle=True)
+
+
 def gaps_of(search: Search) -> Iterator[Gap]:
     session = search.runner.session
     for entry in session.entries.values():
@@ -105,6 +113,9 @@ def _missing_trials(search: Search, entry: Entry) -> Iterator[Gap]:
             entry.call.name,
             "each overlap was refused: if the service has a rate limit, turn it off",
         )
+    for table in sorted(entry.unrepeated_tables):
+        reason = f"only its first call changed {table}: take each of its ids from a response"
+        yield Gap(entry.call.name, reason, is_idle=True, table=table)
     if fault := tally.unmet.get(entry):
         yield Gap(entry.call.name, f"it was refused in the trial of `{fault.describe()}`")
     if entry.change.facts and not entry.statements:

@@ -9,7 +9,12 @@ from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.clients.exchange_text import error_text, exchange_of
 from planc_runtime.engine import replay_command
 from planc_runtime.engine.overlaps import finding_text
-from planc_runtime.engine.overlaps.accounting import Gap, calls_without_a_run, gaps_of
+from planc_runtime.engine.overlaps.accounting import (
+    Gap,
+    calls_without_a_run,
+    gaps_of,
+    gaps_without_trials,
+)
 from planc_runtime.engine.overlaps.answers import is_refusal
 from planc_runtime.engine.overlaps.invariants import Violation
 from planc_runtime.engine.overlaps.search import Search
@@ -77,7 +82,7 @@ class Conclusion:
         findings, has_failed = self._findings(), self.recorder.has_failed
         tally, doubts = self.search.tally, list(self._doubts())
         untested = list(calls_without_a_run(self.search, self.recorder.line_of))
-        untested += [] if is_dry else gaps_of(self.search)
+        untested += gaps_without_trials(self.search) if is_dry else gaps_of(self.search)
         unaccepted = [each for each in untested if not self._is_accepted(each)]
         remarks = [
             *_gap_texts([each for each in untested if each not in unaccepted], with_line=False),
@@ -101,7 +106,7 @@ class Conclusion:
         if tested and tally.done and not self.search.selection:
             remarks.insert(0, Routine(f"tested: {', '.join(tested)}"))
         reasons = [*_gap_texts(unaccepted, with_line=True), *doubts]
-        is_excused = is_dry and self.config.declaration.idle_faults and not unaccepted
+        is_excused = is_dry and (untested or self.config.declaration.idle_faults) and not unaccepted
         if reasons and not (has_failed or is_excused):
             verdict = Verdict(Result.INCONCLUSIVE, "; ".join(reasons), data=data, remarks=remarks)
         else:
@@ -224,6 +229,10 @@ class Conclusion:
         if tally.left_out and self.config.options.overlap_seconds is None:
             total = plural(tally.left_out + tally.done.total() + tally.void, "trial")
             yield f"left out: the last {tally.left_out} of {total}; `planc hunt` runs them"
+        if tally.spared:
+            yield (
+                f"only some writes met {' and '.join(tally.spared)}; `planc hunt` tries the others"
+            )
         if tally.void:
             yield f"{plural(tally.void, 'trial')} tested nothing: no call was held or accepted"
         if tally.behind_mutex:

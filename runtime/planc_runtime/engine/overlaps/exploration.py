@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
+from asyncio import CancelledError
+from functools import partial
+
 from planc_runtime.databases.contents import DatabaseError
 from planc_runtime.engine.overlaps.conclusion import Conclusion
 from planc_runtime.engine.overlaps.runs import Runner
 from planc_runtime.engine.overlaps.search import Search
+from planc_runtime.engine.overlaps.trials import Subject, Trial
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.errors import StepFailed
 from planc_runtime.plan.overlaps import ExploreTogether
+from planc_runtime.results.progress_messages import Phase
 
 
 async def explore(
@@ -20,6 +25,8 @@ async def explore(
     began, seconds = now(), next((each for each in limits if each is not None), None)
     conclusion = Conclusion(config, recorder, block, search)
     search.on_alarm = conclusion.announce_findings
+    if not recorder.quiet:
+        search.on_trial = partial(_show_progress, config)
     try:
         await session.run()
         if conclusion.record_broken_calls() and not block.is_whole_session:
@@ -31,7 +38,7 @@ async def explore(
         if is_usable and seconds != 0:
             await search.run(began, seconds)
         await session.finish()
-    except (DatabaseError, StepFailed):
+    except (DatabaseError, StepFailed, CancelledError):
         conclusion.record_findings()
         raise
     else:
@@ -45,3 +52,9 @@ async def _check_run_in_order(runner: Runner) -> None:
         await runner.session.finish()
     violations = await runner.invariants.violations(runner.session.last_stage(), ())
     runner.invariants.note_in_series(violations, "the calls in order")
+
+
+def _show_progress(config: ScenarioConfig, subject: Subject, trial: Trial) -> None:
+    calls = " with ".join(entry.call.name for entry in subject.entries)
+    incident = f" under `{trial.incident.describe()}`" if trial.incident else ""
+    config.show_phase(Phase.CHECK, f"the trials of {calls}{incident}")

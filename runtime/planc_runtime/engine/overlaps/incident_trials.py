@@ -54,11 +54,12 @@ class IncidentTrials(Interruptions):
         super().__init__(runner, incidents.services, tally, whole)
         self._incidents = incidents
         self._was_disturbed = self._is_polled = False
+        self._sound_reads: list[Entry] = []
         self.pending = [
             trial
             for turn, fault in enumerate(incidents.faults)
             for trial in _trials(fault, turn, is_witness=is_witness)
-            if trial.is_thorough or fault.kind != Incident.CRASH or incidents.ends_service(fault)
+            if trial.is_thorough or not incidents.is_slow(fault)
         ]
 
     @property
@@ -81,7 +82,8 @@ class IncidentTrials(Interruptions):
         nodes = self._incidents.nodes_of(fault)
         if self._starts != self._services.starts and not await self.study():
             raise Void
-        reads = await self._working_reads() if trial.is_thorough else []
+        if trial.is_thorough and (runner.is_patient or not self._sound_reads):
+            self._sound_reads = await self._working_reads()
         stage, starts = await runner.session.stage(self._start), self._services.starts
         self._was_disturbed, self._is_polled = (
             fault.kind in (Incident.PAUSE, Incident.RESTART),
@@ -104,7 +106,7 @@ class IncidentTrials(Interruptions):
             # That is reported already, and waiting for it again would cost a minute per write.
             await self._services.restart(self._servers)
             await runner.sender.close()
-        if failure := await self._await_recovery(reads):
+        if failure := await self._await_recovery(self._sound_reads if trial.is_thorough else ()):
             if runner.is_patient:
                 self._incidents.unrecoverable.update(nodes)
             await self._services.restart(self._servers)
@@ -289,8 +291,7 @@ class IncidentTrials(Interruptions):
 
 def _trials(fault: Fault, turn: int, *, is_witness: bool) -> Iterator[Trial]:
     """Those that restart the service come last, because they may end its sessions."""
-    if fault.kind != Incident.UPGRADE:
-        yield Trial(Method.INCIDENT, Rank(Round.INCIDENTS, turn=turn), incident=fault)
+    yield Trial(Method.INCIDENT, Rank(Round.INCIDENTS, turn=turn), incident=fault)
     if fault.kind != Incident.PAUSE:
         rank = Rank(Round.RESTARTS if is_witness else Round.MORE_RESTARTS, turn=turn)
         yield Trial(Method.INCIDENT, rank, incident=fault, is_thorough=True)

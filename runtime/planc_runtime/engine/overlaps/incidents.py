@@ -17,6 +17,7 @@ from planc_runtime.errors import Inconclusive
 from planc_runtime.faults import process_faults
 from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.upgrades import Upgrade
+from planc_vocabulary.overlaps import Incident
 
 
 @dataclass(slots=True)
@@ -49,6 +50,11 @@ class Incidents:
 
     def ends_service(self, fault: Fault) -> bool:
         return any(node in self.services.nodes for node in self.nodes_of(fault))
+
+    def is_slow(self, fault: Fault) -> bool:
+        """Return whether each of its trials waits for a new version or a database's recovery."""
+        is_crash_of_store = fault.kind == Incident.CRASH and not self.ends_service(fault)
+        return is_crash_of_store or fault.kind == Incident.UPGRADE
 
     def seconds_of(self, fault: Fault) -> float:
         return number(fault.seconds, self.context.scope())

@@ -16,7 +16,7 @@ from planc_runtime.engine.overlaps.oracle import Difference, Serial, judge_effec
 from planc_runtime.engine.overlaps.points import Distance, Tier, holds
 from planc_runtime.engine.overlaps.runs import Run, Runner
 from planc_runtime.engine.overlaps.services import Services
-from planc_runtime.engine.overlaps.stages import Stage, Start, Write
+from planc_runtime.engine.overlaps.stages import Entry, Stage, Start, Write
 from planc_runtime.engine.overlaps.trials import (
     Advisory,
     Alarm,
@@ -78,6 +78,10 @@ class Pair:
 
     async def study(self) -> bool:
         earlier = self._serial
+        is_fresh = any(entry.needs_fresh_records for entry in self.entries)
+        if is_fresh and not self._start.is_fresh:
+            self._choices = [(a, b, at._replace(is_fresh=True)) for a, b, at in self._choices]
+            earlier = ()
         for a, b, start in self._choices:
             if serial := await self._in_series(start, a, b):
                 self._choices = [(a, b, start)]
@@ -292,7 +296,11 @@ class Pair:
         is_open = both_succeed and difference is not None and difference.harm is None
         view = await self._views.read(run.stage) if is_open else {}
         orders = self._orders(has_refusal=not both_succeed)
-        broken, _ = await self._reads.after(run.stage, self._start, orders)
+        broken: dict[Entry, Reply] = {}
+        # If the tables prove the harm, the reads only add to the evidence of its confirmation.
+        is_proven = both_succeed and not is_open and self._runner.session.may_restore
+        if self._runner.is_patient or not is_proven:
+            broken, _ = await self._reads.after(run, self._start, orders)
         if difference is not None and difference.culprit is not None:
             alarm = replace(alarm, culprit=self._writes[difference.culprit].entry)
         if difference is not None and difference.harm is not None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from contextlib import suppress
 from decimal import Decimal
 
+from planc_runtime.engine.overlaps.answers import is_throttled
 from planc_runtime.engine.overlaps.cell_values import is_reference
 from planc_runtime.engine.overlaps.changes import Aspect, Change, Facts
 from planc_runtime.engine.overlaps.observer import LateWork
@@ -42,7 +43,20 @@ async def repeatable_run(runner: Runner, entry: Entry) -> Run | None:
     if fresh is None or (restored and missing.isdisjoint(_columns(relevance.of(fresh.change)))):
         return restored
     entry.needs_fresh_records = True
+    if session.may_start_over() and not restored:
+        entry.unrepeated_tables = {table for _, table, _ in missing} - fresh.change.tables
     return fresh
+
+
+async def turns_to_fresh_records(runner: Runner, entry: Entry) -> bool:
+    """A trial may fill a cache, such as that of a balance, after which no restore suffices."""
+    session = runner.session
+    if entry.needs_fresh_records or entry not in session.writes or not session.may_start_over():
+        return False
+    run = await runner.alone(Start(entry.home, is_fresh=False), Write(entry))
+    if not (runner.has_worked(run) or is_throttled(run.replies[0])):
+        await repeatable_run(runner, entry)
+    return entry.needs_fresh_records
 
 
 async def _after_restore(runner: Runner, entry: Entry) -> Run | None:

@@ -10,6 +10,7 @@ from planc_runtime.engine.overlaps.changes import Aspect
 from planc_runtime.engine.overlaps.incidents import Incidents
 from planc_runtime.engine.overlaps.invariants import Violation
 from planc_runtime.engine.overlaps.pair_trials import Pair
+from planc_runtime.engine.overlaps.repeatability import turns_to_fresh_records
 from planc_runtime.engine.overlaps.runs import Runner
 from planc_runtime.engine.overlaps.services import Services
 from planc_runtime.engine.overlaps.session import NoFreshRecords, RestoreFailed
@@ -19,6 +20,7 @@ from planc_runtime.engine.overlaps.trials import (
     Advisory,
     Alarm,
     Method,
+    Rank,
     Round,
     Subject,
     Tally,
@@ -49,8 +51,10 @@ class Search:
     tally: Tally = field(default_factory=Tally)
     alarms: list[Alarm] = field(default_factory=list)
     on_alarm: Callable[[], None] = lambda: None
+    on_trial: Callable[[Subject, Trial], None] = lambda _subject, _trial: None
     _subjects: list[Subject] = field(default_factory=list)
     _studied: set[Subject] = field(default_factory=set)
+    _harmed: set[Subject] = field(default_factory=set)
     _further_trials: int = 0
 
     async def run(self, began: float, seconds: float | None) -> None:
@@ -95,6 +99,9 @@ class Search:
         rounds = [trial.rank.round for subject in self._subjects for trial in subject.pending]
         self.tally.left_out = len(unwalked) + len(rounds) - rounds.count(Round.MORE_RESTARTS)
         needed = set(Round) - {Round.FURTHER, Round.MORE_RESTARTS} if is_counted else {Round.FIRST}
+        faults = (trial.incident for subject in self._subjects for trial in subject.pending)
+        slow = (fault for fault in faults if fault and self.incidents.is_slow(fault))
+        self.tally.spared = list(dict.fromkeys(f"`{fault.describe()}`" for fault in slow))
         self.tally.out_of_time.update(unwalked if is_counted else ())
         for subject in self._subjects:
             if any(trial.rank.round in needed for trial in subject.pending):
@@ -114,7 +121,8 @@ class Search:
             ]
             if not trials:
                 return
-            subject, trial = min(trials, key=lambda each: each[1].rank)
+            subject, trial = min(trials, key=lambda each: self._priority(*each))
+            self.on_trial(subject, trial)
             try:
                 if subject in self._studied:
                     subject.pending.remove(trial)
@@ -122,15 +130,31 @@ class Search:
                     await self._try(subject, trial)
                 elif await subject.study():
                     self._studied.add(subject)
-                else:
+                elif len(set(subject.entries)) > 1 or not await self._renews(subject):
                     self._subjects.remove(subject)
             except Void:
+                if await self._renews(subject):
+                    subject.pending.append(trial)
+                    continue
                 self.tally.void += 1
                 self._note_unmet(subject, trial)
             except NoFreshRecords:
                 self.tally.void += len(subject.pending)
                 self._note_unmet(subject, trial)
                 self._subjects.remove(subject)
+
+    async def _renews(self, subject: Subject) -> bool:
+        """Return whether a refused write works on fresh records, which it gets from now on."""
+        for entry in dict.fromkeys(subject.entries):
+            if await turns_to_fresh_records(self.runner, entry):
+                self._studied = {each for each in self._studied if entry not in each.entries}
+                return True
+        return False
+
+    def _priority(self, subject: Subject, trial: Trial) -> tuple[Round, bool, Rank]:
+        """The further trials of a pair that has failed mostly show the same harm again."""
+        is_postponed = trial.rank.round is Round.FURTHER and subject in self._harmed
+        return trial.rank.round, is_postponed, trial.rank
 
     def _note_unmet(self, subject: Subject, trial: Trial) -> None:
         if trial.incident is not None:
@@ -187,6 +211,8 @@ class Search:
             alarms = await self._confirmed(subject, [each for each in alarms if each.fails])
         for alarm in alarms:
             self._report(alarm)
+            if alarm.fails:
+                self._harmed.add(subject)
 
     def _report(self, alarm: Alarm) -> None:
         if self._is_known(alarm):

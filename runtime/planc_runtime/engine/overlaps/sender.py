@@ -57,6 +57,10 @@ class Call:
         return [*texts_in([(each.json, each.body) for each in actions if isinstance(each, Http)])]
 
     @property
+    def is_flow(self) -> bool:
+        return isinstance(self.client.operations[self.operation].action, Flow)
+
+    @property
     def is_declared_read(self) -> bool:
         client = self.client
         return all(

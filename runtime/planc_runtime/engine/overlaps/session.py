@@ -52,6 +52,7 @@ class Session:
         self.steps, self.skipped = block.steps, block.skipped
         self._is_whole_session = block.is_whole_session
         self._may_be_untested = block.calls_with(UNTESTED)
+        self._has_invariants = bool(block.invariants)
         self._first_counters: Sequence[Counters] = ()
         self.with_first_ids: set[int] = set()
         """The positions whose fresh records get the first ids again, which a cache may confuse."""
@@ -233,7 +234,9 @@ class Session:
         entry.statements = tuple(observer.statements)
         entry.trace = interpreted(entry.statements, after, entry.change.tables)
         entry.sent = observer.effects.count() - stage.sent
-        if entry.call.is_declared_read and entry.change.is_repeatable:
+        # Only an expectation could tell that a page is stale.
+        is_compared = self._has_invariants or entry.call.is_flow or entry.is_view
+        if entry.call.is_declared_read and entry.change.is_repeatable and is_compared:
             entry.is_cached = await self._needs_fewer_queries(entry, stage)
         arguments = set(map(str, stage.call_of(entry).values))
         if entry.variant is None or self._is_whole_session:

@@ -46,6 +46,8 @@ class Entry:
     late: LateWork = field(default_factory=LateWork)
     sent: Counter[Place] = field(default_factory=Counter)
     needs_fresh_records: bool = False
+    unrepeated_tables: set[str] = field(default_factory=set)
+    """What only its first run has changed, so that the trials test a part of it."""
     is_cached: bool = False
     """Whether it is a read that needs fewer statements when it is repeated."""
 

@@ -199,6 +199,8 @@ class Tally:
     """The writes that have not had a trial which a pass needs."""
     unmet: dict[Entry, Fault] = field(default_factory=dict)
     """The writes that were refused in the trial of an incident."""
+    spared: list[str] = field(default_factory=list)
+    """The slow incidents that some write has not met in any trial."""
     outside_tables: set[Entry] = field(default_factory=set)
     """The calls that change what a read shows, but no record."""
     without_limit: dict[Place, Entry] = field(default_factory=dict)

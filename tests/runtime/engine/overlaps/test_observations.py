@@ -6,6 +6,7 @@ from unittest.mock import AsyncMock, MagicMock, Mock
 
 import pytest
 
+from planc_runtime.engine.overlaps import exploration
 from planc_runtime.engine.overlaps.mock_effects import MockEffects
 from planc_runtime.engine.overlaps.observer import LateWork, Observer
 from planc_runtime.engine.overlaps.pair_trials import Pair
@@ -132,3 +133,14 @@ def test_the_search_after_a_failed_restore_gets_all_its_further_trials(monkeypat
     asyncio.run(new_search().run(0.0, None))
 
     assert second.attempt.call_count == 24
+
+
+def test_an_interrupt_keeps_the_findings_so_far(monkeypatch):
+    monkeypatch.setattr(exploration, "Conclusion", conclusion := Mock())
+    search = new_search()
+    search.runner.session.run = AsyncMock(side_effect=asyncio.CancelledError)
+
+    with pytest.raises(asyncio.CancelledError):
+        asyncio.run(exploration.explore(Mock(), Mock(), search.block, search))
+
+    conclusion().record_findings.assert_called_once()

@@ -9,7 +9,7 @@ from contextlib import suppress
 
 from planc.commands.init.binding.credentials import LONG
 from planc.commands.init.binding.shapes import is_trivial
-from planc.commands.init.binding.steps import Fixed, MadeUp
+from planc.commands.init.binding.steps import Fixed, MadeUp, Step
 from planc.commands.init.starting.stack_facts import has_containers, long_running
 from planc.commands.init.starting.stack_names import StackNames
 from planc.commands.init.story.call_printer import CallPrinter
@@ -93,9 +93,24 @@ class StoryPlan:
                 found[call] = UNTESTED, "it changes no table, as a search does"
             elif kinds[kind] > _ALIKE and request.effect:
                 found[call] = SKIPPED, f"{_ALIKE} writes like it come before it"
+            elif request.effect and not self.story.stores.has_sql:
+                found[call] = UNTESTED, "without SQL, it is overlapped but cannot be held"
             else:
                 tested.add(call)
         return {call: exemption for call, exemption in found.items() if call not in tested}
+
+    def leave_to_load(self, checked: Sequence[Step]) -> list[str]:
+        """Accept the writes that only a load can test. Return those that no plan tests."""
+        stores, untested = self.story.stores, []
+        for request, call in self._printer.calls.items():
+            if request.purpose is not Purpose.WRITE or request.refusal or call in self._exemptions:
+                continue
+            is_loaded = any(_is_same_request(request.step, step) for step in checked)
+            if is_loaded and (stores.restore_obstacle or not request.effect):
+                self._exemptions[call] = UNTESTED, "the load checks it"
+            elif not request.effect:
+                untested.append(call)
+        return list(dict.fromkeys(untested))
 
     def _incidents(self) -> Iterator[str]:
         stores, group = self.story.stores, self._names.group
@@ -137,8 +152,8 @@ class StoryPlan:
             else "the recorded requests work in order"
         )
         yield f'scenario "{title}" {{'
-        if self.blind_spot:
-            yield 'allow idle-faults "the trials see only tables, so another plan has a load"'
+        if self._is_guessed:
+            yield 'allow idle-faults "the requests are guessed, and another plan has a load"'
         yield "explore together {" if has_tables else "explore together for 0s {"
         yield from self._printer.lines
         if incidents := list(self._incidents()):
@@ -190,3 +205,17 @@ def _may_be_search(request: Request) -> bool:
     """Any other write without an effect may have been refused, which its user must decide."""
     is_answered = request.step.method == "POST" and request.step.answer.status == 200
     return is_answered and not (request.effect or request.refusal)
+
+
+def _is_same_request(one: Step, other: Step) -> bool:
+    """A load has a value in a path where a story may have a made-up constant."""
+
+    def outline(step: Step) -> object:
+        fields = [slot.name for slot in step.body_slots]
+        return step.door, step.method, len(step.path), step.selectors, step.operation, fields
+
+    return outline(one) == outline(other) and all(
+        part == counterpart
+        for part, counterpart in zip(one.path, other.path, strict=True)
+        if type(part) is type(counterpart) is str
+    )

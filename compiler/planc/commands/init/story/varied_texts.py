@@ -15,6 +15,7 @@ from planc.commands.init.recording.survey.request_templates import NUMBER
 from planc.commands.init.story.player import Moment, Player
 from planc.commands.init.story.running_stack import Effect
 from planc.commands.init.story.story import Purpose, Request, Story, words_of
+from planc_host.secret_variables import PASSWORD_FIELD
 
 _MAX_SINGLES = 3
 
@@ -25,7 +26,7 @@ def varied_texts(
     """`ends` has the moment after each write. Raises NotRestored."""
     found: dict[object, Unique] = {}
     for request, end in ends.items():
-        is_account = request.step.index in story.script.account
+        is_account = any(PASSWORD_FIELD.search(slot.name) for slot in request.step.body_slots)
         if request.purpose is Purpose.WRITE and request.effect and not is_account:
             found |= _needed_variants(story, player, request, end)
     made_up = (slot for slot in story.script.slots if isinstance(slot.origin, MadeUp))
