@@ -114,7 +114,7 @@ def _missing_trials(search: Search, entry: Entry) -> Iterator[Gap]:
             "each overlap was refused: if the service has a rate limit, turn it off",
         )
     for table in sorted(entry.unrepeated_tables):
-        reason = f"only its first call changed {table}: take each of its ids from a response"
+        reason = f"on fresh records it does not change {table}: take its ids from responses"
         yield Gap(entry.call.name, reason, is_idle=True, table=table)
     if fault := tally.unmet.get(entry):
         yield Gap(entry.call.name, f"it was refused in the trial of `{fault.describe()}`")

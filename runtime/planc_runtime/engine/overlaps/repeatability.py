@@ -27,6 +27,7 @@ async def repeatable_run(runner: Runner, entry: Entry) -> Run | None:
         restored = await _after_restore(runner, entry)
     missing = _columns(relevance.of(entry.change))
     if restored is not None:
+        entry.repeated_tables = restored.change.tables
         missing -= _columns(relevance.of(restored.change))
         if not missing:
             return restored
@@ -44,18 +45,20 @@ async def repeatable_run(runner: Runner, entry: Entry) -> Run | None:
         return restored
     entry.needs_fresh_records = True
     if session.may_start_over() and not restored:
-        entry.unrepeated_tables = {table for _, table, _ in missing} - fresh.change.tables
+        wanted = {table for _, table, _ in missing}
+        entry.unrepeated_tables = (wanted & (entry.repeated_tables or wanted)) - fresh.change.tables
     return fresh
 
 
 async def turns_to_fresh_records(runner: Runner, entry: Entry) -> bool:
     """A trial may fill a cache, such as that of a balance, after which no restore suffices."""
     session = runner.session
-    if entry.needs_fresh_records or entry not in session.writes or not session.may_start_over():
+    is_decided = entry.needs_fresh_records or entry.was_refused_later
+    if is_decided or entry not in session.writes or not session.may_start_over():
         return False
     run = await runner.alone(Start(entry.home, is_fresh=False), Write(entry))
     if not (runner.has_worked(run) or is_throttled(run.replies[0])):
-        await repeatable_run(runner, entry)
+        entry.was_refused_later = await repeatable_run(runner, entry) is None
     return entry.needs_fresh_records
 
 

@@ -46,8 +46,12 @@ class Entry:
     late: LateWork = field(default_factory=LateWork)
     sent: Counter[Place] = field(default_factory=Counter)
     needs_fresh_records: bool = False
+    was_refused_later: bool = False
+    """Whether it has stopped working during the trials, also on fresh records."""
+    repeated_tables: set[str] = field(default_factory=set)
+    """What it has changed after a restore."""
     unrepeated_tables: set[str] = field(default_factory=set)
-    """What only its first run has changed, so that the trials test a part of it."""
+    """What it no longer changes on fresh records, so that the trials test only a part of it."""
     is_cached: bool = False
     """Whether it is a read that needs fewer statements when it is repeated."""
 
