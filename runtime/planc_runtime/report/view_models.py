@@ -100,6 +100,20 @@ class ScenarioView:
     links: Sequence[Link]
     hits: Sequence[Hit]
 
+    @property
+    def replay(self) -> str:
+        """The command that runs the whole scenario again, unless each story has its own."""
+        commands = [each.story.replay for each in self.stories]
+        is_covered = (commands and all(commands)) or self.summary.replay in commands
+        return "" if is_covered else self.summary.replay
+
+    def has_story_of(self, expectation: ExpectationSummary) -> bool:
+        """Return whether the top of the scenario reports a result with all that it measured."""
+        return any(
+            each.rounds[0] is expectation and each.story.measured == expectation.measured
+            for each in self.stories
+        )
+
 
 @dataclass(frozen=True)
 class PlanView:

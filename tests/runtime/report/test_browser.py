@@ -18,7 +18,7 @@ from tests.runtime.report.conflicts import CASES, Case, early, failure, fault, l
 from tests.runtime.report.conftest import failed, summary
 
 from planc_runtime.report import assemble
-from planc_runtime.results.summary import NodeSummary
+from planc_runtime.results.summary import ExpectationSummary, NodeSummary
 from support import launch
 
 sync_api = pytest.importorskip("playwright.sync_api", reason="pip install planc[test]")
@@ -28,7 +28,7 @@ CHROMIUM = shutil.which("chromium") or shutil.which("google-chrome")
 REQUIRED = bool(os.environ.get("PLANC_REQUIRE_SYSTEMS"))
 MANY = 100_000
 SCREEN = {"width": 1280, "height": 720}
-OURS = ("COVERAGE_", "COV_", "PYTEST_", "PLANC_")
+OURS = ("COVERAGE_", "COV_", "PYTEST_CURRENT_", "PYTEST_XDIST_", "PLANC_")
 """The variables that the test suite sets for its own subprocesses must not reach this run."""
 
 pytestmark = [
@@ -125,6 +125,46 @@ def test_each_page_tells_a_failure_once(page: Any, tmp_path: Path) -> None:
 
     page.get_by_text("Counterexample:").click()
     assert page.locator("svg .culprit").is_visible()
+
+
+def race(table: str, result: str) -> ExpectationSummary:
+    requests, responses = [f"A: POST /{table}", f"B: PUT /{table}"], ["-> 201", "-> 200"]
+    write, rows = ["", f"INSERT INTO {table}"], [f"now: 2 new rows in {table}"]
+    return ExpectationSummary(
+        line="first.plan:34",
+        text=f"call shop.add_{table}()",
+        result=result,
+        kind="race",
+        measured=f"both are stored in {table}",
+        evidence=rows,
+        data={
+            "telling": [requests, write, responses],
+            "side_by_side": [requests, [f"SELECT 1 FROM {table}", ""], write, responses],
+            "rows": rows,
+            "replay": f"planc run --calls shop.add_{table}",
+        },
+    )
+
+
+def test_a_page_tells_each_race_once(page: Any, tmp_path: Path) -> None:
+    races = [race("users", "failed"), race("orders", "failed"), race("carts", "xfailed")]
+    because = f"{races[0].line}: {races[0].text}: {races[0].measured}"
+    scenario = summary(**failed(expectations=races, because=because, replay="planc run"))
+    scenario.write(tmp_path / scenario.plan / "scenarios" / scenario.test)
+    assemble(tmp_path)
+    page.goto((tmp_path / scenario.plan / "index.html").as_uri())
+
+    shown = page.locator("body").inner_text()
+    for start in ("both are stored in ", "POST /", "INSERT INTO ", "rows in ", "--calls shop.add_"):
+        assert [shown.count(start + table) for table in ("users", "orders")] == [1, 1], start
+    assert shown.count("planc run") == 2
+
+    # The evidence adds the other statements, and all of a known bug, which has no story here.
+    for evidence in page.locator(".proof summary").all():
+        evidence.click()
+    shown = page.locator("body").inner_text()
+    for start in ("SELECT 1 FROM ", "rows in ", "--calls shop.add_"):
+        assert [shown.count(start + table) for table in ("users", "orders", "carts")] == [1, 1, 1]
 
 
 def first_screen(page: Any, path: Path) -> list[str]:
