@@ -144,6 +144,11 @@ def derive_class(outcome: Outcome, error: str | None) -> ReplyClass:
     return ReplyClass.ERROR if is_error or text.startswith("no ") else ReplyClass.DENIED
 
 
+def is_declared_failure(error: str) -> bool:
+    """Return whether the plan has declared an error. Only advice may depend on this text."""
+    return error.endswith("the plan calls it failed")
+
+
 def in_plain_words(text: str) -> str:
     """Reword the errors of `unknown when` and `fails when`, which stored histories must keep."""
     text = text.replace("the plan calls it unknown", "a response that does not confirm success")

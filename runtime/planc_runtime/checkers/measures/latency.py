@@ -26,7 +26,7 @@ from planc_runtime.checkers.measures.sample_filtering_and_reclassification impor
 )
 from planc_runtime.checkers.operation_formatting import describe, plural
 from planc_runtime.history import Operation, Outcome, Timeline, Window
-from planc_runtime.interfaces.reply_class import OUT_OF_TIME, ReplyClass
+from planc_runtime.interfaces.reply_class import OUT_OF_TIME, ReplyClass, is_declared_failure
 from planc_runtime.interfaces.unit_formatting import show
 from planc_vocabulary.result_kinds import PERIOD
 
@@ -100,11 +100,16 @@ def _lower_bound_reason(unserved: Sequence[Operation], total: int) -> str:
         advice = "raise `clients`, or the client's `timeout`"
     elif common in OUT_OF_TIME:
         advice = "raise the client's `timeout` above the limit, or measure `outside faults`"
-    else:
+    elif common is ReplyClass.SHED:
         advice = (
-            "declare an expected refusal with `fails when`, or narrow the measure with"
-            " `of OPERATION` or `outside faults`"
+            "declared refusals are timed only if some request is served, so widen the window,"
+            " for example to the whole run"
         )
+    else:
+        advice = "narrow the measure with `of OPERATION` or `outside faults`"
+        # A status such as 502 is an error even if the plan has declared it.
+        if not is_declared_failure(error):
+            advice = f"declare an expected refusal with `fails when`, or {advice}"
     return f"{count} (most often: {error}), so their latency is only a lower bound; {advice}"
 
 

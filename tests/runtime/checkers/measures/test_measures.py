@@ -72,6 +72,26 @@ def test_an_error_response_is_a_lower_bound_on_latency() -> None:
     assert measured("latency", operations, stat="p99").interval.high == pytest.approx(0.01)
 
 
+@pytest.mark.parametrize(
+    ("error", "advice"),
+    [
+        ("503", "declare an expected refusal with `fails when`"),
+        ("503, the plan calls it failed", "widen the window"),
+        ("429, the plan calls it failed", "widen the window"),
+        ("502, the plan calls it failed", "narrow the measure"),
+    ],
+)
+def test_only_an_undeclared_refusal_gets_the_advice_to_declare_it(error: str, advice: str) -> None:
+    refusal = failed(1, "read", "x", at=(3, 3.001), error=error)
+    alone = measured("latency", [refusal], stat="max")
+    widened = measured("latency", [*steady(0, 1), refusal], stat="max")
+
+    assert alone.interval.high == inf
+    assert advice in alone.reason
+    assert ("fails when" in alone.reason) == ("fails when" in advice)
+    assert (widened.interval.high < inf) == (advice == "widen the window")
+
+
 @pytest.mark.parametrize(("stat", "needed"), [("p50", 2), ("p99", 100), ("p99.9", 1000)])
 def test_a_percentile_of_too_few_operations_has_no_value(stat: str, needed: int) -> None:
     operations = steady(0, 10, every=10 / needed)
