@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -9,8 +10,9 @@ from pathlib import Path
 import pytest
 
 from planc.tools.format import format_source
+from support import launch
 from support.documents.block_runners import RUNNERS
-from support.documents.blocks import Block, pages
+from support.documents.blocks import ROOT, Block, pages
 from support.documents.page_runner import missing
 from support.documents.pictures import COMMAND, is_current, run_page
 
@@ -92,6 +94,24 @@ def test_the_plan_of_the_readme_is_formatted() -> None:
     (plan,) = (block.text for block in pages()["README.md"] if block.language == "plan")
 
     assert format_source(plan) == plan
+
+
+@pytest.mark.process
+def test_the_fix_and_the_third_verdict_are_as_the_readme_says(tmp_path: Path) -> None:
+    (plan,) = (block.text for block in pages()["README.md"] if block.language == "plan")
+    fix = r"sync the directory after `(\S+)` in `(\S+)`"
+    [(call, file)] = re.findall(fix, (ROOT / "README.md").read_text("utf-8"))
+    launch.planc("init", "demo", cwd=tmp_path, check=True)
+    demo, sync = tmp_path / "demo", "os.fsync(os.open(self.file.parent, os.O_RDONLY))"
+    (demo / file).write_text(re.sub(rf"{call}\(.*", rf"\g<0>; {sync}", (demo / file).read_text()))
+    too_short = 'scenario "short" {\n run traffic for 1s\n expect p99 latency < 1s\n}\n'
+    (demo / "plans/power.plan").write_text(plan + too_short)
+
+    output = launch.pytest("plans/power.plan", cwd=demo).stdout
+
+    assert "1 failed, 1 passed" in output
+    assert "FAILED plans/power.plan::test_short" in output
+    assert "[inconclusive]" in output
 
 
 def test_every_block_runs_or_has_a_reason() -> None:
