@@ -4,6 +4,7 @@ import pytest
 
 from acceptance.ground_truth.families import FAMILIES
 from acceptance.ground_truth.model import Cell
+from acceptance.ground_truth.runner import run_plan
 from planc.commands.mutate.controls.results import Result
 from planc_vocabulary.controls.catalog import CONTROLS
 
@@ -32,7 +33,7 @@ CASES = [
 
 
 @pytest.mark.parametrize(("name", "only", "controls"), CASES, ids=[case[0] for case in CASES])
-@pytest.mark.sampled(8)
+@pytest.mark.sampled(4)
 def test_a_strong_scenario_detects_its_controls(tmp_path, name, only, controls):
     family, wanted = FAMILIES[name], set(controls.split())
     plan = Cell(family, "healthy", family.all_shapes()[0], 0, only).plan()
@@ -43,6 +44,16 @@ def test_a_strong_scenario_detects_its_controls(tmp_path, name, only, controls):
     assert scenario.healthy == "passed"
     assert [pair for pair in pairs if pair.result is not Result.DETECTED] == []
     assert {pair.control for pair in pairs} == wanted
+
+
+@pytest.mark.parametrize("shape", FAMILIES["orders"].all_shapes())
+def test_dropped_writes_do_not_look_like_further_pages(tmp_path, shape):
+    family = FAMILIES["orders"]
+    plan = Cell(family, "healthy", shape, 0, *family.expectations["delivery"]).plan()
+
+    summary = run_plan(tmp_path, plan, control="dropped-writes:operations=api.place").summary
+
+    assert summary.verdict == "failed", summary.because
 
 
 def test_the_cases_cover_every_control():

@@ -21,6 +21,10 @@ from planc_vocabulary.controls.argument_parser import ControlSettings
 
 _REAL_WRITES = 3
 """The first writes of a workload are stored, so that its reads can be seen to work."""
+_GAP = 4
+"""After so many drops, a few more writes are stored, or a list would look like its first page."""
+_REPLACING = frozenset({"write", "cas", "delete", "txn"})
+"""A later write with one of these verbs could hide the dropped ones."""
 _STALE_SHARE = 0.75
 """Some reads stay fresh, because a client has to see a new value before it can go back."""
 
@@ -31,12 +35,16 @@ class DroppedWrites(Defect):
     def __init__(self, settings: ControlSettings, run: Run) -> None:
         super().__init__(settings, run)
         self._stored: Counter[tuple[str, str]] = Counter()
+        self._stored_later: Counter[tuple[str, str]] = Counter()
+        self._dropped: Counter[tuple[str, str]] = Counter()
 
     async def alter(self, request: Request) -> Reply:
         kind, start = (request.origin.workload, request.name), self.now()
-        if request.origin.workload and self._stored[kind] < _REAL_WRITES:
+        is_after_gap = self._dropped[kind] >= _GAP and request.verb not in _REPLACING
+        stored = self._stored_later if is_after_gap else self._stored
+        if request.origin.workload and stored[kind] < _REAL_WRITES:
             reply = await self.send(request)
-            self._stored[kind] += succeeded(reply)
+            stored[kind] += succeeded(reply)
             return reply
         is_transaction = request.verb == "txn"
         if (is_transaction and not has_write_steps(request)) or not self.acts(request):
@@ -45,6 +53,7 @@ class DroppedWrites(Defect):
             drop_write_steps(request, self) if is_transaction else self.acknowledge(request)
         )
         if reply.outcome is Outcome.OK:
+            self._dropped[kind] += 1
             self.record(request, start)
         return reply
 
