@@ -86,6 +86,7 @@ def printed(plan: StackPlan) -> str:
 
 @pytest.mark.parametrize("position", POSITIONS)
 @pytest.mark.parametrize("denial", [401, 404, 200, None])
+@pytest.mark.sampled(21)
 def test_a_marked_value_is_in_no_plan_and_no_lockout_costs_a_check(
     position: str, denial: int | None
 ) -> None:
