@@ -11,9 +11,10 @@ from planc.commands.init.guessing.stack_survey import StackSurvey, SurveyOrder
 from planc.commands.init.learning.learner import Learner
 from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.learning.stores.system_stores import SystemStores
+from planc.commands.init.load_scripts import script_of_guesses
 from planc.commands.init.printing.plan_summary import summary_lines
 from planc.commands.init.printing.stack_plan import StackPlan
-from planc.commands.init.recording.exchanges import Answer, Door, SentRequest
+from planc.commands.init.recording.exchanges import Answer, Door, Recording, SentRequest
 from planc.commands.init.recording.plan_client import Send, send_to
 from planc.commands.init.recording.survey.entries import Entry, Guesses
 from planc.commands.init.recording.survey.node_networks import NodeNetworks, RunningNode
@@ -57,11 +58,11 @@ def learned(guesses: Guesses, send: Send, *, has_worker: bool = False) -> StackP
     facts = StackFacts(is_observed=True, entries=guesses.entries, notes=guesses.notes)
     reached: Callable[[], frozenset[str]] = lambda: frozenset({"api"})  # noqa: E731
     if exchanges:
-        learner = Learner(exchanges, send, lambda: reached, facts.notes, is_guessed=True)
+        learner = Learner(script_of_guesses(Recording("", exchanges)), send, lambda: reached)
         learner.prepare(SystemStores({}), has_worker=has_worker)
         learner.send(is_held=False)
         learner.conclude()
-        facts.lessons.append(learner.lesson)
+        facts.lesson = learner.lesson
     return StackPlan(load_stack(".", ["compose.yaml"]), facts)
 
 

@@ -19,19 +19,16 @@ from tests.commands.init.test_learning import DOOR, Person, basic, learned, send
 
 from planc.commands.init.binding import offers, replay
 from planc.commands.init.binding.acknowledgements import acknowledgement_of, is_accepted
-from planc.commands.init.binding.binder import script_of
-from planc.commands.init.binding.credentials import Credentials
 from planc.commands.init.binding.offers import Page
 from planc.commands.init.learning import learner, write_trials
-from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.learning.stores.sqlite_store import SqliteStore
-from planc.commands.init.learning.stores.system_stores import SystemStores
-from planc.commands.init.printing.plan_summary import summary_lines
+from planc.commands.init.load_scripts import script_of_guesses
+from planc.commands.init.printing.plan_summary import plan_notes, summary_lines
 from planc.commands.init.printing.request_printer import doubt
 from planc.commands.init.printing.stack_plan import StackPlan
-from planc.commands.init.recording.exchanges import Answer, Exchange, SentRequest
+from planc.commands.init.printing.verdict_gaps import NO_WRITE
+from planc.commands.init.recording.exchanges import Answer, Exchange, Recording, SentRequest
 from planc.syntax.printer import printed
-from planc_formats.compose.loader import load_stack
 
 WRITES = ["posts", "posts/delete", "posts/import"]
 
@@ -63,7 +60,7 @@ class OpenDatabase(SqliteStore):
 
 
 def club_plan(style: str, club: Club, *, logs_in: bool = True) -> StackPlan:
-    person, stores = Person(), SystemStores({})
+    person = Person()
     person.send = sender(Club())
 
     def record(method, path, headers, body):
@@ -72,30 +69,30 @@ def club_plan(style: str, club: Club, *, logs_in: bool = True) -> StackPlan:
         return answer.status, answer.headers, answer.text
 
     use(record, style, logs_in=logs_in)
-    stores._add("club", OpenDatabase(club.database), None, None)
-    learning = learner.Learner(person.exchanges, sender(club), lambda: frozenset, [])
-    learning.prepare(stores, has_worker=False)
-    learning.send(is_held=False)
-    learning.conclude()
-    stores.close()
-    return StackPlan(load_stack(".", ["compose.yaml"]), StackFacts(True, [learning.lesson]))
+    return learned(person.exchanges, club, OpenDatabase(club.database))
 
 
-@pytest.mark.parametrize("logs_in", [True, False])
 @pytest.mark.parametrize("style", ["tokens", "forms"])
-def test_a_load_takes_the_writes_that_repeat_and_names_the_others(
-    style: str, logs_in: bool
-) -> None:
-    plan = club_plan(style, Club(), logs_in=logs_in)
+def test_a_load_takes_the_writes_that_repeat_and_names_the_others(style: str) -> None:
+    plan = club_plan(style, Club())
     text = "\n".join([*map(str, plan.trial_lines('use "compose.yaml"')), *summary_lines(plan)])
 
     assert sorted(e.step.route.removeprefix("/api")[1:] for e in plan.facts.writes) == WRITES, text
-    [lesson] = plan.facts.lessons
+    lesson = plan.facts.lesson
     assert [label.rpartition("/")[2] for label, _ in lesson.left_out] == ["follow", "profile"]
     assert not re.search(f"annabel|benedict|Older|{PASSWORD}|env[.]", text)
     assert "explore together" not in plan.text('use "compose.yaml"')
-    if logs_in:
-        assert not re.search(r"open_session\(\) flow [^}]*sign_up", text)
+    assert not re.search(r"open_session\(\) flow [^}]*sign_up", text)
+
+
+@pytest.mark.parametrize("style", ["tokens", "forms"])
+def test_a_sign_up_never_takes_the_place_of_a_login(style: str) -> None:
+    """After a lost session, a healthy application would refuse the second sign-up."""
+    plan = club_plan(style, Club(), logs_in=False)
+
+    assert "auth " not in plan.text('use "compose.yaml"')
+    assert plan.gaps == [NO_WRITE]
+    assert "record a login too" in "".join(plan_notes(plan, "", ""))
 
 
 @pytest.mark.system
@@ -115,7 +112,7 @@ def test_the_plan_for_two_users_has_all_of_their_writes(style: str, tmp_path: Pa
 
 def script_for(body: object, answer: Answer):
     request = SentRequest("POST", "/rpc", (), json.dumps(body).encode())
-    return script_of([Exchange(DOOR, request, answer)], [], Credentials({}))
+    return script_of_guesses(Recording("", [Exchange(DOOR, request, answer)]))
 
 
 @pytest.mark.parametrize(
@@ -191,7 +188,7 @@ def test_a_page_is_parsed_once(monkeypatch: pytest.MonkeyPatch) -> None:
     for _ in range(40):
         person.submit("/login", "/login", user="admin")
 
-    script_of(person.exchanges, [], Credentials({}))
+    script_of_guesses(Recording("", person.exchanges))
 
     assert len(parsed) == 40
 
@@ -209,28 +206,6 @@ def test_graphql_without_a_mutation_is_a_read(body: object, is_read: bool) -> No
     assert script_for(body, Answer(200)).steps[0].is_read == is_read
 
 
-def test_a_write_that_succeeds_once_becomes_set_up() -> None:
-    fields = {"theme": "Weekly chores"}
-
-    class Closed(Shop):
-        is_open = False
-
-        def api(self, method, path, headers, body):
-            if path == "open" and body == fields and not self.is_open:
-                self.is_open = True
-                return 201, {}
-            return super().api(method, path, headers, body) if self.is_open else (400, {})
-
-    person = Person()
-    person.send = sender(Closed())
-    person.api("POST", "open", fields)
-    basic(person)
-    plan = learned(person.exchanges, Closed())
-
-    assert len(plan.facts.writes) == 4
-    assert "POST /api/open" in [each.label for each in plan.draft.recorded_steps]
-
-
 def test_a_reason_quotes_the_response_without_recorded_values() -> None:
     class Full(Shop):
         def api(self, method, path, headers, body):
@@ -240,7 +215,7 @@ def test_a_reason_quotes_the_response_without_recorded_values() -> None:
     person.headers["x-key"] = "walnut"
     basic(person)
 
-    reason = learned(person.exchanges, Full()).facts.lessons[0].left_out[0][1]
+    reason = learned(person.exchanges, Full()).facts.lesson.left_out[0][1]
 
     assert reason == 'it got 422 instead of 201; the response: {"why": "no room for ***"}'
 

@@ -5,9 +5,13 @@ from __future__ import annotations
 import json
 import re
 import shutil
+import sqlite3
 from base64 import b64encode
+from contextlib import closing
+from copy import deepcopy
 from dataclasses import replace
 from pathlib import Path
+from types import SimpleNamespace
 from urllib.parse import urlencode
 
 import pytest
@@ -18,14 +22,22 @@ from planc.cli.init.learned_plan import describe
 from planc.cli.main import main
 from planc.commands.init.binding import replay
 from planc.commands.init.binding.offers import Page
+from planc.commands.init.binding.steps import Script
 from planc.commands.init.learning import write_trials
 from planc.commands.init.learning.learner import Learner
 from planc.commands.init.learning.stack_facts import StackFacts
+from planc.commands.init.learning.stores.store import Store
 from planc.commands.init.learning.stores.system_stores import SystemStores
+from planc.commands.init.load_scripts import script_of_story
 from planc.commands.init.printing.plan_summary import secret_places, summary_lines
 from planc.commands.init.printing.stack_plan import StackPlan
 from planc.commands.init.project_files import StackProject, project_settings
-from planc.commands.init.recording.exchanges import Answer, Door, Exchange, SentRequest
+from planc.commands.init.recording.exchanges import Answer, Door, Exchange, Recording, SentRequest
+from planc.commands.init.recording.plan_client import Send
+from planc.commands.init.story import player
+from planc.commands.init.story.running_stack import Stores
+from planc.commands.init.story.story import Story
+from planc.commands.init.story.telling import tell
 from planc_formats.compose.loader import load_stack
 
 DOOR = Door("web", 8000)
@@ -157,15 +169,38 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     Path("compose.yaml").write_text("services: {web: {image: x}}\n")
 
 
-def learned(exchanges: list[Exchange], shop: Shop | None = None) -> StackPlan:
-    learner = Learner(exchanges, sender(shop or Shop()), lambda: lambda: frozenset({"web"}), [])
-    learner.prepare(SystemStores({}), has_worker=False)
-    learner.send(is_held=False)
-    learner.conclude()
-    return StackPlan(
-        load_stack(".", ["compose.yaml"]),
-        StackFacts(True, [learner.lesson]),
+def told(exchanges: list[Exchange], send: Send, variables: dict[str, str]) -> Story:
+    """Return the story of a stack without tables."""
+    stack = SimpleNamespace(
+        send=send, save=int, effect=lambda *_: frozenset(), stores=lambda _: Stores()
     )
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(player, "LATE_WORK", 0)
+        story = tell(Recording("", exchanges), stack, None, variables, lambda _: None)
+    variables |= story.secrets
+    return story
+
+
+def load_of(script: Script, send: Send, database: Store | None = None) -> StackPlan:
+    with closing(SystemStores({})) as stores:
+        if database:
+            stores._add("application", database, None, None)
+        learner = Learner(script, send, lambda: lambda: frozenset({"web"}))
+        learner.prepare(stores, has_worker=False)
+        learner.send(is_held=False)
+        learner.conclude()
+    return StackPlan(load_stack(".", ["compose.yaml"]), StackFacts(True, learner.lesson))
+
+
+def learned(exchanges: list[Exchange], shop=None, database: Store | None = None) -> StackPlan:
+    """The story gets a copy of the application, so that the load finds it unused."""
+    shop, copies = shop or Shop(), {}
+    with closing(sqlite3.connect(":memory:", isolation_level=None)) as copy:
+        if original := getattr(shop, "database", None):
+            original.backup(copy)
+            copy.row_factory, copies[id(original)] = original.row_factory, copy
+        script = script_of_story(told(exchanges, sender(deepcopy(shop, copies)), {}))
+    return load_of(script, sender(shop), database)
 
 
 def plan_of(name: str) -> StackPlan:
@@ -314,7 +349,7 @@ def test_the_place_of_a_secret_is_named(
 
 def test_the_summary_claims_only_what_the_plan_checks() -> None:
     plan = plan_of("bearer")
-    plan.facts.lessons[0].left_out.append((CARDS[0], "it sends no text"))
+    plan.facts.lesson.left_out.append((CARDS[0], "it sends no text"))
     summary = "\n".join(summary_lines(plan))
 
     of_each, _, of_one = summary.partition("the plan checks that one new")
@@ -338,7 +373,7 @@ def test_a_key_in_the_query_is_a_secret() -> None:
     plan = learned(person.exchanges, ByQuery())
 
     assert plan.draft.variables == {"APP_TOKEN": 2 * API_KEY}
-    steps = plan.facts.lessons[0].script.steps
+    steps = plan.facts.lesson.script.steps
     assert secret_places(steps, "APP_TOKEN") == "the query parameter `key`"
     assert API_KEY not in plan.text('use "compose.yaml"')
 

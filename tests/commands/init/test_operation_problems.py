@@ -6,19 +6,23 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from tests.commands.init.test_learning import CARDS, plan_of
+from tests.commands.init.recorded_shop import Shop
+from tests.commands.init.test_learning import CARDS, Person, forms, load_of, plan_of, sender, told
 
 from planc.commands.init import project_files
 from planc.commands.init.learning import write_trials
 from planc.commands.init.learning.file_facts import file_facts
 from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.learning.stack_observer import StackObserver
+from planc.commands.init.load_scripts import script_of_story
 from planc.commands.init.printing.draft import Moment
 from planc.commands.init.printing.plan_summary import summary_lines
 from planc.commands.init.printing.stack_plan import StackPlan
 from planc.commands.init.recording.survey.entries import Guesses
 from planc.commands.init.recording.survey.request_templates import Request
 from planc.commands.init.starting.stack_session import SessionResult, StackSessions
+from planc.commands.init.story.running_stack import Stores
+from planc.commands.init.story.story import Story
 from planc.commands.init.trying.plan_trial import prune
 from planc.execution.runner.pytest_supervisor import SilentObserver
 from planc_runtime.results.summary import ExpectationSummary
@@ -32,7 +36,9 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     Path("compose.yaml").write_text("services: {web: {image: x, ports: ['8000:8000']}}\n")
 
 
-def written(facts: StackFacts, monkeypatch: pytest.MonkeyPatch) -> StackPlan:
+def written(
+    facts: StackFacts, monkeypatch: pytest.MonkeyPatch, story: Story | None = None
+) -> StackPlan:
     """Return the plan that `planc init` writes after it has learned some facts."""
     monkeypatch.setattr(StackObserver, "guess", lambda _: Guesses())
     monkeypatch.setattr(StackObserver, "learn", lambda *_, **__: facts)
@@ -40,7 +46,7 @@ def written(facts: StackFacts, monkeypatch: pytest.MonkeyPatch) -> StackPlan:
     monkeypatch.setattr(SessionResult, "has_passed", True)
     project = project_files.stack_project(Path.cwd(), "compose.yaml")
     sessions = StackSessions(Path.cwd(), project.config, SilentObserver())
-    project_files.observe_project(sessions, project, {}, None, print)
+    project_files.observe_project(sessions, project, {}, story, print)
     assert project.files[project.plan_path] == project.plan.text(project.use)
     return project.plan
 
@@ -75,6 +81,20 @@ def test_a_request_from_the_files_that_does_not_compile_is_left_out(
     assert not project.errors
     assert 'GET "/"' in project.files[project.plan_path]
     assert "M-SEARCH / is left out, because a plan cannot express" in project.plan.facts.notes[-1]
+
+
+@pytest.mark.parametrize("has_tables", [True, False])
+def test_a_write_that_neither_plan_tests_is_a_gap(
+    has_tables: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    forms(person := Person())
+    story = told(person.exchanges, sender(Shop()), {})
+    story.stores = Stores(has_tables)
+
+    plan = written(load_of(script_of_story(story), sender(Shop())).facts, monkeypatch, story)
+
+    gaps = [gap.partition(" (")[0] for gap in plan.gaps]
+    assert gaps == ([] if has_tables else ["a check of POST /notes"])
 
 
 def test_a_failure_is_that_of_the_check_on_its_line() -> None:

@@ -23,7 +23,7 @@ from tests.commands.init.marked_requests import (
     request,
     shows,
 )
-from tests.commands.init.recorded_shop import API_KEY, Shop
+from tests.commands.init.recorded_shop import Shop
 from tests.commands.init.test_init_command import planc, require_sandbox
 from tests.commands.init.test_learning import (
     CARDS,
@@ -31,9 +31,9 @@ from tests.commands.init.test_learning import (
     OWN_PASSWORD,
     Person,
     basic,
-    bearer,
     cards,
     learned,
+    load_of,
     sender,
 )
 
@@ -42,11 +42,13 @@ from planc.commands.init.binding.acknowledgements import Acknowledgement
 from planc.commands.init.binding.credentials import Credentials
 from planc.commands.init.binding.made_up_values import MadeUpValues
 from planc.commands.init.learning import learner, write_trials
+from planc.commands.init.load_scripts import script_of_story
 from planc.commands.init.printing.plan_summary import summary_lines
 from planc.commands.init.printing.stack_plan import StackPlan
 from planc.commands.init.project_files import StackProject, project_settings
-from planc.commands.init.recording.exchanges import Exchange
+from planc.commands.init.recording.exchanges import Exchange, Recording
 from planc.commands.init.service.library_secrets import without_secrets
+from planc.commands.init.story.telling import tell
 from planc.syntax.printer import literal
 from planc_host.kept_secrets import export_kept_secrets, kept_secrets, secrets_file
 from planc_host.output_folders import BUILD_OUTPUTS, BUILD_RECORDS
@@ -91,8 +93,8 @@ def test_a_marked_value_is_in_no_plan_and_no_lockout_costs_a_check(
     position: str, denial: int | None
 ) -> None:
     """Without a denial, the server does not need the value."""
-    # No client sends a cookie with its reads alone.
-    is_in_reads = position in IN_HEAD and position != "cookie"
+    # No client sends a cookie with its reads alone, and only its status shows a read's denial.
+    is_in_reads = position in IN_HEAD and position != "cookie" and denial != 200
     routes = ["entrar", "notes", "note"] if is_in_reads else ["entrar", "notes"]
     for route in routes:
         mark = marked(position, random.Random(f"{SEED} {position} {denial} {route}"))
@@ -200,6 +202,8 @@ def test_personal_values_keep_their_shape() -> None:
 
 @pytest.mark.parametrize("name", ["lovelace", "boards"])
 def test_a_sign_up_keeps_only_its_invitation_even_if_a_route_has_its_name(name: str) -> None:
+    from tests.commands.init.test_stories import InProcess  # It imports this module.
+
     class ByInvitation(Shop):
         def api(self, method, path, headers, body):
             is_uninvited = path == "users" and body["einladung"] != "walnut"
@@ -213,45 +217,13 @@ def test_a_sign_up_keeps_only_its_invitation_even_if_a_route_has_its_name(name: 
     person.api("POST", "1/boards", {"title": "Plans", "card": "5425233430109903", "at": 52.51637})
     person.api("GET", "1/boards/1")
 
-    plan = learned(person.exchanges, ByInvitation())
+    stack = InProcess(ByInvitation())
+    story = tell(Recording("", person.exchanges), stack, stack.save(), {}, print)
+    plan = load_of(script_of_story(story), sender(ByInvitation()))
 
     assert [each.step.label for each in plan.facts.writes] == ["POST /api/1/boards"]
     assert plan.draft.variables == {"RECORDED_EINLADUNG": "walnut"}
     assert not re.search(f'"{name}"|walnut|1987|30109903|51637', printed(plan))
-
-
-def test_the_recorded_account_is_used_if_a_made_up_one_may_not_write() -> None:
-    class WithOwner(Shop):
-        def api(self, method, path, headers, body):
-            is_denied = "boards" in path and "tester" not in self.state["users"]
-            return (403, {}) if is_denied else super().api(method, path, headers, body)
-
-    bearer(person := Person())
-
-    plan = learned(person.exchanges, WithOwner())
-
-    assert [each.step.label for each in plan.facts.writes] == CARDS
-    assert set(plan.draft.variables.values()) == {"tester", OWN_PASSWORD}
-
-
-def test_a_value_remains_if_only_a_later_write_needs_it() -> None:
-    class Budgeted(Shop):
-        def api(self, method, path, headers, body):
-            board = self.rows.get(path.replace("1/boards", "board").removesuffix("/cards"))
-            is_short = path.endswith("/cards") and board and board["budget"] < 199
-            return (422, {}) if is_short else super().api(method, path, headers, body)
-
-    person = Person()
-    person.headers["x-api-key"] = API_KEY
-    person.api("POST", "1/boards", {"title": "Plans", "budget": 199, "by": {"ada@byron.org": 1}})
-    person.api("POST", "1/boards/1/cards", {"text": "Buy paint", "colour": "red"})
-    person.api("GET", "1/boards/1/cards/1")
-
-    plan = learned(person.exchanges, Budgeted())
-
-    assert [each.step.label for each in plan.facts.writes] == ["POST /api/1/boards/{id}/cards"]
-    assert "budget 199" in printed(plan)
-    assert "byron" not in plan.text('use "compose.yaml"')
 
 
 def test_a_token_that_comes_with_its_scheme_is_taken_from_the_login(monkeypatch) -> None:
@@ -273,14 +245,6 @@ def test_a_token_that_comes_with_its_scheme_is_taken_from_the_login(monkeypatch)
 
     assert [each.step.label for each in plan.facts.writes] == CARDS
     assert plan.draft.variables == {}
-
-
-def test_the_values_that_remain_are_listed() -> None:
-    bearer(person := Person())
-
-    listed = printed(learned(person.exchanges)).partition("check them before a commit:\n")[2]
-
-    assert listed.startswith('  in POST /api/1/boards/{id}/cards: colour "red", status "todo", po')
 
 
 @pytest.mark.parametrize(
@@ -312,7 +276,7 @@ def keep(root: Path) -> None:
     config, _ = project_settings(root, "docker")
     plan = learned(person.exchanges)
     project = StackProject(config, "plans/stack.plan", plan)
-    keep_secrets(root, project, "", plan.draft.variables, plan.draft.recorded_steps)
+    keep_secrets(root, project, "", plan.draft.variables, plan.facts.lesson.script.steps)
 
 
 def test_kept_secrets_yield_to_the_environment_and_stay_with_their_project(

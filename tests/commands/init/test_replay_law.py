@@ -16,24 +16,21 @@ from collections.abc import Awaitable, Callable, Iterator
 from contextlib import closing, contextmanager, suppress
 from dataclasses import replace
 from pathlib import Path
-from typing import Any
 from urllib.parse import quote
 
 import pytest
 from tests.commands.init import exact_server
 from tests.commands.init.exact_server import KINDS, LOGIN, ExactServer, writes
-from tests.commands.init.guessed_plans import LOOPBACK, summary_of
+from tests.commands.init.guessed_plans import LOOPBACK, http_to, summary_of
+from tests.commands.init.test_learning import load_of, told
 
 from planc.cli.main import main
 from planc.commands.init.binding.bodies import MAX_BINARY
 from planc.commands.init.learning import learner, write_trials
-from planc.commands.init.learning.learner import Learner
-from planc.commands.init.learning.stack_facts import StackFacts
-from planc.commands.init.learning.stores.system_stores import SystemStores
+from planc.commands.init.load_scripts import script_of_guesses, script_of_story
 from planc.commands.init.printing.stack_plan import StackPlan
-from planc.commands.init.recording.exchanges import Answer, Door, Exchange, SentRequest
-from planc.commands.init.recording.plan_client import ask, send_to
-from planc_formats.compose.loader import load_stack
+from planc.commands.init.recording.exchanges import Answer, Door, Exchange, Recording, SentRequest
+from planc.commands.init.recording.plan_client import ask
 from planc_runtime.clients.errors import NoResponse
 
 DOOR = Door("web", 8000, "localhost:8000")
@@ -90,17 +87,16 @@ def served(handler: Callable[..., Awaitable[None]]) -> Iterator[Door]:
         thread.join()
 
 
-def learned(exchanges: list[Exchange], seed: int, **options: Any) -> StackPlan:
+def learned(
+    exchanges: list[Exchange], seed: int, variables: dict[str, str], *, is_guessed: bool = False
+) -> StackPlan:
+    if is_guessed:
+        script = script_of_guesses(Recording("", exchanges))
+    else:
+        with served(ExactServer(seed).serve) as door:
+            script = script_of_story(told(exchanges, http_to(door.port), variables))
     with served(ExactServer(seed).serve) as door:
-
-        def send(_: Door, request: SentRequest) -> Answer:
-            return send_to(LOOPBACK, door, request)
-
-        one = Learner(exchanges, send, lambda: lambda: frozenset({"web"}), [], **options)
-        one.prepare(SystemStores({}), has_worker=False)
-        one.send(is_held=False)
-        one.conclude()
-    return StackPlan(load_stack(".", ["compose.yaml"]), StackFacts(True, [one.lesson]))
+        return load_of(script, http_to(door.port))
 
 
 @pytest.mark.process
@@ -139,14 +135,14 @@ def test_json_that_no_record_can_hold_is_sent_as_text(
     write = ("/documents", "application/json", b'{"title": "memo", "extra": %b}' % value)
     monkeypatch.setattr(exact_server, "writes", lambda _: {"documents": write})
 
-    plan = learned(recorded(0), 0)
+    plan = learned(recorded(0), 0, {})
 
     assert plan.checks, summary_of(plan)
     assert value.decode() in plan.text('use "compose.yaml"')
 
 
 def test_a_recorded_file_is_a_secret_if_the_application_needs_it() -> None:
-    plan = learned(recorded(0), 0)
+    plan = learned(recorded(0), 0, {})
 
     picture = b64encode(writes(0)["blobs"][2]).decode()
     [variable] = [name for name, value in plan.draft.variables.items() if value == picture]
@@ -172,9 +168,9 @@ def test_a_refusal_names_the_difference(
     changed = {kind: (target, media_type, body.replace(old, new))}
     monkeypatch.setattr(exact_server, "writes", lambda _: changed)
 
-    plan = learned(recorded(0), 0)
+    plan = learned(recorded(0), 0, {})
 
-    [(_, reason)] = plan.facts.lessons[0].left_out
+    [(_, reason)] = plan.facts.lesson.left_out
     assert reason.startswith("it got 422 instead of 201; unlike the recorded request, ")
     assert difference in reason
 

@@ -4,23 +4,18 @@ from __future__ import annotations
 
 import re
 
+from tests.commands.init import test_learning
 from tests.commands.init.task_board import Board
 from tests.commands.init.test_complete_learning import OpenDatabase, project
 from tests.commands.init.test_learning import DOOR, Person, sender
 
 from planc.commands.init.binding.acknowledgements import acknowledgement_of, is_accepted
-from planc.commands.init.binding.binder import script_of
-from planc.commands.init.binding.credentials import Credentials
 from planc.commands.init.binding.offers import Page
 from planc.commands.init.binding.steps import Script, Unique
-from planc.commands.init.learning.learner import Learner
-from planc.commands.init.learning.stack_facts import StackFacts
-from planc.commands.init.learning.stores.system_stores import SystemStores
+from planc.commands.init.load_scripts import script_of_guesses
 from planc.commands.init.printing.request_printer import doubt
-from planc.commands.init.printing.stack_plan import StackPlan
-from planc.commands.init.recording.exchanges import Answer, Exchange, SentRequest
+from planc.commands.init.recording.exchanges import Answer, Exchange, Recording, SentRequest
 from planc.syntax.printer import printed
-from planc_formats.compose.loader import load_stack
 
 __all__ = ["project"]
 FORM = "application/x-www-form-urlencoded"
@@ -28,18 +23,12 @@ FORM = "application/x-www-form-urlencoded"
 
 def learned(use, kind: type[Board] = Board, *, has_database: bool = True):
     """Return the lesson and the text of its plan."""
-    person, board, stores = Person(), kind(), SystemStores({})
+    person, board = Person(), kind()
     person.send = sender(kind())
     use(person)
-    if has_database:
-        stores._add("board", OpenDatabase(board.database), None, None)
-    learner = Learner(person.exchanges, sender(board), lambda: frozenset, [])
-    learner.prepare(stores, has_worker=False)
-    learner.send(is_held=False)
-    learner.conclude()
-    stores.close()
-    plan = StackPlan(load_stack(".", ["compose.yaml"]), StackFacts(True, [learner.lesson]))
-    return learner.lesson, re.sub(" +", " ", plan.text('use "compose.yaml"'))
+    database = OpenDatabase(board.database) if has_database else None
+    plan = test_learning.learned(person.exchanges, board, database)
+    return plan.facts.lesson, re.sub(" +", " ", plan.text('use "compose.yaml"'))
 
 
 def bound(*lines: tuple[str, str, str]) -> Script:
@@ -48,7 +37,7 @@ def bound(*lines: tuple[str, str, str]) -> Script:
         Exchange(DOOR, SentRequest(*start.split(), (), body.encode()), Answer(200, (), text))
         for start, body, text in lines
     ]
-    return script_of(exchanges, [], Credentials({}))
+    return script_of_guesses(Recording("", exchanges))
 
 
 def browse(person: Person) -> None:
@@ -89,7 +78,7 @@ def test_no_link_that_may_change_data_is_tried_as_a_read() -> None:
 
     learned(browse, Watched)
 
-    assert sent == ["close", "remove"], "only the person has followed them"
+    assert sent == 2 * ["close", "remove"], "only the person and the story have followed them"
 
 
 def test_a_redirect_to_another_route_in_the_query_acknowledges_nothing() -> None:

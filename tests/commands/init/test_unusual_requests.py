@@ -6,19 +6,15 @@ import json
 from base64 import b64decode, b64encode
 from urllib.parse import parse_qsl, urlsplit
 
+from tests.commands.init import test_learning
 from tests.commands.init.task_board import Board
 from tests.commands.init.test_complete_learning import OpenDatabase, project
 from tests.commands.init.test_learning import DOOR, Person, sender
 from tests.commands.init.test_routes_and_ids import FORM, bound
 
 from planc.commands.init.binding.offers import Page
-from planc.commands.init.learning.learner import Learner
-from planc.commands.init.learning.stack_facts import StackFacts
-from planc.commands.init.learning.stores.system_stores import SystemStores
 from planc.commands.init.printing.plan_summary import summary_lines
-from planc.commands.init.printing.stack_plan import StackPlan
 from planc.commands.init.recording.exchanges import Answer
-from planc_formats.compose.loader import load_stack
 
 __all__ = ["project"]
 PASSWORD = "Garden-path-41"
@@ -34,17 +30,11 @@ class Forms(Board):
 
 def learned(kind: type[Forms], *requests: tuple[str, str, dict[str, str]]) -> tuple[int, str]:
     """Return the number of checked writes, and the plan with its summary."""
-    person, board, stores = Person(), kind(), SystemStores({})
+    person, board = Person(), kind()
     person.send = sender(kind())
     for path, body, headers in requests:
         person("POST" if body else "GET", path, body, content_type=FORM, **headers)
-    stores._add("board", OpenDatabase(board.database), None, None)
-    learner = Learner(person.exchanges, sender(board), lambda: frozenset, [])
-    learner.prepare(stores, has_worker=False)
-    learner.send(is_held=False)
-    learner.conclude()
-    stores.close()
-    plan = StackPlan(load_stack(".", ["compose.yaml"]), StackFacts(True, [learner.lesson]))
+    plan = test_learning.learned(person.exchanges, board, OpenDatabase(board.database))
     lines = [plan.text('use "compose.yaml"'), *summary_lines(plan)]
     return len(plan.facts.writes), "\n".join(lines)
 

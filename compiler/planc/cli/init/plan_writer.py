@@ -18,6 +18,7 @@ from planc.commands.init.recording.sources import Source
 from planc.commands.init.recording_again import record_again
 from planc.commands.init.service.service_project import ServiceProject
 from planc.commands.init.starting.stack_session import NotObserved, StackSessions
+from planc.commands.init.story.story import Story
 from planc.commands.init.story.story_plan import StoryPlan
 from planc.commands.init.story.story_session import StorySession
 from planc.commands.init.story_files import StoryFiles, load_path
@@ -72,7 +73,7 @@ class PlanWriter:
             announce(
                 printable(f"learning a load for {path}, because {plan.blind_spot or 'it has one'}")
             )
-            self._save_load(session.recording)
+            self._save_load(plan.story)
             self._accept_loaded_writes(plan, files)
         KeptRecording(self._root).mark_used()
         return True
@@ -139,18 +140,17 @@ class PlanWriter:
             ]
         )
 
-    def _save_load(self, recording: Recording | None) -> Recording:
+    def _save_load(self, story: Story | None) -> Recording:
         project = self._project
         project.plan_path = path = load_path(self._root, self._main)
-        recording = observe_project(self._sessions, project, self._missing, recording, announce)
+        guesses = observe_project(self._sessions, project, self._missing, story, announce)
         if self._main_must_stay if path == self._main else (self._root / path).exists():
             record_again(self._sessions, project, announce)
         assert project.plan is not None
-        project.recorded_secrets |= project.plan.facts.secrets
-        self._save(is_guessed=recording.is_guessed or not project.plan.checks)
+        self._save(is_guessed=story is None or not project.plan.checks)
         describe(self._folder, project)
         self._conclude()
-        return recording
+        return guesses
 
     def _save(self, *, is_guessed: bool) -> None:
         project = self._project

@@ -12,6 +12,7 @@ from typing import TypeVar
 from planc.commands.init.learning.file_facts import declared_links, file_facts
 from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.learning.stack_observer import StackObserver
+from planc.commands.init.load_scripts import script_of_guesses, script_of_story
 from planc.commands.init.printing.stack_plan import StackPlan
 from planc.commands.init.recording.exchanges import Recording
 from planc.commands.init.recording.survey.api_discovery import is_database
@@ -21,6 +22,7 @@ from planc.commands.init.starting.exiting_services import doubts_about, is_tool
 from planc.commands.init.starting.held_stack import hold
 from planc.commands.init.starting.stack_facts import has_containers, long_running
 from planc.commands.init.starting.stack_session import NotObserved, StackSessions
+from planc.commands.init.story.story import Purpose, Story
 from planc.commands.init.story.story_session import StorySession
 from planc.commands.init.trying.compiling_operations import without_broken_operations
 from planc.commands.init.trying.plan_trial import try_plan
@@ -186,13 +188,13 @@ def observe_project(
     sessions: StackSessions,
     project: StackProject,
     missing: Mapping[str, str],
-    recording: Recording | None,
+    story: Story | None,
     announce: Callable[[str], None],
 ) -> Recording:
-    """Replace the plan by one that is learned from a recording, or else from guessed requests.
+    """Replace the plan by one that is learned from a story, or else from guessed requests.
 
     `missing` are the capabilities that the engine lacks, which also limit the plan from the files.
-    Return the requests. Raises NotObserved.
+    Return the guessed requests. Raises NotObserved.
     """
     assert project.plan is not None
     if missing:
@@ -200,20 +202,20 @@ def observe_project(
         _set_plan(sessions.root, project, project.plan.stack, guessed)
     observed = replace(project, left_out=dict(project.left_out))
     guesses = Guesses()
-    if recording is None:
+    if story is None:
         announce("starting the stack in a test network, with fresh data, to guess its requests")
         guesses = _without_tools(sessions, observed, StackObserver.guess)
-        exchanges = [each for entry in guesses.entries for each in entry.exchanges]
-        recording = Recording("the guesses", exchanges, guesses.notes, is_guessed=True)
-    announce(f"replaying {recording.source} on a fresh stack, to see where the writes land")
-    facts = _without_tools(
-        sessions,
-        observed,
-        lambda e: e.learn(recording.exchanges, missing, is_guessed=recording.is_guessed),
-    )
+    exchanges = [each for entry in guesses.entries for each in entry.exchanges]
+    recording = Recording("the guesses", exchanges, guesses.notes, is_guessed=True)
+    script = script_of_story(story) if story else script_of_guesses(recording)
+    announce("replaying the writes on a fresh stack, to see where they land")
+    facts = _without_tools(sessions, observed, lambda observer: observer.learn(script, missing))
     assert observed.plan is not None
     stack = observed.plan.stack
     facts.entries, facts.notes = guesses.entries, [*guesses.notes, *facts.notes]
+    if story and not story.stores.has_tables:
+        writes = (request for request in story.requests if request.purpose is Purpose.WRITE)
+        facts.unwatched = {facts.lesson.script.steps[write.step.index].label for write in writes}
     facts.doubts += observed.plan.facts.doubts
     if not facts.links and (links := declared_links(stack, long_running(stack, facts.jobs))):
         facts.links, facts.lasting = links, {server for _, server in links}

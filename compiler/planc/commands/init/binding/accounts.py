@@ -5,17 +5,17 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
-from planc.commands.init.binding.nouns import CHOICE, USER
 from planc.commands.init.binding.offers import Page
 from planc.commands.init.binding.steps import (
-    Fixed,
     Given,
     JarCookie,
+    Origin,
     Repeat,
     Script,
     Slot,
     Step,
     Unique,
+    as_constant,
     slots_of,
 )
 from planc.commands.init.recording.survey.request_templates import LOGIN
@@ -102,14 +102,20 @@ def share_account(script: Script) -> None:
             if step.index not in script.account and len(repeated.intersection(step.slots)) > 1:
                 script.account.append(step.index)
                 script.sign_ups.add(step.index)
-    script.account = sorted(set(script.account) - script.repeats)
-    for index in script.account:
-        for slot in script.steps[index].slots:
-            if slot.is_typed:
-                slot.options = [Fixed(slot.recorded)]
-            # A page may have filled in the user, and a route may be called like one.
-            if USER.search(slot.name) and not CHOICE.fullmatch(slot.name):
-                slot.is_choice = False
+    script.account = sorted(set(script.account) - script.omitted)
+    # A later mention of a text comes first, while its origin still shows where that was typed.
+    for slot in reversed(script.slots):
+        slot.options = [option for option in slot.options if not _varies_account(script, option)]
+    for step in script.steps:
+        step.path = [
+            part if isinstance(part, str) or part.options[1:] else as_constant(part)
+            for part in step.path
+        ]
+
+
+def _varies_account(script: Script, option: Origin | Repeat) -> bool:
+    origin = option.slot.origin if isinstance(option, Repeat) else option
+    return isinstance(origin, Unique) and origin.step in script.account
 
 
 def _repeated_slots(step: Step) -> set[Slot]:

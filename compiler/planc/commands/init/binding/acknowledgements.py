@@ -53,11 +53,8 @@ class Acknowledgement:
 
 
 def is_accepted(step: Step, page: Page) -> bool:
-    """Return whether a response says what one of the recorded ones said."""
-    return any(_resembles(step, page, Page(each)) for each in (step.answer, *step.later_answers))
-
-
-def _resembles(step: Step, page: Page, recorded: Page) -> bool:
+    """Return whether a response says what the recorded one said."""
+    recorded = Page(step.answer)
     if recorded.is_ok or recorded.status == 304:
         # A read shows other records than in the recording, and gRPC omits each empty field.
         has_status = step.method in ("GET", "HEAD", GRPC) and not step.is_writing_link
@@ -102,7 +99,7 @@ def acknowledgement_of(script: Script, step: Step, pages: Sequence[Page]) -> Ack
         return Acknowledgement()
     status = pages[0].status
     recorded = Page(step.answer)
-    if recorded.text and _resembles(step, pages[0], recorded):
+    if recorded.text and is_accepted(step, pages[0]):
         pages = [*pages, recorded]
     bodies = [each.json for each in pages]
     signs = list(_signs(step, bodies, ()))

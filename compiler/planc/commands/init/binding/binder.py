@@ -13,7 +13,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from urllib.parse import unquote
 
-from planc.commands.init.binding.accounts import AccountFinder, share_account
+from planc.commands.init.binding.accounts import AccountFinder
 from planc.commands.init.binding.bodies import CONTENT_TYPES, decoded
 from planc.commands.init.binding.credentials import LONG, Credentials
 from planc.commands.init.binding.embedded_values import Embedded, split_document
@@ -27,7 +27,6 @@ from planc.commands.init.binding.offers import Page
 from planc.commands.init.binding.origins import Use
 from planc.commands.init.binding.proposals import Proposals
 from planc.commands.init.binding.query_routes import routing_fields
-from planc.commands.init.binding.repetitions import fold_repetitions
 from planc.commands.init.binding.shapes import is_plain
 from planc.commands.init.binding.steps import (
     Base64,
@@ -58,15 +57,6 @@ _OWN_HEADERS = re.compile(
 _REPEATED = (307, 308)
 _SWITCHES = ("0", "1")
 _MAX_STEPS = 2000
-
-
-def script_of(exchanges: Sequence[Exchange], notes: list[str], credentials: Credentials) -> Script:
-    """Return the script for a load, which has each operation once and one shared account."""
-    script = unfolded_script(exchanges, notes, credentials)
-    fold_repetitions(script)
-    share_account(script)
-    script.credentials = list(credentials.found.values())
-    return script
 
 
 def unfolded_script(
@@ -176,6 +166,8 @@ class _Binder:
                 if is_copy or len(secret.recorded) >= LONG:
                     responses = [option for option in slot.options if isinstance(option, Given)]
                     slot.options = [*responses, secret]
+        for slot in self._script.slots:
+            slot.proposed = slot.options[0]
         return self._script
 
     def _keep_unchanged_texts(self, step: Step, same_record: Sequence[Step]) -> None:

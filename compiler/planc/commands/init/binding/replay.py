@@ -7,13 +7,13 @@ import re
 import time
 from base64 import b64decode, b64encode
 from collections.abc import Iterable
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from typing import Any
 from urllib.parse import urlsplit
 
 from planc.commands.init.binding.acknowledgements import is_accepted, new_texts
 from planc.commands.init.binding.bodies import CONTENT_TYPES
-from planc.commands.init.binding.credentials import MADE_UP, pattern_of
+from planc.commands.init.binding.credentials import pattern_of
 from planc.commands.init.binding.nouns import USER
 from planc.commands.init.binding.offers import Page
 from planc.commands.init.binding.shapes import is_trivial
@@ -25,7 +25,6 @@ from planc.commands.init.binding.steps import (
     Fixed,
     Given,
     JarCookie,
-    Origin,
     RelativeDate,
     Script,
     Slot,
@@ -36,11 +35,8 @@ from planc.commands.init.binding.steps import (
 from planc.commands.init.recording.exchanges import GRPC, Answer, SentRequest
 from planc.commands.init.recording.plan_client import Send, exchange, new_jar
 from planc.commands.init.recording.survey.request_templates import (
-    DIGITS,
-    DIGITS_BASE,
-    INTEGER,
     LOGIN,
-    NUMBER,
+    filled,
     leaves,
 )
 from planc_runtime.clients.http_cookies import CookieJar
@@ -150,15 +146,12 @@ class Replayer:
     def __init__(self, script: Script, send: Send) -> None:
         self.script, self._send = script, send
         self.session = Visit()
-        self.denials = 0
         self._absent: set[int] = set()
         """The steps for which waiting did not help."""
         self.used: list[int] = []
         """The numbers of all requests so far."""
         self.sent: dict[int, list[int]] = {}
         """Those of each step."""
-        self.values: dict[Origin, set[str]] = {}
-        """What was sent for each origin."""
         # Without an order, a list that is sorted by its texts cannot pass for one by age.
         self._random = random.Random()
 
@@ -176,11 +169,14 @@ class Replayer:
             except MissingValueError as error:
                 return Refusal(step, None, error.slot)
             if not is_accepted(step, page):
-                refusal = Refusal(step, page, script=self.script)
-                self.denials += refusal.is_denial
-                return refusal
+                return Refusal(step, page, script=self.script)
             self._forget_differences(step)
         return None
+
+    def repeat(self, step: Step) -> tuple[Visit, Refusal | None]:
+        """Send a step after all that it needs, in a copy of the session."""
+        visit = self.session.copy()
+        return visit, self.run(visit, [*self.script.prerequisites(step), step.index])
 
     def _forget_differences(self, step: Step) -> None:
         """What a route has accepted does not explain its refusals."""
@@ -206,17 +202,6 @@ class Replayer:
             return Page(Answer(0))
 
     def send(self, visit: Visit, step: Step, query: str = "") -> Page:
-        page = self._exchange(visit, step, query)
-        # The account may be called `admin`, like a part of the route.
-        if step.recorded_path and not is_accepted(step, page):
-            other = self._exchange(visit, replace(step, path=step.recorded_path), query)
-            if is_accepted(step, other):
-                step.path, page = step.recorded_path, other
-        if step.recorded_path and is_accepted(step, page):
-            step.recorded_path = []
-        return page
-
-    def _exchange(self, visit: Visit, step: Step, query: str) -> Page:
         if not step.is_read:
             visit.numbers[step.index] = self.number()
             self.sent.setdefault(step.index, []).append(visit.numbers[step.index])
@@ -288,21 +273,15 @@ class Replayer:
             case Fixed():
                 value = origin.value
             case Credential():
-                value = MADE_UP if origin.is_made_up else origin.recorded
+                value = origin.recorded
             case RelativeDate():
                 value = date_after(origin.days, origin.format)
             case Unique() if origin.step in visit.numbers:
-                value = numbered(origin.shape, visit.numbers[origin.step])
+                value = str(filled(origin.shape, visit.numbers[origin.step]))
             case Given(_, JarCookie(name)):
                 value = visit.cookies.value_of(name)
             case Given() if origin.step in visit.pages:
                 value = visit.pages[origin.step].read(origin.source, visit.numbers)
         if type(value) not in (str, int, type(slot.recorded)):
             raise MissingValueError(slot)
-        self.values.setdefault(origin, set()).add(str(value))
         return value
-
-
-def numbered(shape: str, number: int) -> str:
-    text = shape.replace(DIGITS, str(DIGITS_BASE + number))
-    return text.replace(NUMBER, str(number)).replace(INTEGER, str(number))

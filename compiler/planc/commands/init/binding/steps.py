@@ -106,8 +106,6 @@ class Credential:
     recorded: str
     variable: str
     """The variable of the environment from which a plan takes it."""
-    is_made_up: bool = False
-    """Whether the plan creates the account, and can thus choose a password of its own."""
 
 
 @dataclass(frozen=True)
@@ -143,6 +141,8 @@ class Slot:
     """For a part of a URL, the recorded value as it was percent-encoded."""
     is_binary: bool = False
     """Whether each of its values is the Base64 of the bytes that are sent."""
+    proposed: Origin | Repeat | None = None
+    """The likeliest option before any replay."""
 
     def spelled(self, value: object) -> str:
         """Percent-encode a value as the recorded one was: after `a%2fb+c`, `x/y z` is `x%2fy+z`."""
@@ -222,18 +222,12 @@ class Step:
     answer: Answer
     """The recorded response."""
     name: str = ""
-    after: set[int] = field(default_factory=set)
-    """The steps that must precede it, although they give it no value."""
-    recorded_path: list[str | Slot] = field(default_factory=list)
-    """The path before a word in it was taken for the account's name, until a replay decides."""
     cookies: list[tuple[str, str]] = field(default_factory=list)
     """The recorded cookies, each with its name."""
     spare_cookies: Pieces = field(default_factory=list)
     """The cookies that no response has set. They are sent only if the step fails without them."""
     differences: list[str] = field(default_factory=list)
     """Clauses that say how the request of a plan differs from the recorded one."""
-    later_answers: list[Answer] = field(default_factory=list)
-    """Some responses to its repetitions. The first attempt of a person may have failed."""
     session: int | None = None
     """The sign-up or the login whose cookies it had."""
     routing: frozenset[str] = frozenset()
@@ -296,7 +290,7 @@ class Step:
     @property
     def needs(self) -> set[int]:
         """The steps whose responses or numbers it uses."""
-        found = set(self.after)
+        found = set()
         for origin in (each.origin for each in self.slots):
             if isinstance(origin, Unique | Given):
                 found.add(origin.step)
@@ -372,12 +366,12 @@ class Script:
     """Those whose password a later step sends again."""
     logins: set[int] = field(default_factory=set)
     """Those that certainly create no account."""
-    created: set[int] = field(default_factory=set)
-    """Those that created an account in a replay."""
     visits: set[int] = field(default_factory=set)
     """Those that a browser sent outside any session."""
-    one_time: list[int] = field(default_factory=list)
-    """The other steps that succeed only once."""
+    omitted: set[int] = field(default_factory=set)
+    """The steps that a load must not send, because no replay may have tried their values."""
+    is_recorded: bool = False
+    """Whether its requests are a user's, and not guessed."""
     repeats: set[int] = field(default_factory=set)
     """The steps that only do again what an earlier one did."""
 
@@ -404,19 +398,9 @@ class Script:
                 pending += self.steps[index].needs
         return sorted(found)
 
-    @property
-    def once(self) -> list[int]:
-        """The steps that a scenario sends only at its start."""
-        return sorted([*self.account, *self.one_time])
-
-    @property
-    def account_credentials(self) -> list[Credential]:
-        origins = (each.origin for index in self.account for each in self.steps[index].slots)
-        return [each for each in origins if isinstance(each, Credential)]
-
     def prerequisites(self, step: Step) -> list[int]:
         """Return the steps that each replay of a step sends before it."""
-        return self.closure(step.needs, without=self.once)
+        return self.closure(step.needs, without=self.account)
 
     def begin_visit(self, step: Step) -> None:
         """Let a sign-up or a login begin without cookies, at the first page that it needs."""
@@ -424,8 +408,6 @@ class Script:
         givers = (self.steps[each] for each in step.needs if not self.steps[each].is_read)
         earlier = self.closure(each.index for each in givers)
         first = next((each for each in pages if each.index not in earlier), step)
-        if step.headers.get("cookie") == []:
-            del step.headers["cookie"]
         members = (each for each in self.steps if each.index not in self.account)
         is_shared = first is not step and any(first.index in each.needs for each in members)
         if first.session is None and not is_shared:
@@ -435,7 +417,7 @@ class Script:
         """Return the steps that have given a request its cookies and its tokens."""
         origins = (e.origin for pieces in step.headers.values() for e in slots_of(pieces))
         givers = {each.step for each in origins if isinstance(each, Given)}
-        entries = {*self.account, *self.logins, *self.sign_ups}
+        entries = set(self.account)
         return givers & entries or {each for each in entries if each == step.session}
 
     def subject(self, step: Step) -> int | None:

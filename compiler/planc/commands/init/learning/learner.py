@@ -4,14 +4,12 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Iterator, Sequence
-from functools import partial
 
-from planc.commands.init.binding.binder import script_of
-from planc.commands.init.binding.credentials import Credentials, occurs_in
+from planc.commands.init.binding.credentials import occurs_in
 from planc.commands.init.binding.offers import Page
 from planc.commands.init.binding.replay import RATE_WINDOW, Refusal, Replayer, Visit
-from planc.commands.init.binding.steps import Step
-from planc.commands.init.learning.concealment import Concealment
+from planc.commands.init.binding.shapes import is_plain
+from planc.commands.init.binding.steps import Script, Step
 from planc.commands.init.learning.fitting import Fitter
 from planc.commands.init.learning.lessons import Lesson, Obstacle, ReadBack, Write
 from planc.commands.init.learning.read_back import is_action_link, is_harmless_read
@@ -21,9 +19,7 @@ from planc.commands.init.learning.read_back_lists import (
     listing_of_change,
 )
 from planc.commands.init.learning.stores.system_stores import SystemStores
-from planc.commands.init.learning.value_probes import ValueProbes
 from planc.commands.init.learning.write_trials import WriteTrials
-from planc.commands.init.recording.exchanges import Exchange
 from planc.commands.init.recording.plan_client import Send
 
 Reach = Callable[[], Callable[[], frozenset[str]]]
@@ -33,62 +29,14 @@ _BURST, _BURST_SECONDS, _LISTED_SECONDS = 300, 4.0, 20.0
 """More writes than a scenario sends, and the time for them: with footprints, and without."""
 
 
-def sessions_of(exchanges: Sequence[Exchange]) -> list[list[Exchange]]:
-    """Split a recording if several of its ports have logins of their own."""
-    if len({each.door for each in exchanges}) < 2:
-        return [list(exchanges)]
-    script = script_of(exchanges, [], Credentials({}))
-    doors = list(dict.fromkeys(script.steps[each].door for each in script.account))
-    is_shared = any(
-        script.steps[e].door != step.door
-        for step in script.steps
-        if step.door in doors[1:]
-        for e in step.needs
-    )
-    apart = [] if is_shared else doors[1:]
-    rest = [each for each in exchanges if each.door not in apart]
-    return [rest, *([each for each in exchanges if each.door == door] for door in apart)]
-
-
 class Learner:
-    """`variables` has the secrets that are named already, and gets the new ones."""
-
-    def __init__(
-        self,
-        exchanges: Sequence[Exchange],
-        send: Send,
-        reach: Reach,
-        notes: list[str],
-        variables: dict[str, str] | None = None,
-        *,
-        is_guessed: bool = False,
-    ) -> None:
-        variables = {} if variables is None else variables
-
-        def fitted(notes: list[str], *, own_passwords: bool) -> Fitter:
-            credentials = Credentials(variables)
-            script = script_of(exchanges, notes, credentials)
-            concealment = None if is_guessed else Concealment(script, credentials)
-            fitter = Fitter(Replayer(script, send), concealment)
-            fitter.fit(own_passwords=own_passwords)
-            return fitter
-
-        self._reach = reach
-        self._fitter = fitted(notes, own_passwords=True)
-        # A login that answers a wrong password like the right one passes for a sign-up.
-        if self._fitter.replayer.script.created and not self._fitter.writes:
-            as_recorded = fitted([], own_passwords=False)
-            if as_recorded.writes:
-                self._fitter = as_recorded
-        self._replayer, self._concealment = self._fitter.replayer, self._fitter.concealment
-        self._script = self._replayer.script
-        self.lesson = Lesson(self._script, is_recorded=not is_guessed)
-        self.lesson.has_cookies = self._replayer.session.had_cookies
+    def __init__(self, script: Script, send: Send, reach: Reach) -> None:
+        self._script, self._reach, self._replayer = script, reach, Replayer(script, send)
+        self._fitter = Fitter(self._replayer)
+        self._fitter.fit()
+        self.lesson = Lesson(script, has_cookies=self._replayer.session.had_cookies)
         self._trials: WriteTrials
         self._reaches = {each.index: self._reached_by(each) for each in self._fitter.writes}
-        self._fitter.drop_constants()
-        if self._concealment:
-            ValueProbes(self._replayer, self._concealment).probe_stored(self._fitter.writes)
         self._find_reads()
 
     @property
@@ -100,7 +48,7 @@ class Learner:
             step.label: step
             for step in reversed(self._script.steps)
             if is_harmless_read(self._script, step)
-            and step.index not in self._script.closure(self._script.once)
+            and step.index not in self._script.closure(self._script.account)
             and not self._script.prerequisites(step)
             and step.answer.status // 100 != 3
         }
@@ -108,7 +56,9 @@ class Learner:
             if (services := self._reached_by(step)) is not None:
                 self.lesson.reads[step.index] = services
                 earlier = (
-                    e for e in self._script.steps[: step.index] if e.index not in self._script.once
+                    e
+                    for e in self._script.steps[: step.index]
+                    if e.index not in self._script.account
                 )
                 pages = Page(step.answer), self._replayer.read(self._replayer.session, step)
                 has_rows = all(isinstance(each.json, list) and each.json for each in pages)
@@ -142,11 +92,10 @@ class Learner:
 
     def conclude(self) -> None:
         lesson, trials = self.lesson, self._trials
-        private = self._concealment.private_values() if self._concealment else []
-        results = list(trials.conclude(partial(occurs_in, secrets=private)))
-        left_out = dict([*self._fitter.left_out, *trials.left_out])
+        results = list(trials.conclude(self._is_private))
+        left_out = self._fitter.left_out | dict(trials.left_out)
         for step in self._script.steps:
-            if is_action_link(self._script, step):
+            if step.index not in self._script.omitted and is_action_link(self._script, step):
                 left_out[step] = Obstacle.LINK
         writes = {write.step.index: write for write, _ in results}
         shown = [e for write, visits in results for e in self._showing(write, visits[0])]
@@ -169,15 +118,13 @@ class Learner:
                 advice = " after many writes; raise the limit, if it has one"
                 left_out[step] = refusal.described(advice)
             elif write.is_checked:
+                write.withhold(self._is_private)
                 lesson.writes.append(write)
             elif places := write.footprint.left_out:
                 left_out[step] = f"it shows only in {'; '.join(places)}"
             else:
                 left_out[step] = Obstacle.NO_EFFECT
-        self._keep_login_repeatable(left_out)
         lesson.left_out = [(step.label, reason) for step, reason in left_out.items()]
-        if self._concealment:
-            self._conceal(self._concealment, private)
         has_update = any(self._script.subject(each.step) is not None for each in lesson.writes)
         lesson.doubts += (
             f"the end of the work of {each.label}"
@@ -188,35 +135,11 @@ class Learner:
         )
         lesson.job_seconds = trials.job_seconds
 
-    def _keep_login_repeatable(self, left_out: dict[Step, str]) -> None:
-        """Drop what needs a value from the set-up, which a login after a crash cannot get again."""
-        lesson, script = self.lesson, self._script
-        set_up = {*script.created, *script.one_time}
-        tied = {step for step in script.steps if set_up.intersection(script.closure(step.needs))}
-        free = [write for write in lesson.writes if write.step not in tied]
-        if not free:
-            return  # Without the value, there would be no load at all.
-        for write in lesson.writes:
-            if write.step in tied:
-                left_out[write.step] = Obstacle.NEEDS_SET_UP
-            elif write.footprint.marks:
-                write.reads = [read for read in write.reads if read.step not in tied]
-                if write.listing and write.listing.step in tied:
-                    write.listing = None
-        lesson.writes = free
-        for step in tied:
-            lesson.reads.pop(step.index, None)
-
-    def _conceal(self, concealment: Concealment, private: Sequence[str]) -> None:
-        lesson = self.lesson
-        probes = ValueProbes(self._replayer, concealment)
-        sent = [*lesson.checked_steps, *lesson.reads]
-        probes.probe_rest([each.step for each in lesson.writes], sent)
-        concealment.finish()
-        self._script.credentials = concealment.secrets
-        hidden = [*private, *concealment.private_values()]
-        for write in lesson.writes:
-            write.withhold(partial(occurs_in, secrets=hidden))
+    def _is_private(self, text: str) -> bool:
+        """A redirect to `/admin/` says nothing new about the user `admin`, and shows a success."""
+        parts = (part for step in self._script.steps for part in step.path)
+        routes = {part for part in parts if isinstance(part, str) and is_plain(part)}
+        return occurs_in(text, {secret.recorded for secret in self._script.credentials} - routes)
 
     def _showing(self, write: Write, visit: Visit) -> Iterator[tuple[Write, ReadBack]]:
         for read in (each for each in write.reads if each.number_of is not None):
@@ -227,8 +150,7 @@ class Learner:
 
     def _replay(self, step: Step) -> tuple[Visit, Refusal | None]:
         for _ in range(2):
-            visit = self._replayer.session.copy()
-            refusal = self._replayer.run(visit, [*self._script.prerequisites(step), step.index])
+            visit, refusal = self._replayer.repeat(step)
             # The load of a plan stays below a limit for each second.
             if not (refusal and refusal.page and refusal.page.status == 429):
                 break

@@ -21,8 +21,8 @@ class Obstacle(StrEnum):
     CHANGES_ACCOUNT = "it may change the account"
     UNTRACEABLE = "it takes no unique text, and names no recorded record"
     TOO_MANY = "one recording adds only so much; record it by itself"
-    ONLY_ONCE = "it succeeds only once"
-    NEEDS_SET_UP = "it needs a response that comes only once"
+    SECOND_LOGIN = "a load logs in at only one port"
+    NEEDS_SET_UP = "it needs the response to a sign-up, which comes only once"
     LINK = "it is a link that may change data"
     NO_EFFECT = "no table and no recorded read shows its effect to another client"
 
@@ -122,7 +122,7 @@ def _public(states: Sequence[State], is_private: Callable[[str], bool]) -> tuple
 class Lesson:
     """The result for the requests of one session."""
 
-    script: Script
+    script: Script = field(default_factory=Script)
     writes: list[Write] = field(default_factory=list)
     """Those whose effect can be checked."""
     reads: dict[int, frozenset[str]] = field(default_factory=dict)
@@ -137,8 +137,6 @@ class Lesson:
     slowest: float = 0.0
     """The longest time that a write took, in seconds."""
     job_seconds: float = 0.0
-    is_recorded: bool = False
-    """Whether its values are a user's, and not guessed."""
 
     @property
     def checked_steps(self) -> list[int]:

@@ -38,7 +38,7 @@ def is_action_link(script: Script, step: Step) -> bool:
         return has_verb and step.answer.text is not None and "<" not in step.answer.text
     tokens = (slot.origin for _, slot in step.query if SECRET_FIELD.search(slot.name))
     return has_verb or any(
-        isinstance(token, Given) and token.step not in script.once for token in tokens
+        isinstance(token, Given) and token.step not in script.account for token in tokens
     )
 
 
@@ -46,7 +46,7 @@ def is_harmless_read(script: Script, step: Step) -> bool:
     """Return whether a check may send a request. A link that redirects may have changed data."""
     if not step.is_read or Page(step.answer).location or DISRUPTIVE.search(step.route):
         return False
-    return not is_action_link(script, step)
+    return step.index not in script.omitted and not is_action_link(script, step)
 
 
 def keyed_reads(script: Script, write: Step) -> list[Step]:

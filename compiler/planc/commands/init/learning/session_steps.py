@@ -15,10 +15,11 @@ from pathlib import Path
 from typing import Any
 
 from planc.commands.init.binding.binder import label_of
-from planc.commands.init.learning.learner import Learner, sessions_of
+from planc.commands.init.binding.steps import Script
+from planc.commands.init.learning.learner import Learner
 from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.learning.stores.system_stores import SystemStores
-from planc.commands.init.recording.exchanges import GRPC, Answer, Door, Exchange, SentRequest
+from planc.commands.init.recording.exchanges import GRPC, Answer, Door, SentRequest
 from planc.commands.init.recording.plan_client import send_to
 from planc.commands.init.recording.survey.entries import Entry
 from planc.commands.init.recording.survey.node_networks import NodeNetworks, running_nodes
@@ -38,10 +39,7 @@ class LearningOrder:
     services: list[str]
     """The long-running services, with the owners of networks first."""
     published: set[str]
-    exchanges: list[Exchange]
-    is_guessed: bool
-    variables: dict[str, str]
-    """The secrets of earlier recordings, whose variables must keep their meaning."""
+    script: Script
 
 
 class _Learning:
@@ -53,29 +51,17 @@ class _Learning:
         self._networks = networks = self._closing.enter_context(closing(NodeNetworks(nodes)))
         self._grpc: dict[Door, Callable[[SentRequest], Answer]] = {}
         self.facts = facts = StackFacts(is_observed=True, published=order.published)
-        doors = dict.fromkeys(each.door for each in order.exchanges)
+        doors = dict.fromkeys(step.door for step in order.script.steps)
         entries = [Entry(each.service, each.port, each.host) for each in doors]
         responding(entries, self._addresses, networks, STARTS_WITHIN)
         facts.start_seconds, facts.start_work = networks.ages(), networks.cpu_seconds()
         by_service = dict(zip(order.services, groups, strict=True))
         self._stores = self._closing.enter_context(closing(SystemStores(by_service)))
-        self.learners = [
-            Learner(
-                each,
-                self._send,
-                self._reach,
-                facts.notes,
-                order.variables,
-                is_guessed=order.is_guessed,
-            )
-            for each in sessions_of(order.exchanges)
-            if each
-        ]
+        self.learner = Learner(order.script, self._send, self._reach)
         networks.sample()
         facts.links = sorted(networks.links)
         self.workers = [each for each in facts.workers if each not in {e.service for e in doors}]
-        for learner in self.learners:
-            learner.prepare(self._stores, has_worker=bool(self.workers))
+        self.learner.prepare(self._stores, has_worker=bool(self.workers))
 
     def _send(self, door: Door, request: SentRequest) -> Answer:
         self._progress.write_text(label_of(request), "utf-8")
@@ -107,13 +93,11 @@ class _Learning:
     def conclude(self, groups: Sequence[Any]) -> StackFacts:
         facts, order, networks = self.facts, self._order, self._networks
         with self._closing:
-            for learner in self.learners:
-                learner.send(is_held=False)
-                learner.conclude()
-            facts.lessons = [each.lesson for each in self.learners]
-            numbers = [number for each in self.learners for number in each.numbers]
+            self.learner.send(is_held=False)
+            self.learner.conclude()
+            facts.lesson = self.learner.lesson
             facts.notes += self._stores.notes
-            facts.warnings += self._stores.volume_warnings(order.stack, numbers)
+            facts.warnings += self._stores.volume_warnings(order.stack, self.learner.numbers)
             earlier = networks.sample()
             for _ in range(5):
                 time.sleep(_QUIET_SECONDS / 5)
@@ -139,8 +123,7 @@ def begin(order_file: str, *groups: Any) -> list[str]:
 def write(order_file: str, *_: Any) -> bool:
     learning = _RUNNING[order_file]
     if learning.workers:
-        for learner in learning.learners:
-            learner.send(is_held=True)
+        learning.learner.send(is_held=True)
     return True
 
 

@@ -27,7 +27,7 @@ class StackFacts:
     """Services have their names in the Compose file, or those of their clusters."""
 
     is_observed: bool = False
-    lessons: list[Lesson] = field(default_factory=list)
+    lesson: Lesson = field(default_factory=Lesson)
     entries: list[Entry] = field(default_factory=list)
     """The ports at which requests were guessed, for lack of a recording."""
     assumed: list[AssumedApi] = field(default_factory=list)
@@ -49,23 +49,19 @@ class StackFacts:
     """The capabilities for faults that the engine lacks, each with the reason."""
     doubts: list[str] = field(default_factory=list)
     """What a healthy stack would probably have shown, and this one did not."""
+    unwatched: set[str] = field(default_factory=set)
+    """The labels of the recorded writes that only a load can test."""
     notes: list[str] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
 
     @property
-    def secrets(self) -> dict[str, str]:
-        """The recorded secrets by their variables, including those that no request needs."""
-        scripts = (each.script for each in self.lessons if each.is_recorded)
-        return {each.variable: each.recorded for script in scripts for each in script.credentials}
-
-    @property
     def writes(self) -> list[Write]:
-        return [write for each in self.lessons for write in each.writes]
+        return self.lesson.writes
 
     @property
     def reached(self) -> set[str]:
         """The services that receive packets when the plan's requests are sent."""
-        reads = [services for each in self.lessons for services in each.reads.values()]
+        reads = self.lesson.reads.values()
         found = {name for each in (*reads, *(e.reaches for e in self.writes)) for name in each}
         return found | {each.door.service for each in self.assumed}
 

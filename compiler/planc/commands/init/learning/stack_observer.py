@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path, PurePath
 
+from planc.commands.init.binding.steps import Script
 from planc.commands.init.guessing.stack_survey import SurveyOrder, survey
 from planc.commands.init.learning import session_steps
 from planc.commands.init.learning.session_steps import LearningOrder
 from planc.commands.init.learning.stack_facts import StackFacts
-from planc.commands.init.recording.exchanges import Exchange
 from planc.commands.init.recording.survey.api_discovery import (
     health_paths,
     is_database,
@@ -25,7 +25,6 @@ from planc.commands.init.starting.stack_session import StackSessions, python_ste
 from planc.syntax.printer import literal
 from planc.vocabulary.faults import FAULTS
 from planc_formats.compose.stack import Stack, StackService
-from planc_host.kept_secrets import kept_secrets
 
 _TIMEOUT = "30min"
 """The steps bound their own time."""
@@ -64,15 +63,11 @@ class StackObserver:
             guesses.notes.append("no write was tried, because the stack uses an external volume")
         return guesses
 
-    def learn(
-        self, exchanges: Iterable[Exchange], missing: Mapping[str, str], *, is_guessed: bool
-    ) -> StackFacts:
+    def learn(self, script: Script, missing: Mapping[str, str]) -> StackFacts:
         """`missing` are the capabilities that the engine lacks."""
         stack, services = self.stack, _services(self.stack, self.jobs)
         published = {each.service for each in published_entries(stack, services)}
-        order = LearningOrder(
-            stack, services, published, [*exchanges], is_guessed, kept_secrets(self.sessions.root)
-        )
+        order = LearningOrder(stack, services, published, script)
         names = StackNames(stack)
         workers = names.unique("workers")
         held = [] if FAULTS["pause"].capability in missing else services

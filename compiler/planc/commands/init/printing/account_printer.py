@@ -34,9 +34,9 @@ def add_account(values: FlowValues, names: StackNames) -> str:
     if not values.once:
         return ""
     script, has_cookies = values.script, values.lesson.has_cookies
-    set_up, login = _split(script, values.tokens)
+    set_up, login = _split(script)
     if not (values.tokens or has_cookies):
-        set_up, login = script.closure(script.once), []
+        set_up, login = script.closure(script.account), []
     door = script.steps[max(login or set_up)].door
     steps = [each for each in values.once if each.door == door]
     client = new_client(values, names.unique("account"), steps, names)
@@ -53,15 +53,12 @@ def add_account(values: FlowValues, names: StackNames) -> str:
     return f"auth once call {client.name}.{name}()"
 
 
-def _split(script: Script, tokens: Sequence[Given]) -> tuple[list[int], list[int]]:
+def _split(script: Script) -> tuple[list[int], list[int]]:
     """Return the steps of the set-up and those of the login, which is repeated if it is lost."""
-    logins = [each for each in script.account if each not in script.sign_ups]
-    login = script.closure([*logins, *(each.step for each in tokens)])
-    if not {*script.sign_ups, *script.one_time}.isdisjoint(login):
-        return [], script.closure(script.once)
-    # A one-time step needs the logins before it.
-    end = max((each for each in script.once if each not in login), default=-1)
-    return script.closure(each for each in script.once if each <= end), login
+    login = script.closure(index for index in script.account if index not in script.sign_ups)
+    # An administrator's sign-up of a user needs the logins before it.
+    end = max(script.sign_ups.intersection(script.account), default=-1)
+    return script.closure(index for index in script.account if index <= end), login
 
 
 def _operation(

@@ -8,7 +8,6 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 from typing import Any
 
-from planc.commands.init.binding.steps import Step
 from planc.commands.init.learning.lessons import Lesson, Write
 from planc.syntax import nodes as n
 from planc.syntax.printer import printed
@@ -162,5 +161,3 @@ class Draft:
     checks: list[Check] = field(default_factory=list)
     variables: dict[str, str] = field(default_factory=dict)
     """The variables of the environment that it needs, each with its recorded value."""
-    recorded_steps: list[Step] = field(default_factory=list)
-    """The recorded requests that it sends."""

@@ -40,16 +40,16 @@ class FlowValues:
         script = self.script
         self.writes = {each.step.index: each for each in lesson.writes}
         ends = [*lesson.checked_steps, *(each.index for each in reads)]
-        self.repeated = [script.steps[each] for each in script.closure(ends, without=script.once)]
-        self.once = [script.steps[each] for each in script.closure(script.once) if ends]
-        if lesson.is_recorded:
-            draft.recorded_steps += (*self.once, *self.repeated)
+        self.repeated = [
+            script.steps[each] for each in script.closure(ends, without=script.account)
+        ]
+        self.once = [script.steps[each] for each in script.closure(script.account) if ends]
         self._names: dict[Given, str] = {}
         self._proposals: dict[Given, str] = {}
         self._flows = [set(script.closure([each])) for each in ends]
         for step in (*self.repeated, *self.once):
             self._name_values(step)
-        tokens = (e for step in self.repeated for e in _givens_of(step) if e.step in script.once)
+        tokens = (e for step in self.repeated for e in _givens_of(step) if e.step in script.account)
         self.tokens = list(dict.fromkeys(tokens))
         """The values that the login returns."""
 
@@ -63,7 +63,7 @@ class FlowValues:
                 owner = self.script.steps[given.step if anchor is None else anchor]
                 name = value_name(slot, owner, is_in_path=slot in slots_of(step.path))
                 self._proposals[given] = name
-                related = set(self.script.once).union(*(e for e in flows if given.step in e))
+                related = set(self.script.account).union(*(e for e in flows if given.step in e))
                 taken = {text for each, text in self._names.items() if each.step in related}
                 owned = [f"{noun_of(owner)}_{name}"] * (noun_of(owner) not in name)
                 owned.append(f"{name}_to_{operation_name(self.script, step)}")
@@ -89,7 +89,7 @@ class FlowValues:
 
     def _sent(self, step: Step, *, is_check: bool = False) -> list[Value]:
         """Return what a request needs. A read that checks a write returns none of its values."""
-        once, is_repeated = self.script.once, step in self.repeated
+        once, is_repeated = self.script.account, step in self.repeated
         found: list[Value] = [e for e in _givens_of(step) if e.step not in once or not is_repeated]
         found += (e.origin.step for e in step.slots if isinstance(e.origin, Unique))
         anchors = () if is_check else map(anchor_of, self.gives(step))
@@ -100,7 +100,7 @@ class FlowValues:
         found = self._sent(step, is_check=is_check)
         if write := self.writes.get(step.index):
             found += self._for_checks(write)
-        found = [each for each in dict.fromkeys(found) if each not in self.script.once]
+        found = [each for each in dict.fromkeys(found) if each not in self.script.account]
         return sorted(found, key=lambda each: (isinstance(each, int), each == step.index))
 
     def _for_checks(self, write: Write) -> Iterator[Value]:
@@ -201,7 +201,7 @@ class FlowValues:
 
     def printer(self, step: Step, *, is_account: bool = False) -> RequestPrinter:
         def number(index: int) -> str | None:
-            return None if index in self.script.once else self.name(step, index)
+            return None if index in self.script.account else self.name(step, index)
 
         def value(given: Given) -> n.Expr:
             if isinstance(given.source, JarCookie):

@@ -31,10 +31,8 @@ class _Share(NamedTuple):
     clients: int
 
 
-def add_lesson(
-    draft: Draft, lesson: Lesson, facts: StackFacts, names: StackNames, readers: Readers
-) -> None:
-    has_worker, is_guessed = bool(facts.workers), bool(facts.entries)
+def add_lesson(draft: Draft, facts: StackFacts, names: StackNames, readers: Readers) -> None:
+    lesson, has_worker, is_guessed = facts.lesson, bool(facts.workers), bool(facts.entries)
     script, reads = lesson.script, list(_reads(lesson))
     session = SessionPrinter(lesson, reads, names, draft)
     loads: dict[tuple[Door, bool], list[_Share]] = {}

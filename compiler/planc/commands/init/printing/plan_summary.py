@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import json
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Iterator
 
-from planc.commands.init.binding.steps import Base64, Credential, Fixed, Slot, Step, slots_of
+from planc.commands.init.binding.steps import Base64, Credential, Slot, Step, slots_of
 from planc.commands.init.printable_text import printable
 from planc.commands.init.printing.draft import Moment
 from planc.commands.init.printing.stack_plan import StackPlan
@@ -30,7 +29,6 @@ def summary_lines(plan: StackPlan) -> list[str]:
         "the plan checks that one new": _checked(plan, (Moment.START, Moment.RECOVERY)),
         "it exercises:": _exercised(plan),
         "it does not check:": dict.fromkeys(_unchecked(plan)),
-        "it keeps these recorded values, so check them before a commit:": _remaining(plan),
         "a run is inconclusive, because this was not seen:": _gaps(plan),
     }
     lines = []
@@ -66,12 +64,9 @@ def _title(step: Step, writes: Iterable[Step]) -> str:
 
 def _exercised(plan: StackPlan) -> Iterator[str]:
     facts = plan.facts
-    for lesson in facts.lessons:
-        steps = [lesson.script.steps[index] for index in lesson.script.once]
-        if once := [
-            each.label for each in steps if each in plan.draft.recorded_steps or facts.entries
-        ]:
-            yield f"once in each scenario: {_some(once)}"
+    script = facts.lesson.script
+    if script.account and plan.draft.workloads:
+        yield f"once in each scenario: {_some(script.steps[at].label for at in script.account)}"
     for api in facts.assumed:
         labels = _some(each.label for each, _ in api.requests)
         yield f"on {plan_name(api.door.service)}:{api.door.port}, from {api.source}: {labels}"
@@ -85,7 +80,7 @@ def _unchecked(plan: StackPlan) -> Iterator[str]:
     reasons = defaultdict(list)
     # Requests that differ only in the query or the body have one label.
     checked = {each.write.step.label for each in plan.checks}
-    for label, reason in (each for lesson in facts.lessons for each in lesson.left_out):
+    for label, reason in facts.lesson.left_out:
         reasons[reason].append(f"another {label}" if label in checked else label)
     yield from (f"{_some(labels)}: {reason}" for reason, labels in reasons.items())
     for write in facts.writes:
@@ -115,22 +110,7 @@ def _unchecked(plan: StackPlan) -> Iterator[str]:
 def is_unlearned(plan: StackPlan) -> bool:
     """Return whether a recording had writes, of which the plan checks none."""
     facts = plan.facts
-    return not (plan.draft.checks or facts.entries) and any(e.left_out for e in facts.lessons)
-
-
-def _remaining(plan: StackPlan) -> Iterator[str]:
-    """Yield each value once, after the first request that sends it."""
-    seen: set[str] = set()
-    for step in plan.draft.recorded_steps:
-        slots = (slot for slot in step.slots if slot.origin == Fixed(slot.recorded))
-        fields = (
-            f"{e.name} {json.dumps(e.recorded, ensure_ascii=False)}"
-            for e in slots
-            if e.recorded not in ("", step.action) and e.name not in step.routing
-        )
-        if new := [each for each in dict.fromkeys(fields) if each not in seen]:
-            seen.update(new)
-            yield f"in {step.label}: {', '.join(new)}"
+    return not (plan.draft.checks or facts.entries) and bool(facts.lesson.left_out)
 
 
 def _rejected(entry: Entry) -> Iterator[str]:
@@ -217,9 +197,9 @@ def plan_notes(plan: StackPlan, path: str, library: str) -> Iterator[str]:
     if len(plan.services) > 1 and (alone := [e for e in plan.services if e not in known]):
         found = "no connection was seen" if facts.is_observed else "the files show no dependency"
         yield f"{found} to or from {_services(alone)}, so no connection is cut there"
-    for script in (each.script for each in facts.lessons if each.writes):
-        if not script.sign_ups and any(e.is_made_up for e in script.account_credentials):
-            yield "the recording has no login, so a lost session fails a run; record one too"
+    script = facts.lesson.script
+    if script.account and script.sign_ups.issuperset(script.account) and facts.lesson.left_out:
+        yield "a load cannot renew the session of a sign-up, so it has none; record a login too"
     for name in map(plan_name, facts.jobs):
         yield f"{name} is treated as a job; if it should stay up, delete `extend {name}` in {path}"
     if not has_containers(plan.stack):

@@ -9,7 +9,6 @@ from functools import reduce
 from typing import Any
 
 from planc.commands.init.binding.acknowledgements import Acknowledgement
-from planc.commands.init.binding.credentials import MADE_UP
 from planc.commands.init.binding.steps import (
     Base64,
     Credential,
@@ -105,7 +104,7 @@ class RequestPrinter:
             case RelativeDate():
                 return [call("today", origin.days, origin.format)]
             case Credential():
-                return [MADE_UP if origin.is_made_up else self.secret(origin)]
+                return [self.secret(origin)]
         return [encode(str(origin.value if isinstance(origin, Fixed) else piece.recorded))]
 
     def _body(self, value: object, *, is_typed: bool) -> object:
@@ -132,7 +131,7 @@ class RequestPrinter:
                 return self.value(origin)
             case Given() if is_integer:
                 return call("int", self.value(origin))
-            case Credential() if not origin.is_made_up:
+            case Credential():
                 kind, secret = type(slot.recorded), self.secret(origin)
                 return secret if kind is str else call(kind.__name__, secret)
             case RelativeDate():

@@ -28,8 +28,7 @@ class StackPlan:
         self._names = names = StackNames(stack)
         self.draft = draft = Draft()
         readers = Readers(names, draft)
-        for lesson in facts.lessons:
-            add_lesson(draft, lesson, facts, names, readers)
+        add_lesson(draft, facts, names, readers)
         for api in facts.assumed:
             add_assumed_api(draft, api, names)
         self.checks = [each for each in draft.checks if not each.failure]
@@ -46,7 +45,7 @@ class StackPlan:
             waits=self._checks_at(Moment.WAIT),
             checks=self._checks_at(Moment.END),
             gaps=[f"expect reached {literal(printable(each))}" for each in self.gaps],
-            job_seconds=max((each.job_seconds for each in facts.lessons), default=0.0),
+            job_seconds=facts.lesson.job_seconds,
             writers=frozenset(name for each in facts.writes for name in each.reaches),
             reached=frozenset(facts.reached),
             first=self._checks_at(Moment.START),

@@ -38,7 +38,6 @@ class Player:
         self.replayer = Replayer(story.script, stack.send)
         self._jars: _Jars = defaultdict(new_jar)
         self._pages: dict[int, Page] = {}
-        self._templates: dict[Given, Given] = {}
         self.cookies: set[str] = set()
         """The values of all cookies so far."""
         parts = (part for step in story.script.steps for part in step.path)
@@ -124,7 +123,7 @@ class Player:
 
     def _labelled(self, given: Given) -> Given:
         """A pattern may find an id beside a typed text, which must be the text that was sent."""
-        template = self._templates.get(given, given)
+        template = self._story.templates.get(given, given)
         source = template.source
         if not isinstance(source, TextPart) or source.anchor is None:
             return given
@@ -133,7 +132,7 @@ class Player:
         label = str(origin.value) if isinstance(origin, Fixed) else ""
         pattern = source.pattern.replace(NUMBER, re.escape(label).replace("\\ ", " "))
         labelled = replace(template, source=replace(source, pattern=pattern, anchor=None))
-        self._templates[labelled] = template
+        self._story.templates[labelled] = template
         return labelled
 
     def _says_something_else(self, request: Request) -> bool:

@@ -46,6 +46,8 @@ class Request:
     """Whether it needs the late work of an earlier write."""
     own_pages: list[int] = field(default_factory=list)
     """The reads that go with each attempt, because their tokens work only once."""
+    bound_path: list[str | Slot] = field(default_factory=list)
+    """The path before its constants were spelled out. A load varies some of them."""
 
     @property
     def givens(self) -> list[Given]:
@@ -64,6 +66,9 @@ class Story:
     requests: list[Request]
     notes: list[str]
     stores: Stores = field(default_factory=Stores)
+    templates: dict[Given, Given] = field(default_factory=dict)
+    """For each pattern with a made-up text, the one with the number of a load in its place."""
+
     varied: dict[Slot, Unique] = field(default_factory=dict)
     """The made-up texts to which its plan adds a unique number."""
 

@@ -67,6 +67,7 @@ def tell(
     for request in story.requests:
         for slot in request.step.slots:
             player.bind(slot)
+        request.bound_path = request.step.path
         request.step.path = [as_constant(part) for part in request.step.path]
     story.stores = stack.stores(sorted(player.cookies))
     _find_purposes(story, values)

@@ -27,7 +27,7 @@ def without_broken_operations(
     if error_of(_with_only(facts, [])):
         return facts
     operations: list[_Operation] = [each.step for each in facts.writes]
-    operations += (lesson.script.steps[each] for lesson in facts.lessons for each in lesson.reads)
+    operations += (facts.lesson.script.steps[index] for index in facts.lesson.reads)
     operations += (request for each in facts.assumed for request, _ in each.requests)
     kept: list[_Operation] = []
     broken = []
@@ -38,23 +38,17 @@ def without_broken_operations(
             kept.append(each)
     found = _with_only(facts, kept)
     for each, reason in broken:
-        if lesson := next((e for e in found.lessons if each in e.script.steps), None):
-            lesson.left_out = [*lesson.left_out, (each.label, reason)]
+        if isinstance(each, Step):
+            found.lesson.left_out = [*found.lesson.left_out, (each.label, reason)]
         else:
             found.notes = [*found.notes, f"{each.label} is left out, because {reason}"]
     return found
 
 
 def _with_only(facts: StackFacts, kept: Sequence[_Operation]) -> StackFacts:
-    lessons = [
-        replace(
-            lesson,
-            writes=[each for each in lesson.writes if each.step in kept],
-            reads={
-                at: each for at, each in lesson.reads.items() if lesson.script.steps[at] in kept
-            },
-        )
-        for lesson in facts.lessons
-    ]
+    lesson = replace(facts.lesson, writes=[write for write in facts.writes if write.step in kept])
+    lesson.reads = {
+        at: each for at, each in lesson.reads.items() if lesson.script.steps[at] in kept
+    }
     apis = (replace(e, requests=[r for r in e.requests if r[0] in kept]) for e in facts.assumed)
-    return replace(facts, lessons=lessons, assumed=[each for each in apis if each.requests])
+    return replace(facts, lesson=lesson, assumed=[each for each in apis if each.requests])

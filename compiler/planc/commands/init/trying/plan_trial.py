@@ -84,7 +84,7 @@ def measured(found: ExpectationSummary) -> str:
 
 
 def _leave_out(lesson: Lesson, index: int, reason: str) -> None:
-    if lesson.reads.pop(index, None) is not None and lesson.is_recorded:
+    if lesson.reads.pop(index, None) is not None and lesson.script.is_recorded:
         lesson.left_out.append((lesson.script.steps[index].label, reason))
     for write in [e for e in lesson.writes if e.step.index == index]:
         lesson.writes.remove(write)

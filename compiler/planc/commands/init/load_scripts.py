@@ -1,0 +1,96 @@
+"""The script from which a load is learned: that of a story, or that of guessed requests.
+
+A story has decided which recorded values a plan may have. Its load gets no others, so no replay of
+the learner can bring a private value back.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from copy import deepcopy
+from dataclasses import replace
+
+from planc.commands.init.binding.accounts import share_account
+from planc.commands.init.binding.binder import unfolded_script
+from planc.commands.init.binding.credentials import Credentials
+from planc.commands.init.binding.made_up_values import MadeUpValues
+from planc.commands.init.binding.repetitions import fold_repetitions
+from planc.commands.init.binding.shapes import is_trivial, shape_of
+from planc.commands.init.binding.steps import (
+    Credential,
+    Fixed,
+    Given,
+    Origin,
+    Repeat,
+    Script,
+    Slot,
+    Unique,
+)
+from planc.commands.init.recording.exchanges import Recording
+from planc.commands.init.recording.survey.request_templates import INTEGER
+from planc.commands.init.story.story import Story
+
+
+def script_of_guesses(guesses: Recording) -> Script:
+    """All values are planc's own, so not even a password is a secret."""
+    script = unfolded_script(guesses.exchanges, guesses.notes, Credentials({}))
+    for slot in script.slots:
+        for option in slot.options:
+            if isinstance(option, Credential):
+                slot.options[slot.options.index(option)] = Fixed(slot.recorded)
+    share_account(script)
+    fold_repetitions(script)
+    return script
+
+
+def script_of_story(story: Story) -> Script:
+    story = deepcopy(story)
+    script, steps = story.script, [request.step for request in story.requests]
+    script.is_recorded = True
+    script.omitted = {step.index for step in script.steps if step not in steps}
+    made_up = MadeUpValues()
+    for request in story.requests:
+        step, kept_texts = request.step, {}
+        step.path = request.bound_path
+        for slot in step.slots:
+            slot.options = list(_public_options(slot, story))
+            is_kept = slot.is_choice or isinstance(slot.origin, Credential)
+            if is_kept and isinstance(slot.proposed, Unique):
+                kept_texts[slot] = replace(slot.proposed, shape=made_up.like(slot.proposed.shape))
+            else:
+                _vary(slot)
+        # Without restores, a story keeps all texts of a write if it needs several of them.
+        if not step.has_number:
+            for slot, text in kept_texts.items():
+                slot.choose(text)
+    share_account(script)
+    fold_repetitions(script)
+    return script
+
+
+def _public_options(slot: Slot, story: Story) -> Iterator[Origin | Repeat]:
+    """Yield the origin that the story has chosen, and the others that give nothing away."""
+    chosen = slot.origin
+    for option in slot.options:
+        match option:
+            case Given() if option.step not in story.script.omitted:
+                yield story.templates.get(option, option)
+            case _ if option == chosen:
+                yield option
+            case Fixed() if is_trivial(str(option.value)):
+                yield option
+            case Repeat() if isinstance(option.slot.origin, Unique):
+                yield option
+            case Unique() if option.shape == INTEGER:
+                yield option
+            case Unique() if isinstance(chosen, Fixed) and (shape := shape_of(str(chosen.value))):
+                yield replace(option, shape=shape)
+
+
+def _vary(slot: Slot) -> None:
+    """Put a number into a typed text, and into each later mention of that text."""
+    if isinstance(slot.proposed, Given) and isinstance(slot.origin, Given):
+        return
+    for option in slot.options:
+        if isinstance(option, Unique if isinstance(slot.proposed, Unique) else Repeat):
+            slot.choose(option)
