@@ -151,8 +151,8 @@ CARDS = [
 ]
 NOTES = ["POST /notes/{id}/edit", "POST /notes/{id}/delete"]
 CASES = {
-    "forms": (forms, False, NOTES, {"APP_PASSWORD": ADMIN_PASSWORD}),
-    "forms-sanitized": (forms, True, NOTES, {"APP_PASSWORD": ADMIN_PASSWORD}),
+    "forms": (forms, False, NOTES, {"RECORDED_USER": "admin", "APP_PASSWORD": ADMIN_PASSWORD}),
+    "forms-sanitized": (forms, True, NOTES, {"RECORDED_USER": "admin", "APP_PASSWORD": ADMIN_PASSWORD}),
     "bearer": (bearer, False, CARDS, {}),
     "bearer-sanitized": (bearer, True, CARDS, {}),
     "basic": (basic, False, CARDS, {"RECORDED_USER": "admin", "APP_PASSWORD": ADMIN_PASSWORD}),
