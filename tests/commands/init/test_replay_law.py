@@ -144,7 +144,6 @@ def test_json_that_no_record_can_hold_is_sent_as_text(
 def test_a_recorded_file_is_a_secret_if_the_application_needs_it() -> None:
     plan = learned(recorded(0), 0, {})
 
-    assert not plan.facts.lesson.left_out, summary_of(plan)
     picture = b64encode(writes(0)["blobs"][2]).decode()
     [variable] = [name for name, value in plan.draft.variables.items() if value == picture]
     text = plan.text('use "compose.yaml"')

@@ -20,6 +20,7 @@ from planc.commands.init.binding.steps import (
     Credential,
     Fixed,
     Given,
+    MadeUp,
     Origin,
     Repeat,
     Script,
@@ -50,19 +51,20 @@ def script_of_story(story: Story) -> Script:
     script.omitted = {step.index for step in script.steps if step not in steps}
     made_up = MadeUpValues()
     for request in story.requests:
-        step, kept_texts = request.step, {}
+        step = request.step
         step.path = request.bound_path
+        # Without restores, a story keeps all texts of a write if it needs several of them.
+        has_free_text = any(
+            isinstance(slot.origin, MadeUp) and isinstance(slot.proposed, Unique)
+            for slot in step.slots
+        )
         for slot in step.slots:
             slot.options = list(_public_options(slot, story))
             is_kept = slot.is_choice or isinstance(slot.origin, Credential)
-            if is_kept and isinstance(slot.proposed, Unique):
-                kept_texts[slot] = replace(slot.proposed, shape=made_up.like(slot.proposed.shape))
-            else:
+            if not (is_kept and isinstance(slot.proposed, Unique)):
                 _vary(slot)
-        # Without restores, a story keeps all texts of a write if it needs several of them.
-        if not step.has_number:
-            for slot, text in kept_texts.items():
-                slot.choose(text)
+            elif slot in step.path or not has_free_text:
+                slot.choose(replace(slot.proposed, shape=made_up.like(slot.proposed.shape)))
     share_account(script)
     fold_repetitions(script)
     return script
