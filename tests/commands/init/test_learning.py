@@ -150,12 +150,13 @@ CARDS = [
     "DELETE /api/1/boards/{id}/cards/{id}",
 ]
 NOTES = ["POST /notes/{id}/edit", "POST /notes/{id}/delete"]
+ADMIN = {"RECORDED_USER": "admin", "APP_PASSWORD": ADMIN_PASSWORD}
 CASES = {
-    "forms": (forms, False, NOTES, {"RECORDED_USER": "admin", "APP_PASSWORD": ADMIN_PASSWORD}),
-    "forms-sanitized": (forms, True, NOTES, {"RECORDED_USER": "admin", "APP_PASSWORD": ADMIN_PASSWORD}),
+    "forms": (forms, False, NOTES, ADMIN),
+    "forms-sanitized": (forms, True, NOTES, ADMIN),
     "bearer": (bearer, False, CARDS, {}),
     "bearer-sanitized": (bearer, True, CARDS, {}),
-    "basic": (basic, False, CARDS, {"RECORDED_USER": "admin", "APP_PASSWORD": ADMIN_PASSWORD}),
+    "basic": (basic, False, CARDS, ADMIN),
     "graphql": (graphql, False, ["POST /api/graphql addShirt"], {"APP_TOKEN": API_KEY}),
 }
 

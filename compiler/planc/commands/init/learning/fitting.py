@@ -54,16 +54,15 @@ class Fitter:
         for step in script.steps:
             if step.is_read or step.index in (*script.account, *script.omitted, *self._unusable):
                 continue
-            is_wanted = step.index not in script.repeats and self._is_traceable(step)
-            if (is_wanted or step.index in needed) and (
-                reason := self._obstacle(step) or self._fit(step)
-            ):
+            is_first = step.index not in script.repeats
+            is_tried = step.index in needed or (is_first and self._is_traceable(step))
+            if is_tried and (reason := self._obstacle(step) or self._fit(step)):
                 self._leave_out(step, reason)
             # The variant that was accepted may have given up the only unique text.
-            elif not self._is_traceable(step):
-                self.left_out[step] = Obstacle.UNTRACEABLE
-            elif is_wanted:
+            elif is_first and self._is_traceable(step):
                 self.writes.append(step)
+            elif is_first:
+                self.left_out[step] = Obstacle.UNTRACEABLE
         for step in script.steps:
             step.path = [as_constant(part) for part in step.path]
 
