@@ -170,7 +170,7 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     Path("compose.yaml").write_text("services: {web: {image: x}}\n")
 
 
-def told(exchanges: list[Exchange], send: Send, variables: dict[str, str]) -> Story:
+def story_of(exchanges: list[Exchange], send: Send, variables: dict[str, str]) -> Story:
     """Return the story of a stack without tables."""
     stack = SimpleNamespace(
         send=send, save=int, effect=lambda *_: frozenset(), stores=lambda _: Stores()
@@ -200,7 +200,7 @@ def learned(exchanges: list[Exchange], shop=None, database: Store | None = None)
         if original := getattr(shop, "database", None):
             original.backup(copy)
             copy.row_factory, copies[id(original)] = original.row_factory, copy
-        script = script_of_story(told(exchanges, sender(deepcopy(shop, copies)), {}))
+        script = script_of_story(story_of(exchanges, sender(deepcopy(shop, copies)), {}))
     return load_of(script, sender(shop), database)
 
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from tests.commands.init.recorded_shop import Shop
-from tests.commands.init.test_learning import Person, forms, load_of, plan_of, sender, told
+from tests.commands.init.test_learning import Person, forms, load_of, plan_of, sender, story_of
 
 from planc.commands.init import project_files
 from planc.commands.init.learning import write_trials
@@ -53,7 +53,7 @@ def test_a_write_that_neither_plan_tests_is_a_gap(
     has_tables: bool, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     forms(person := Person())
-    story = told(person.exchanges, sender(Shop()), {})
+    story = story_of(person.exchanges, sender(Shop()), {})
     story.stores = Stores(has_tables)
 
     plan = written(load_of(script_of_story(story), sender(Shop())).facts, monkeypatch, story)

@@ -22,7 +22,7 @@ import pytest
 from tests.commands.init import exact_server
 from tests.commands.init.exact_server import KINDS, LOGIN, ExactServer, writes
 from tests.commands.init.guessed_plans import LOOPBACK, http_to, summary_of
-from tests.commands.init.test_learning import load_of, told
+from tests.commands.init.test_learning import load_of, story_of
 
 from planc.cli.main import main
 from planc.commands.init.binding.bodies import MAX_BINARY
@@ -94,7 +94,7 @@ def learned(
         script = script_of_guesses(Recording("", exchanges))
     else:
         with served(ExactServer(seed).serve) as door:
-            script = script_of_story(told(exchanges, http_to(door.port), variables))
+            script = script_of_story(story_of(exchanges, http_to(door.port), variables))
     with served(ExactServer(seed).serve) as door:
         return load_of(script, http_to(door.port))
 
