@@ -22,7 +22,7 @@ from planc.commands.init.starting.exiting_services import doubts_about, is_tool
 from planc.commands.init.starting.held_stack import hold
 from planc.commands.init.starting.stack_facts import has_containers, long_running
 from planc.commands.init.starting.stack_session import NotObserved, StackSessions
-from planc.commands.init.story.story import Purpose, Story
+from planc.commands.init.story.story import Story
 from planc.commands.init.story.story_session import StorySession
 from planc.commands.init.trying.plan_trial import try_plan
 from planc.config import CONFIG, CONFIGS, FOLDERS, Config, ConfigError, load_config
@@ -211,9 +211,6 @@ def observe_project(
     assert observed.plan is not None
     stack = observed.plan.stack
     facts.entries, facts.notes = guesses.entries, [*guesses.notes, *facts.notes]
-    if story and not story.stores.has_tables:
-        writes = (request for request in story.requests if request.purpose is Purpose.WRITE)
-        facts.unwatched = {facts.lesson.script.steps[write.step.index].label for write in writes}
     facts.doubts += observed.plan.facts.doubts
     if not facts.links and (links := declared_links(stack, long_running(stack, facts.jobs))):
         facts.links, facts.lasting = links, {server for _, server in links}

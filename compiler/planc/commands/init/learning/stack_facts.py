@@ -45,8 +45,6 @@ class StackFacts:
     """The capabilities for faults that the engine lacks, each with the reason."""
     doubts: list[str] = field(default_factory=list)
     """What a healthy stack would probably have shown, and this one did not."""
-    unwatched: set[str] = field(default_factory=set)
-    """The labels of the recorded writes that only a load can test."""
     notes: list[str] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
 

@@ -25,9 +25,6 @@ def _gaps(facts: StackFacts, draft: Draft) -> Iterator[str]:
     yield from facts.doubts
     yield from (each for entry in facts.entries for each in entry.doubts)
     yield from facts.lesson.doubts
-    for label, _ in facts.lesson.left_out:
-        if draft.checks and label in facts.unwatched:
-            yield f"a check of {label}"
     for check in (each for each in draft.checks if each.failure):
         yield f"a run without faults in which {check.write.step.label} passes its checks"
 
