@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
@@ -13,6 +14,8 @@ from planc.commands.init.learning.file_facts import declared_links, file_facts
 from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.learning.stack_observer import StackObserver
 from planc.commands.init.load_scripts import script_of_guesses, script_of_story
+from planc.commands.init.printing.merging.plan_items import NotMerged
+from planc.commands.init.printing.plan_files import PlanFiles
 from planc.commands.init.printing.stack_plan import StackPlan
 from planc.commands.init.recording.exchanges import Recording
 from planc.commands.init.recording.survey.api_discovery import is_database
@@ -206,6 +209,9 @@ def observe_project(
     exchanges = [each for entry in guesses.entries for each in entry.exchanges]
     recording = Recording("the guesses", exchanges, guesses.notes, is_guessed=True)
     script = script_of_story(story) if story else script_of_guesses(recording)
+    with suppress(NotMerged):
+        existing = PlanFiles(sessions.root, project.plan_path).existing()
+        script.may_sign_up_again = any("auth once call" in text for text in existing.values())
     announce("replaying the writes on a fresh stack, to see where they land")
     facts = _without_tools(sessions, observed, lambda observer: observer.learn(script, missing))
     assert observed.plan is not None

@@ -372,6 +372,8 @@ class Script:
     """The steps that a load must not send, because no replay may have tried their values."""
     is_recorded: bool = False
     """Whether its requests are a user's, and not guessed."""
+    may_sign_up_again: bool = False
+    """Whether it updates a plan with a session, which 0.8.0 and earlier opened by a sign-up too."""
     repeats: set[int] = field(default_factory=set)
     """The steps that only do again what an earlier one did."""
 

@@ -87,10 +87,13 @@ class Fitter:
     def _log_in(self) -> None:
         """Open the session as a plan does after a crash, without anything from a sign-up."""
         script, replayer = self._script, self._replayer
-        replayer.session = Visit(had_cookies=replayer.session.had_cookies)
+        signed_up = replayer.session
+        replayer.session = Visit(had_cookies=signed_up.had_cookies)
         for index in script.account:
             if index not in script.sign_ups and self._enter(script.steps[index]):
                 script.sign_ups.add(index)
+        if script.may_sign_up_again and script.sign_ups.issuperset(script.account):
+            replayer.session, script.sign_ups = signed_up, set()
 
     def _enter(self, step: Step) -> Refusal | None:
         visit, refusal = self._replayer.repeat(step)
