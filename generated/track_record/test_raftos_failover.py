@@ -75,6 +75,7 @@ async def test_a_new_leader_serves_a_stale_value(s: planc.Scenario) -> None:
     PLAN,
     "control: reads are linearizable without a failover",
     clusters=[store],
+    stress=False,
     only_on=["sim"],
 )
 async def test_control_reads_are_linearizable_without_a_failover(
