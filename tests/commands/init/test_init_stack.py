@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import re
+import shutil
 from pathlib import Path
 
 import pytest
@@ -22,6 +23,7 @@ from planc_formats.compose.loader import DEFAULT_FILES
 from planc_runtime.backends.docker.images.context_archive import ContextArchive
 from planc_runtime.engine.startup.own_files import OwnFiles
 
+SUITE = Path(__file__).parents[3] / "plans/compose"
 STACK = """\
 services:
   web-app:
@@ -45,6 +47,36 @@ services:
     command: sh -c "./migrate && ./consume"
     depends_on: {schema: {condition: service_completed_successfully}}
   debug: {image: debug, profiles: [debug]}
+"""
+FILE = {"name": "f", "in": "formData", "required": True, "type": "file"}
+SWAGGER = {
+    "swagger": "2.0",
+    "host": "localhost:9000",
+    "basePath": "/v1/",
+    "parameters": {"Id": {"name": "id", "in": "path", "type": "integer", "minimum": 7}},
+    "paths": {
+        "/pets/{id}": {
+            "parameters": [{"$ref": "#/parameters/Id"}],
+            "get": {"operationId": "get", "responses": {"404": {}}},
+            "delete": {},
+            "put": {"parameters": [{"name": "b", "in": "body", "schema": {"$ref": "pet.yaml"}}]},
+        },
+        "/login": {
+            "post": {
+                "parameters": [
+                    {"name": "u", "in": "formData", "required": True, "type": "string"},
+                    {"name": "X-Id", "in": "header", "required": True, "enum": ["{a}"]},
+                    {"name": "q", "in": "query", "required": True, "default": ["a b", "c"]},
+                ]
+            }
+        },
+        "/photo": {"post": {"parameters": [FILE]}},
+        "/broken": {"get": {"parameters": [3]}},
+    },
+}  # fmt: skip
+PET = r"""
+type: object
+example: {"in": "a \"{b}\"\n# c", "x-y": -1.5e-7, true: null, "if": [false, {}]}
 """
 FIND_DOCKER = compose_route._docker
 
@@ -103,7 +135,34 @@ def test_a_service_can_be_named_like_a_keyword(
     name: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
     Path("compose.yaml").write_text(STACK.replace("web-app", name))
+    Path("api.yaml").write_text("openapi: 3.1.0\npaths: {/a: {get: {}}}\n")
     assert re.search(rf"workload {name}_traffic on (stack\.)?{name} ", plan(capsys))
+
+
+def test_a_swagger_file_becomes_a_client(capsys: pytest.CaptureFixture[str]) -> None:
+    Path("compose.yaml").write_text(STACK)
+    Path("spec.json").write_text(json.dumps(SWAGGER))
+    Path("pet.yaml").write_text(PET)
+    text = plan(capsys)
+    assert "client web_app_client over http on port 3000" in text
+    assert 'get_get() GET "/v1/pets/7"' in text
+    assert 'POST "/v1/login?q=a+b&q=c" header "X-Id" "{{a}}"' in text
+    assert 'body "u=example{n}"' in text
+    assert r'"a \"{{b}}\"\n# c{n}"' in text
+    assert "mix post_login 34%, put_pets_id 33%, get_get 33%" in text
+    output = capsys.readouterr().out
+    assert "left out POST /photo: it uploads a file" in output
+    assert "left out GET /broken: its description is malformed" in output
+
+
+def test_an_openapi_file_belongs_to_the_service_that_is_built_from_its_folder(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    shutil.copytree(SUITE, ".", ignore=shutil.ignore_patterns("*.plan"), dirs_exist_ok=True)
+    text = plan(capsys)
+    assert "workload gateway_traffic on gateway" in text
+    assert 'place_order(other n) POST "/orders" json { item: "example{n}" }' in text
+    assert "call gateway_client.get_order() on gateway has code < 500" in text
 
 
 def test_the_files_of_the_project_are_kept(capsys: pytest.CaptureFixture[str]) -> None:
@@ -164,6 +223,17 @@ def test_a_plan_without_a_request_cannot_pass(capsys: pytest.CaptureFixture[str]
     output = capsys.readouterr().out
     assert "no dependency to or from db, worker" in output
     assert "planc init --har FILE" in output
+
+
+@pytest.mark.parametrize(("place", "served"), [("web", ["notes_web"]), ("doc", [])])
+def test_a_description_goes_to_no_service_without_evidence(
+    place: str, served: list[str], capsys: pytest.CaptureFixture[str]
+) -> None:
+    services = {f"notes-{e}": {"image": e, "expose": [3000]} for e in ("sync", "web")}
+    Path("compose.yaml").write_text(json.dumps({"services": services}))
+    Path(place).mkdir()
+    Path(place, "openapi.yaml").write_text("openapi: 3.1.0\npaths: {/a: {get: {}}}\n")
+    assert re.findall(r"workload \w+ on (\w+)", plan(capsys)) == served
 
 
 def test_the_only_service_is_reported_if_it_is_refused(capsys: pytest.CaptureFixture[str]) -> None:
@@ -236,6 +306,7 @@ def test_a_compose_file_in_a_subfolder_is_mentioned(capsys: pytest.CaptureFixtur
 )
 def test_no_http_goes_to_a_database(store: object, capsys: pytest.CaptureFixture[str]) -> None:
     Path("compose.yaml").write_text(json.dumps({"services": {"a": {"image": "a"}, "b": store}}))
+    Path("openapi.yaml").write_text("openapi: 3.1.0\npaths: {/a: {get: {}}}\n")
     assert "over http" not in plan(capsys)
 
 

@@ -59,54 +59,13 @@ def write(amounts: dict[str, int]) -> None: ...
 
 
 def test_the_application_accepts_every_request() -> None:
-    api = read_api(Document(app.openapi()))
+    api = read_api(Document(app.openapi()), "")
     client = httpx.AsyncClient(transport=httpx.ASGITransport(app), base_url="http://app")
 
-    assert [each.own_name for each in api.requests] == ["create_order", "list_lines", "put_write"]
+    assert [each.name for each in api.requests] == ["create_order", "list_lines", "put_write"]
     for each in api.requests:
         body = each.json[0] if each.json else None
         response = asyncio.run(
             client.request(each.method, each.path, headers=each.headers, json=body)
         )
         assert response.status_code == 200, response.text
-
-
-FILE = {"name": "f", "in": "formData", "required": True, "type": "file"}
-SWAGGER = {
-    "swagger": "2.0",
-    "host": "localhost:9000",
-    "basePath": "/v1/",
-    "parameters": {"Id": {"name": "id", "in": "path", "type": "integer", "minimum": 7}},
-    "paths": {
-        "/pets/{id}": {
-            "parameters": [{"$ref": "#/parameters/Id"}],
-            "get": {"operationId": "get", "responses": {"404": {}}},
-            "delete": {},
-            "put": {"parameters": [{"name": "b", "in": "body", "schema": {"example": {"a": 1}}}]},
-        },
-        "/login": {
-            "post": {
-                "parameters": [
-                    {"name": "u", "in": "formData", "required": True, "type": "string"},
-                    {"name": "X-Id", "in": "header", "required": True, "enum": ["{a}"]},
-                    {"name": "q", "in": "query", "required": True, "default": ["a b", "c"]},
-                ]
-            }
-        },
-        "/photo": {"post": {"parameters": [FILE]}},
-        "/broken": {"get": {"parameters": [3]}},
-    },
-}  # fmt: skip
-
-
-def test_a_swagger_file_gives_requests_and_names_the_other_operations() -> None:
-    api = read_api(Document(SWAGGER))
-
-    _, _, update, login = api.requests
-    assert (update.path, update.json) == ("/pets/7", [{"a": 1}])
-    assert (login.path, login.text) == ("/login?q=a+b&q=c", "u=example")
-    assert login.headers["X-Id"] == "{a}"
-    assert api.omitted == [
-        "POST /photo: it uploads a file",
-        "GET /broken: its description is malformed",
-    ]

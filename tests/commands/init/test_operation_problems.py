@@ -6,11 +6,21 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from tests.commands.init.test_learning import plan_of
+from tests.commands.init.test_learning import CARDS, plan_of
 
+from planc.commands.init import project_files
 from planc.commands.init.learning import write_trials
+from planc.commands.init.learning.file_facts import file_facts
+from planc.commands.init.learning.stack_facts import StackFacts
+from planc.commands.init.learning.stack_observer import StackObserver
 from planc.commands.init.printing.draft import Moment
+from planc.commands.init.printing.plan_summary import summary_lines
+from planc.commands.init.printing.stack_plan import StackPlan
+from planc.commands.init.recording.survey.entries import Guesses
+from planc.commands.init.recording.survey.request_templates import Request
+from planc.commands.init.starting.stack_session import SessionResult, StackSessions
 from planc.commands.init.trying.plan_trial import prune
+from planc.execution.runner.pytest_supervisor import SilentObserver
 from planc_runtime.results.summary import ExpectationSummary
 from planc_runtime.results.verdict_rule import Result
 
@@ -20,6 +30,51 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     monkeypatch.setattr(write_trials, "_QUIET_SECONDS", 0)
     Path("compose.yaml").write_text("services: {web: {image: x, ports: ['8000:8000']}}\n")
+
+
+def written(facts: StackFacts, monkeypatch: pytest.MonkeyPatch) -> StackPlan:
+    """Return the plan that `planc init` writes after it has learned some facts."""
+    monkeypatch.setattr(StackObserver, "guess", lambda _: Guesses())
+    monkeypatch.setattr(StackObserver, "learn", lambda *_, **__: facts)
+    monkeypatch.setattr(StackSessions, "run", lambda *_: SessionResult(None, None, ""))
+    monkeypatch.setattr(SessionResult, "has_passed", True)
+    project = project_files.stack_project(Path.cwd(), "compose.yaml")
+    sessions = StackSessions(Path.cwd(), project.config, SilentObserver())
+    project_files.observe_project(sessions, project, {}, None, print)
+    assert project.files[project.plan_path] == project.plan.text(project.use)
+    return project.plan
+
+
+@pytest.mark.parametrize("method", ["M-SEARCH", "FROBNICATE"])
+def test_an_operation_that_does_not_compile_is_left_out(
+    method: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The parser refuses the first method, and the analysis the second."""
+    facts = plan_of("basic").facts
+    facts.writes[-1].step.method = method
+
+    plan = written(facts, monkeypatch)
+
+    assert [each.step.label for each in plan.facts.writes] == CARDS[:-1]
+    reason = f"{method} /api/1/boards/{{id}}/cards/{{id}}: a plan cannot express it: "
+    assert reason in "\n".join(summary_lines(plan))
+
+
+def test_a_request_from_the_files_that_does_not_compile_is_left_out(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    def with_bad_request(*arguments: object) -> StackFacts:
+        facts = file_facts(*arguments)
+        facts.assumed[0].requests.insert(0, (Request("search", "M-SEARCH", "/"), 500))
+        return facts
+
+    monkeypatch.setattr(project_files, "file_facts", with_bad_request)
+
+    project = project_files.stack_project(Path.cwd(), "compose.yaml")
+
+    assert not project.errors
+    assert 'GET "/"' in project.files[project.plan_path]
+    assert "M-SEARCH / is left out, because a plan cannot express" in project.plan.facts.notes[-1]
 
 
 def test_a_failure_is_that_of_the_check_on_its_line() -> None:
@@ -32,6 +87,6 @@ def test_a_failure_is_that_of_the_check_on_its_line() -> None:
         line=f"survey.plan:{number}", text="", result=Result.FAILED, measured="1 lost"
     )
 
-    assert prune(plan.facts.lesson, lines, [result])
+    assert prune(lines, [result])
 
     assert (first.failure, twin.failure) == ("1 lost", "")

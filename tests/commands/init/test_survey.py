@@ -375,7 +375,7 @@ def test_a_body_is_corrected_and_has_no_invented_field(serve: Serve) -> None:
 def test_validation_errors_name_the_fields(errors: Any, body: Any) -> None:
     response = Page(Answer(400, text=json.dumps(errors)))
 
-    request = repaired(Request("POST", "/", json=[{"x": 1}]), response)
+    request = repaired(Request("", "POST", "/", json=[{"x": 1}]), response)
 
     assert (request and request.json[0]) == body
 

@@ -27,6 +27,7 @@ from planc.commands.init.starting.stack_facts import has_containers, long_runnin
 from planc.commands.init.starting.stack_session import NotObserved, StackSessions
 from planc.commands.init.story.story import Story
 from planc.commands.init.story.story_session import StorySession
+from planc.commands.init.trying.compiling_operations import without_broken_operations
 from planc.commands.init.trying.plan_trial import try_plan
 from planc.config import CONFIG, CONFIGS, FOLDERS, Config, ConfigError, load_config
 from planc.diagnostics import Diagnostics, Severity
@@ -35,6 +36,7 @@ from planc.pipeline.build import Build
 from planc.pipeline.lint_driver import EditedInputs
 from planc.source import SourceFile
 from planc.syntax.printer.generated_nodes import Unprintable
+from planc.tools.format import NotFormatted
 from planc_formats.compose.host_access import KINDS, allowed_access, refused_accesses
 from planc_formats.compose.loader import Selection, load_stack, read_file
 from planc_formats.compose.stack import Stack, plan_name
@@ -127,7 +129,7 @@ def stack_project(root: Path, compose_file: str, *more: str) -> StackProject:
             raise UsageError(f"{compose_file}: {stack.errors[0].message}", stack.errors[0].help)
     else:
         project.files = files
-        _set_plan(root, project, stack, file_facts(stack))
+        _set_plan(root, project, stack, file_facts(root, stack))
     return project
 
 
@@ -234,15 +236,25 @@ def observe_project(
 
 
 def _set_plan(root: Path, project: StackProject, stack: Stack, facts: StackFacts) -> StackPlan:
-    """Give a project the plan for some facts, and its errors. Raises NotObserved."""
-    try:
-        project.plan = plan = StackPlan(stack, facts)
-    except Unprintable as error:
-        raise NotObserved(f"a plan cannot express a request: {error}") from error
-    text = plan.text(project.use)
-    project.files = {**project.files, project.plan_path: text}
-    _compile(root, project, text)
-    return plan
+    """Give a project the plan for some facts, without the operations that do not compile."""
+
+    def error_of(some: StackFacts) -> str:
+        try:
+            project.plan = plan = StackPlan(stack, some)
+        except Unprintable as error:
+            return str(error)
+        try:
+            text = plan.text(project.use)
+        except NotFormatted:
+            text = plan.unformatted(project.use)
+        project.files = {**project.files, project.plan_path: text}
+        _compile(root, project, text)
+        return next((each.message for each in project.errors), "")
+
+    if error_of(facts):
+        error_of(without_broken_operations(facts, error_of))
+    assert project.plan is not None
+    return project.plan
 
 
 def _left_out(root: Path, stack: Stack) -> dict[str, str]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 
 from planc.commands.init.recording.survey.request_templates import (
     DIGITS,
@@ -21,3 +21,15 @@ def numbered_text(template: str, number: str = "n", encode: Callable[[str], str]
     marks: dict[str, n.Expr] = {NUMBER: name(number), INTEGER: name(number), DIGITS: digits}
     parts = re.split(f"([{''.join(marks)}])", template)
     return text(*(marks.get(each) or encode(each) for each in parts))
+
+
+def numbered_value(template: object) -> object:
+    """Return JSON with nodes for its marks, so `{"id": INTEGER}` prints as `{ id: int(n) }`."""
+    match template:
+        case Mapping():
+            return {key: numbered_value(each) for key, each in template.items()}
+        case list():
+            return [numbered_value(each) for each in template]
+        case str():
+            return call("int", name("n")) if template == INTEGER else numbered_text(template)
+    return template

@@ -22,7 +22,7 @@ _VIEWERS = ("/docs/", "/docs", "/api-docs/", "/swagger/", "/")
 _PREFIXES = ("", "/api", "/api/v1", "/v1")
 _VIEWED = re.compile(r"""\b(?:url["']?: ?|spec-url=)["'](/[\w./-]+)["']""")
 _EMBEDDED = re.compile(r'"swaggerDoc":\s*')
-_MAX_PREFIXES, _SAMPLE = 12, 6
+_MAX_OPERATIONS, _MAX_PREFIXES, _SAMPLE = 150, 12, 6
 
 
 def served_description(probe: PathProbe, prefix: str = "") -> tuple[str, Document] | None:
@@ -64,7 +64,7 @@ def api_through(
 
     Also return whether it answers any. A proxy often adds a prefix that the description lacks.
     """
-    api = read_api(document)
+    api = read_api(document, "", _MAX_OPERATIONS)
     urls = server_urls(document.contents)
     own = [url.path.rstrip("/") for url in urls if url.path.startswith("/")]
     tried = list(dict.fromkeys([*own, *_PREFIXES, *prefixes]))[:_MAX_PREFIXES]

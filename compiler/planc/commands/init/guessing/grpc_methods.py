@@ -63,7 +63,7 @@ class GrpcSender:
             keyed = dict.fromkeys(keys if _NAMES_EXISTING.match(name) else (), KEY)
             streams = method.client_streaming or method.server_streaming
             own = operation_name(name, "call", "")
-            plain = Request(GRPC, path, streams=streams, own_name=own)
+            plain = Request(own, GRPC, path, streams=streams, own_name=own)
             # A read with filters or a page token that planc has made up would find nothing.
             bodies = [{}] if plain.is_read else varied_bodies(example)
             yield Candidate([replace(plain, json=[each | keyed]) for each in bodies])

@@ -52,14 +52,14 @@ class Visitor:
     """Those of the login. A request changes only a copy, because the recording may omit it."""
 
     def get(self, path: str) -> Response:
-        return self.send(Request("GET", path))
+        return self.send(Request("", "GET", path))
 
     def send(self, request: Request) -> Response:
         return self.submit(request, self.cookies.copy())
 
     def submit(self, request: Request, jar: CookieJar) -> Response:
         """Send a request, and keep its cookies in `jar`."""
-        page = self.submit(Request("GET", request.page), jar) if request.page else NO_RESPONSE
+        page = self.submit(Request("", "GET", request.page), jar) if request.page else NO_RESPONSE
         headers = {**self.headers, **request.headers}
         text = request.text and "&".join(filter(None, [_hidden(page, request.path), request.text]))
         body = request.json[0] if request.json else None

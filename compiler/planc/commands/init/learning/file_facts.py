@@ -4,14 +4,20 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
+from pathlib import Path
 
 from planc.commands.init.learning.stack_facts import AssumedApi, StackFacts
+from planc.commands.init.recording.exchanges import Door
 from planc.commands.init.recording.survey.api_discovery import (
+    ServedApi,
+    discover_apis,
     health_paths,
     is_database,
     published_entries,
 )
-from planc.commands.init.recording.survey.entries import MAX_ENTRIES
+from planc.commands.init.recording.survey.entries import MAX_ENTRIES, MAX_READS, MAX_WRITES
+from planc.commands.init.recording.survey.openapi_requests import operation_name, with_varied_bodies
+from planc.commands.init.recording.survey.request_templates import HEALTH, Request
 from planc.commands.init.starting.stack_facts import long_running
 from planc_formats.compose.ports import WELL_KNOWN_NAMES
 from planc_formats.compose.service_links import service_links
@@ -29,13 +35,15 @@ _NOT_AN_ACTION = re.compile(r"(?<!\S)(\S*://\S*|--?(bootstrap|schema)\S*|\S*/)")
 """URLs, folders, and options such as `--bootstrap-server`."""
 
 
-def file_facts(stack: Stack) -> StackFacts:
+def file_facts(root: Path, stack: Stack) -> StackFacts:
     facts = StackFacts()
     facts.jobs = [e for e in long_running(stack) if _looks_like_job(stack, stack.services[e])]
     services = long_running(stack, facts.jobs)
     facts.links = declared_links(stack, services)
     facts.lasting = {server for _, server in facts.links}
-    facts.assumed = list(_published(stack, services))[:MAX_ENTRIES]
+    apis = [_documented(api) for api in discover_apis(root, stack, services, facts.notes)]
+    apis = [each for each in apis if each.requests] or list(_published(stack, services))
+    facts.assumed = apis[:MAX_ENTRIES]
     return facts
 
 
@@ -48,6 +56,21 @@ def declared_links(stack: Stack, services: Sequence[str]) -> list[tuple[str, str
     ]
 
 
+def _documented(api: ServedApi) -> AssumedApi:
+    usable = [each for each in api.requests if each.is_harmless and not each.is_removal]
+    usable.sort(key=lambda each: (each.guesses_key, bool(HEALTH.search(each.path))))
+    writes = [each for each in usable if not each.is_read][:MAX_WRITES]
+    kept = writes + [each for each in usable if each.is_read][:MAX_READS]
+    found = AssumedApi(Door(api.service, api.port), api.path, [])
+    for each in kept:
+        # A healthy service may reject any value that planc had to guess.
+        is_guess = not each.is_read or each.guesses_key or each.is_secured or "?" in each.path
+        limit = _NO_SERVER_ERROR if is_guess else _NO_ERROR
+        found.requests.append((with_varied_bodies(each)[0], limit))
+    found.omitted = [each.label for each in api.requests if each not in kept]
+    return found
+
+
 def _published(stack: Stack, services: Sequence[str]) -> Iterator[AssumedApi]:
     services = [each for each in services if not is_database(stack.services[each])]
     for entry in published_entries(stack, services):
@@ -55,7 +78,11 @@ def _published(stack: Stack, services: Sequence[str]) -> Iterator[AssumedApi]:
         is_routed = bool(stack.proxies) and any(e.port == entry.port for e in stack.routes)
         if entry.port and (is_routed or checked or WELL_KNOWN_NAMES.get(entry.port) == "http"):
             paths = {entry.prefix or "/": _NO_SERVER_ERROR} | dict.fromkeys(checked, _NO_ERROR)
-            yield AssumedApi(entry.door, paths)
+            requests = [
+                (Request(operation_name("", "get", path), "GET", path), limit)
+                for path, limit in paths.items()
+            ]
+            yield AssumedApi(entry.door, "its published port", requests)
 
 
 def _last_command(arguments: Sequence[str]) -> list[str]:

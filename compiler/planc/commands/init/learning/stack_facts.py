@@ -7,15 +7,19 @@ from dataclasses import dataclass, field
 from planc.commands.init.learning.lessons import Lesson, Write
 from planc.commands.init.recording.exchanges import Door
 from planc.commands.init.recording.survey.entries import Entry
+from planc.commands.init.recording.survey.request_templates import Request
 
 
 @dataclass
 class AssumedApi:
-    """The reads that the files suggest for a stack that was not started."""
+    """The requests that the files suggest for a stack that was not started."""
 
     door: Door
-    paths: dict[str, int]
+    source: str
+    """Where they come from, as a phrase."""
+    requests: list[tuple[Request, int]]
     """Each with the status below which it must respond."""
+    omitted: list[str] = field(default_factory=list)
 
 
 @dataclass

@@ -12,10 +12,10 @@ from planc.commands.init.learning import session_steps
 from planc.commands.init.learning.session_steps import LearningOrder
 from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.recording.survey.api_discovery import (
-    described_apis,
     health_paths,
     is_database,
     published_entries,
+    served_files,
 )
 from planc.commands.init.recording.survey.entries import Guesses
 from planc.commands.init.starting.exiting_services import doubts_about
@@ -118,14 +118,9 @@ def _order(root: Path, stack: Stack, jobs: Sequence[str], notes: list[str]) -> S
         own or names,
         [path for each in folders.values() for path in each] or [root],
         {each.name: health_paths(each) for each in services},
-        {path: _owner(root / path, folders) for path in described_apis(root, notes)},
+        served_files(root, stack, names, notes),
         may_write=not any(each and each.get("external") for each in volumes),
     )
-
-
-def _owner(file: Path, folders: Mapping[str, Sequence[Path]]) -> str:
-    """Return the first service whose sources have a file, or an empty string."""
-    return next((name for name in folders if any(map(file.is_relative_to, folders[name]))), "")
 
 
 def _source_folders(root: Path, service: StackService) -> Iterator[Path]:

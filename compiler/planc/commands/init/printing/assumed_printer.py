@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
+from planc.commands.init.binding.template_nodes import numbered_text, numbered_value
 from planc.commands.init.learning.stack_facts import AssumedApi
 from planc.commands.init.printing.draft import Client, Draft, Probe, Workload
 from planc.commands.init.printing.lesson_printer import THINK_SECONDS
-from planc.commands.init.recording.survey.openapi_requests import operation_name
 from planc.commands.init.starting.stack_names import StackNames
 from planc.syntax import nodes as n
 from planc.syntax.printer import literal
-from planc.syntax.printer.generated_nodes import GENERATED, text
+from planc.syntax.printer.generated_nodes import GENERATED, text, value_node
 from planc_formats.compose.stack import plan_name
 
 
@@ -18,10 +18,16 @@ def add_assumed_api(draft: Draft, api: AssumedApi, names: StackNames) -> None:
     settings = [f"header Host {literal(door.host)}", "timeout 2s"]
     group = names.group(door.service)
     client = Client(names.unique(f"{service}_client"), f"http on port {door.port}", group, settings)
-    for path, limit in api.paths.items():
-        action = n.HttpCall(GENERATED, "GET", text(path), ())
-        name = client.request(operation_name("", "get", path), [], action)
-        draft.probes.append(Probe(f"{client.call(name)} has code < {limit}"))
+    for request, limit in api.requests:
+        path = numbered_text(request.path)
+        headers = tuple((text(key), numbered_text(each)) for key, each in request.headers.items())
+        json = value_node(numbered_value(request.json[0])) if request.json else None
+        body = None if request.text is None else numbered_text(request.text)
+        action = n.HttpCall(GENERATED, request.method, path, headers, json, body)
+        # With the role `value` or `number`, a workload would pass its `n` on to other operations.
+        name = client.request(request.name, ["other n"] if request.is_unique else [], action)
+        call = client.call(name, "unique_number()" if request.is_unique else "")
+        draft.probes.append(Probe(f"{call} has code < {limit}"))
     draft.clients.append(client)
     weights = dict.fromkeys(client.texts, 1)
     draft.workloads.append(

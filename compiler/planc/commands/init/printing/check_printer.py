@@ -89,7 +89,7 @@ class CheckPrinter:
     def _check(self, condition: str, claim: str, *, is_wait: bool = False) -> Check:
         moment, within = (Moment.WAIT, REDELIVERY) if is_wait else (Moment.END, f"{self.seconds}s")
         line = f"expect {condition} within {within}"
-        return Check(line, self._write, claim, moment)
+        return Check(line, self._session.lesson, self._write, claim, moment)
 
     def _appears(self, by: str, times: str | None, rows: str) -> str:
         """Say that each write is in some rows once, such as "at most" once, or for None never."""

@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 from typing import Any
 
-from planc.commands.init.learning.lessons import Write
+from planc.commands.init.learning.lessons import Lesson, Write
 from planc.syntax import nodes as n
 from planc.syntax.printer import printed
 from planc.syntax.printer.generated_nodes import GENERATED
@@ -100,7 +100,8 @@ class Probe:
     """A call that must succeed after each incident."""
 
     text: str
-    step: int | None = None
+    lesson: Lesson | None = None
+    step: int = 0
 
     def __str__(self) -> str:
         return self.text
@@ -119,6 +120,7 @@ class Moment(Enum):
 class Check:
     text: str
     """A condition to await at the start or after an incident, and otherwise a statement."""
+    lesson: Lesson
     write: Write
     claim: str
     """What it says about the write, as a phrase that identifies it among the write's checks."""

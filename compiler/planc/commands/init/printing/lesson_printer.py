@@ -52,7 +52,7 @@ def add_lesson(draft: Draft, facts: StackFacts, names: StackNames, readers: Read
         name = session.operation(step)
         loads.setdefault((step.door, False), []).append(_Share(name, 1, _CLIENTS))
         rows = " has count(json) > 0" if step.index in lesson.filled else ""
-        draft.probes.append(Probe(session.client(step.door).call(name) + rows, step.index))
+        draft.probes.append(Probe(session.client(step.door).call(name) + rows, lesson, step.index))
     for (door, is_slow), shares in loads.items():
         clients, think = max(each.clients for each in shares), THINK_SECONDS
         if is_slow:

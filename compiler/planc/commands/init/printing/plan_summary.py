@@ -68,8 +68,8 @@ def _exercised(plan: StackPlan) -> Iterator[str]:
     if script.account and plan.draft.workloads:
         yield f"once in each scenario: {_some(script.steps[at].label for at in script.account)}"
     for api in facts.assumed:
-        labels = _some(f"GET {path}" for path in api.paths)
-        yield f"on {plan_name(api.door.service)}:{api.door.port}: {labels}"
+        labels = _some(each.label for each, _ in api.requests)
+        yield f"on {plan_name(api.door.service)}:{api.door.port}, from {api.source}: {labels}"
     if links := [" -> ".join(map(plan_name, link)) for link in facts.links]:
         yield f"dependencies: {_some(links)}"
     yield from plan.scenarios.summary()
@@ -96,6 +96,8 @@ def _unchecked(plan: StackPlan) -> Iterator[str]:
             yield f"whether {label} is applied twice: no table and no whole JSON list shows it"
     for entry in facts.entries:
         yield from _rejected(entry)
+    for api in (each for each in facts.assumed if each.omitted):
+        yield f"further operations on {plan_name(api.door.service)}: {_some(api.omitted)}"
     doors = {each.step.door.service for each in facts.writes}
     workers = [each for each in facts.workers if each not in doors]
     if facts.writes and workers and not any(each.is_late for each in facts.writes):
@@ -125,7 +127,11 @@ def _rejected(entry: Entry) -> Iterator[str]:
 def _gaps(plan: StackPlan) -> Iterator[str]:
     if is_unlearned(plan):
         yield "a checked write: each recorded one was left out, for the reasons above"
-    yield from (gap for gap in plan.gaps if gap != NO_WRITE or not is_unlearned(plan))
+        yield "  after removing those obstacles, record again:"
+        yield from (f"  {each}" for each in _HOW_TO_RECORD[:-1])
+        yield from (each for each in plan.gaps if each != NO_WRITE)
+        return
+    yield from plan.gaps
     for each in plan.draft.checks:
         if each.failure:
             yield f"  {each.write.step.label} {each.claim}: {each.failure}"

@@ -67,7 +67,7 @@ class ProbePrinter:
 
         A recorded write does without the first list check if the list comes from its tables.
         """
-        write, listing = self._write, self._write.listing
+        write, lesson, listing = self._write, self._session.lesson, self._write.listing
         listed = ""
         is_wanted = is_guessed or not write.footprint.marks
         is_wanted |= bool(listing and self._is_change and self._may_be_cached(listing))
@@ -75,7 +75,7 @@ class ProbePrinter:
             listed = self._call(*self._list_flow(listing))
             verb = "leaves" if listing.is_removed else "reaches"
             claim = f"{verb} {listing.step.label} on a fresh stack"
-            yield Check(listed, write, claim, Moment.START)
+            yield Check(listed, lesson, write, claim, Moment.START)
         if write.footprint.marks:
             yield self._beside_footprint()
             return
@@ -91,9 +91,9 @@ class ProbePrinter:
     def _after_incident(self, sent: str, places: list[str]) -> Check | Probe:
         """A call is a check if it awaits the write in some places, such as `GET /notes`."""
         if not places:
-            return Probe(sent, self._step.index)
+            return Probe(sent, self._session.lesson, self._step.index)
         claim = f"reaches {' and '.join(places)} after each incident"
-        return Check(sent, self._write, claim, Moment.RECOVERY)
+        return Check(sent, self._session.lesson, self._write, claim, Moment.RECOVERY)
 
     def _list_flow(self, listing: Listing) -> tuple[str, int]:
         """Declare the flow that lets a cache keep the list, sends the write and awaits it there."""

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from contextlib import suppress
 
 from planc.commands.init.init_command import LEARNED_TITLE
 from planc.commands.init.learning.stack_facts import StackFacts
@@ -18,7 +17,7 @@ from planc.commands.init.recording.exchanges import GRPC
 from planc.commands.init.starting.stack_facts import long_running
 from planc.commands.init.starting.stack_names import StackNames
 from planc.syntax.printer import comment, literal
-from planc.tools.format import NotFormatted, format_source
+from planc.tools.format import format_source
 from planc_formats.compose.stack import Stack
 
 
@@ -61,15 +60,15 @@ class StackPlan:
         return [each for each in self.checks if each.moment is moment]
 
     def text(self, use: str) -> str:
-        """`use` is the plan's `use` statement, without an alias."""
+        """`use` is the plan's `use` statement, without an alias. Raises NotFormatted."""
+        return format_source(self.unformatted(use))
+
+    def unformatted(self, use: str) -> str:
         failed = [each for each in self.draft.checks if each.failure]
         comments = ["# These checks failed without any fault. After a fix, add them to the others:"]
         comments += (comment(f"  {each.text}") for each in failed)
         scenarios = [*self.scenarios.lines(), *[*comments, ""] * bool(failed)]
-        text = "\n".join(map(str, self._lines(use, scenarios)))
-        with suppress(NotFormatted):  # The compiler says better what is wrong.
-            return format_source(text)
-        return text
+        return "\n".join(map(str, self._lines(use, scenarios)))
 
     def trial_lines(self, use: str) -> list[Line]:
         """Return the plan without its faults."""

@@ -34,7 +34,7 @@ def try_plan(sessions: StackSessions, use: str, plan: StackPlan, plan_of: _PlanO
         results = result.results
         # A scenario that ended early has not tried the rest.
         count = len(plan.draft.probes) + len(plan.checks)
-        is_settled = prune(plan.facts.lesson, lines, results) and len(results) >= count
+        is_settled = prune(lines, results) and len(results) >= count
         if not (is_settled or left):
             plan.facts.doubts.append("a pass without faults")
             plan.facts.warnings.append(f"without faults, the plan did not pass: {result.reason}")
@@ -58,14 +58,14 @@ def failures_of(
     return [(by_location.get(e.line), e) for e in results if e.result is not Result.PASSED]
 
 
-def prune(lesson: Lesson, lines: Sequence[Line], results: Sequence[ExpectationSummary]) -> bool:
+def prune(lines: Sequence[Line], results: Sequence[ExpectationSummary]) -> bool:
     """Remove the operations and the checks that did not pass. Return whether there were any."""
     failures = failures_of(lines, results)
     probes = [(line, found) for line, found in failures if isinstance(line, Probe)]
     checks = [(line, found) for line, found in failures if isinstance(line, Check)]
     for probe, found in probes:
-        if probe.step is not None:
-            _leave_out(lesson, probe.step, f"it failed on a fresh system: {measured(found)}")
+        if probe.lesson:
+            _leave_out(probe.lesson, probe.step, f"it failed on a fresh system: {measured(found)}")
     # If a write itself fails, its probes fail too, and its final checks have no verdict.
     final = [(e, found) for e, found in checks if e.moment in (Moment.WAIT, Moment.END)]
     for check, found in checks:
@@ -73,7 +73,7 @@ def prune(lesson: Lesson, lines: Sequence[Line], results: Sequence[ExpectationSu
             check.write.failed[check.claim] = measured(found)
         elif not any(e.write is check.write and f.result is Result.FAILED for e, f in final):
             reason = f"its check had no verdict on a fresh system: {measured(found)}"
-            _leave_out(lesson, check.write.step.index, reason)
+            _leave_out(check.lesson, check.write.step.index, reason)
     return bool(probes or checks)
 
 

@@ -6,18 +6,23 @@ import itertools
 import os
 import re
 from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 from pathlib import Path
+from urllib.parse import SplitResult
 
 from planc.analysis.schema_file_loader import load_document
 from planc.commands.init.recording.survey.entries import Entry
+from planc.commands.init.recording.survey.openapi_requests import read_api, server_urls
+from planc.commands.init.recording.survey.request_templates import Request
 from planc_formats.compose.ports import (
     WELL_KNOWN_NAMES,
     declared_ports,
     image_name,
     port_of_image,
 )
+from planc_formats.compose.service_links import host_names
 from planc_formats.compose.stack import Stack, StackService
-from planc_formats.json_schema import BadSchema
+from planc_formats.json_schema import BadSchema, Document
 from planc_vocabulary.products import PRODUCTS
 
 _SKIPPED = frozenset(
@@ -25,6 +30,7 @@ _SKIPPED = frozenset(
 )
 _MAX_DEPTH, _MAX_FILES, _MAX_BYTES, _MAX_DOCUMENTS = 12, 20_000, 8 * 2**20, 8
 _VERSION = re.compile(rb"""(?m)(?:^|^\xef\xbb\xbf|["'])(?:openapi|swagger)["']?\s*:\s*["']?[23]""")
+_LOCAL_URL = re.compile(r"(?:localhost|127\.0\.0\.1|0\.0\.0\.0)[\"']?[:,] ?(\d{2,5})\b")
 _CHECKED_PATH = re.compile(r"(?:localhost|127\.0\.0\.1|0\.0\.0\.0)(?::\d+)?(/[\w./-]*)", re.ASCII)
 _BUNDLED = "|".join(name for each in PRODUCTS for name in (each.name, *each.images))
 _DATABASE = re.compile(
@@ -33,9 +39,45 @@ _DATABASE = re.compile(
 )
 
 
-def described_apis(root: Path, notes: list[str]) -> list[str]:
-    """Return the project's OpenAPI files. `notes` receives those that are invalid."""
-    return list(itertools.islice(_documents(root, notes), _MAX_DOCUMENTS))
+@dataclass(frozen=True)
+class ServedApi:
+    path: str
+    """The OpenAPI file, relative to the project root."""
+    service: str
+    port: int
+    requests: list[Request]
+
+
+def discover_apis(
+    root: Path, stack: Stack, services: Sequence[str], notes: list[str]
+) -> list[ServedApi]:
+    """Return at most one API for each of `services`. `notes` receives what was left out."""
+    candidates = [stack.services[name] for name in services]
+    found: dict[str, ServedApi] = {}
+    for path, document in _documents(root, notes):
+        urls = server_urls(document.contents)
+        server = _server(root / path, urls, stack, candidates)
+        if server is None:
+            notes.append(f"{path} is not used, because the files do not show which port serves it")
+        elif server[0] not in found:
+            service, port, prefix = server
+            api = read_api(document, prefix)
+            notes += (f"{path}: left out {each}" for each in api.omitted)
+            if api.requests:
+                found[service] = ServedApi(path, service, port, api.requests)
+    return list(found.values())
+
+
+def served_files(
+    root: Path, stack: Stack, services: Sequence[str], notes: list[str]
+) -> dict[str, str]:
+    """Return the project's OpenAPI files, each with the service that may serve it, or ""."""
+    candidates = [stack.services[name] for name in services]
+    servers = {
+        path: _server(root / path, server_urls(document.contents), stack, candidates)
+        for path, document in itertools.islice(_documents(root, notes), _MAX_DOCUMENTS)
+    }
+    return {path: server[0] if server else "" for path, server in servers.items()}
 
 
 def published_entries(stack: Stack, services: Sequence[str]) -> list[Entry]:
@@ -87,7 +129,7 @@ def project_files(root: Path) -> Iterator[Path]:
             yield Path(folder, name)
 
 
-def _documents(root: Path, notes: list[str]) -> Iterator[str]:
+def _documents(root: Path, notes: list[str]) -> Iterator[tuple[str, Document]]:
     for file in project_files(root):
         if file.suffix in (".json", ".yaml", ".yml") and _declares_version(file):
             path = file.relative_to(root).as_posix()
@@ -97,7 +139,7 @@ def _documents(root: Path, notes: list[str]) -> Iterator[str]:
                 notes.append(f"{path} is not used, because {error}")
                 continue
             if isinstance(document.contents, dict) and "paths" in document.contents:
-                yield path
+                yield path, document
 
 
 def _declares_version(path: Path) -> bool:
@@ -109,3 +151,58 @@ def _declares_version(path: Path) -> bool:
         return False
     # In UTF-16, every second byte of ASCII text is zero.
     return bool(_VERSION.search(data.removeprefix(b"\xff\xfe").replace(b"\0", b"")))
+
+
+def _server(
+    file: Path, urls: Sequence[SplitResult], stack: Stack, services: Sequence[StackService]
+) -> tuple[str, int, str] | None:
+    """Return the service, its port and the prefix of all paths."""
+    services = [each for each in services if not is_database(each)]
+    for url in urls:
+        for service in services:
+            for port in service.settings.get("ports", ()):
+                if url.port and port.get("published") == str(url.port):
+                    return service.name, port["target"], url.path
+            if (url.hostname or "") in host_names(service):
+                return service.name, url.port or _http_port(stack, service, urls) or 80, url.path
+    ports = {each.name: _http_port(stack, each, urls) for each in services}
+    serving = [each for each in services if ports[each.name]]
+    ranks = [_likelihood(file, each) for each in serving]
+    if not serving or ranks.count(max(ranks)) > 1:
+        return None
+    best = serving[ranks.index(max(ranks))]
+    return best.name, ports[best.name], urls[0].path if urls else ""
+
+
+def _likelihood(file: Path, service: StackService) -> tuple[int, ...]:
+    """Rank a service by the evidence that a file describes it."""
+    settings = service.settings
+    sources = [settings.get("build", {}).get("context")]
+    sources += [e.get("source") for e in settings.get("volumes", ()) if e["type"] == "bind"]
+    # A viewer for API documentation mounts the file too.
+    is_viewer = re.search("swagger|redoc", settings.get("image", ""))
+    return (
+        not is_viewer,
+        max((len(Path(e).parts) for e in sources if e and file.is_relative_to(e)), default=0),
+        service.name in (file.parent.name, *re.split(r"[._-]", file.stem)),
+        re.split(r"[._-]", service.name)[-1] in file.parts[-4:-1],
+        bool(re.search("api|backend", service.name)),
+        not re.search("worker|consumer", service.name),
+        "ports" in settings,
+        "build" in settings,
+    )
+
+
+def _http_port(stack: Stack, service: StackService, urls: Sequence[SplitResult]) -> int:
+    """Return the port on which a service is most likely to serve HTTP, or 0."""
+    declared = list(stack.port_names.get(service.name, {}).values())
+    check = " ".join(service.settings.get("healthcheck", {}).get("test", ()))
+    variable = service.settings.get("environment", {}).get("PORT", "")
+    candidates = [
+        *(url.port for url in urls if url.port in declared),
+        *(port for port in declared if WELL_KNOWN_NAMES.get(port) == "http"),
+        *map(int, _LOCAL_URL.findall(check) if re.search("http|curl|wget", check) else ()),
+        *declared,
+        *([int(variable)] if re.fullmatch(r"[1-9][0-9]{1,3}", variable) else ()),
+    ]
+    return next((e for e in candidates if e and WELL_KNOWN_NAMES.get(e, "http") == "http"), 0)

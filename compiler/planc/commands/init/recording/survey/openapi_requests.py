@@ -27,7 +27,7 @@ from planc_formats.json_schema import BadSchema, Document
 from planc_formats.json_schema.ref_resolver import Target
 from planc_vocabulary.operation_verbs import VERBS, canonical_verb
 
-_MAX_OPERATIONS = 150
+MAX_OPERATIONS = 40
 _METHODS = ("get", "post", "put", "patch", "delete")
 _SEPARATORS = {"csv": ",", "ssv": " ", "tsv": "\t", "pipes": "|"}
 _SEPARATORS |= {"form": ",", "spaceDelimited": " ", "pipeDelimited": "|"}
@@ -68,12 +68,13 @@ def _expanded(server: Mapping[str, Any]) -> str:
     return url
 
 
-def read_api(document: Document) -> Api:
-    """Return a request for each operation."""
+def read_api(document: Document, prefix: str, limit: int = MAX_OPERATIONS) -> Api:
+    """Return a request for each operation. `prefix` is the path of the server's URL."""
     api = Api()
+    prefix = "/".join(("", *filter(None, prefix.split("/"))))
     for path, method, item in _operations(document, api):
-        if len(api.requests) == _MAX_OPERATIONS:
-            api.omitted.append(f"the operations after the first {_MAX_OPERATIONS}")
+        if len(api.requests) == limit:
+            api.omitted.append(f"the operations after the first {limit}")
             break
         try:
             request = _request(document, item, method, path)
@@ -85,7 +86,9 @@ def read_api(document: Document) -> Api:
         except (AttributeError, LookupError, TypeError, ValueError, RecursionError):
             api.omitted.append(f"{method.upper()} {path}: its description is malformed")
         else:
-            api.requests.append(request)
+            while any(each.name == request.name for each in api.requests):
+                request.name += "_2"
+            api.requests.append(below(prefix, request))
     return api
 
 
@@ -119,12 +122,14 @@ def _request(document: Document, item: Target, method: str, path: str) -> Reques
     responses = operation.schema.get("responses") or {}
     name = operation_name(str(operation.schema.get("operationId") or ""), method, path)
     request = Request(
+        name,
         method.upper(),
         path,
         own_name="" if name == operation_name("", method, path) else name,
         guesses_key="{" in path,
         streams="101" in responses
         or "event-stream" in repr((responses, inherited.get("produces"))),
+        is_secured=any(inherited.get("security") or ()),
     )
     query: list[tuple[str, str]] = []
     form: list[tuple[str, str]] = []

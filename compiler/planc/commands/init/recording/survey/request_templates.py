@@ -43,6 +43,7 @@ Place = tuple[str | int, ...]
 class Request:
     """An operation with valid example values."""
 
+    name: str
     method: str
     """An HTTP method, or GRPC."""
     path: str
@@ -54,6 +55,7 @@ class Request:
     guesses_key: bool = False
     """Whether the path names a resource that may not exist."""
     streams: bool = False
+    is_secured: bool = False
     route: str = ""
     """The path with `KEY` in place of each parameter, if it has any."""
     parameters: dict[str, str] = field(default_factory=dict)
@@ -63,7 +65,7 @@ class Request:
     page: str = ""
     """The path of the page whose form it submits."""
     own_name: str = ""
-    """Its name in a plan, if the application has chosen one."""
+    """`name`, if the application has chosen it."""
     bodies: list[Any] = field(default_factory=list)
     """Templates for the JSON body, starting with the one that is most likely to be accepted."""
 
