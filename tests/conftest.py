@@ -14,7 +14,7 @@ from hypothesis import HealthCheck, settings
 
 from planc_host.platform_support import host_system
 from planc_host.startup_tuning import postpone_collections, resume_collections
-from support import host_overload, portable_tests, selection, timeouts
+from support import host_overload, portable_tests, selection, shared_modules, timeouts
 from support.launch import plugin as launch_plugin
 
 # The duration of an example depends more on the host's other work than on the code.
@@ -112,6 +112,7 @@ def pytest_collection_finish() -> None:
     from planc_runtime.report.html import compile_templates
 
     compile_templates()
+    shared_modules.share_with_nodes()
     resume_collections()
     sys.dont_write_bytecode = True
 

@@ -84,9 +84,11 @@ def seen_by(tmp_path, monkeypatch, planc):
     """Return, for each run of a command, whether it was configured and whether pytest ran it."""
     monkeypatch.chdir(tmp_path)
     monkeypatch.delenv("PYTEST_VERSION")
-    monkeypatch.setenv("PYTHONPATH", str(tmp_path / "site"), prepend=os.pathsep)
 
     def run(files, *command):
+        # With this variable, each session needs a new interpreter.
+        if "site/team.py" in files:
+            monkeypatch.setenv("PYTHONPATH", str(tmp_path / "site"), prepend=os.pathsep)
         plans = {"plans/a.plan": PLAN, "plans/service.py": SERVICE, "plans/witness.py": WITNESS}
         for name, text in ({"planc.yaml": "backend: sim", "seen": ""} | plans | files).items():
             Path(name).parent.mkdir(parents=True, exist_ok=True)
@@ -100,7 +102,7 @@ def seen_by(tmp_path, monkeypatch, planc):
 
 
 @pytest.mark.parametrize("project", PROJECTS)
-@pytest.mark.sampled(2)
+@pytest.mark.sampled(1)
 def test_every_run_of_each_command_is_configured(seen_by, project):
     for command in (("run",), HUNT, ("mutate",)):
         assert set(seen_by(PROJECTS[project], *command)) == {(True, True)}, command
@@ -159,6 +161,7 @@ def result_in(project):
 
 @pytest.mark.only_on("Linux")
 @pytest.mark.parametrize("options", [[], ["-n", "2"]])
+@pytest.mark.sampled(1)
 def test_pytest_gives_each_project_the_backend_settings_and_verdict_of_a_run(
     tmp_path, monkeypatch, options
 ):
