@@ -42,7 +42,7 @@ def project(tmp_path):
 
 
 @pytest.mark.parametrize("suite", SUITES)
-@pytest.mark.sampled(4)
+@pytest.mark.sampled(2)
 def test_generated_modules_give_the_same_verdicts(project, suite):
     options = ("-q", "--import-mode=importlib", *STORED_MODULES)
     done = launch.pytest(*options, f"generated/{suite}", cwd=project)

@@ -56,6 +56,7 @@ def covered_lines(reports):
 
 
 @pytest.mark.parametrize("arguments", [(*STORED_MODULES, "generated"), ()], ids=["modules", "bare"])
+@pytest.mark.sampled(5)
 def test_generated_modules_give_the_same_verdicts_and_lines(project, arguments):
     stored = json.loads((project / "stored" / "verdicts.json").read_text(encoding="utf-8"))
 

@@ -74,6 +74,7 @@ def digests(release: Path) -> dict[str, str]:
     ],
     indirect=["release"],
 )
+@pytest.mark.sampled(4)
 def test_the_scenarios_keep_their_verdicts_and_loads(
     release: Path,
     project: Path,

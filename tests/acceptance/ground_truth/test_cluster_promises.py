@@ -19,6 +19,7 @@ def failures(summary):
 @pytest.mark.parametrize(
     ("defect", "run"), [("has_no_failover", LEADER_ALONE), ("needs_all_nodes", FOLLOWER_ALONE)]
 )
+@pytest.mark.sampled(2)
 def test_only_a_majority_that_stops_fails(tmp_path, route, defect, run):
     parts = {"settings": MAJORITY, "run": run, "route": route}
     [failed] = failures(summary_of(tmp_path, defect, **parts))

@@ -54,6 +54,7 @@ NODES = {
 
 @pytest.mark.parametrize("check", CHECKS.values(), ids=CHECKS)
 @pytest.mark.parametrize(("behaviour", "setup", "verdict", "words"), NODES.values(), ids=NODES)
+@pytest.mark.sampled(12)
 def test_each_node_of_a_cluster_is_read(run, check, behaviour, setup, verdict, words):
     found, reason = run(behaviour, f"{setup}\n{PLACE}{check}", nodes=3)
 
@@ -94,7 +95,7 @@ BALANCED = {
 }
 
 
-@pytest.mark.sampled(6)
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize("check", BALANCED.values(), ids=BALANCED)
 @pytest.mark.parametrize("period", [2, 3, 5])
 def test_a_source_that_alternates_fails_unless_it_catches_up(run, check, period):

@@ -55,6 +55,7 @@ def run(project, behaviour, seed):
 
 
 @pytest.mark.parametrize("seed", range(2))
+@pytest.mark.sampled(1)
 def test_a_slow_recovery_fails_although_its_stress_run_is_that_of_a_healthy_service(tmp_path, seed):
     healthy, expected = run(tmp_path, "healthy", seed)
     assert healthy.verdict == "passed", healthy.because

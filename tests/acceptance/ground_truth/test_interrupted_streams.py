@@ -58,6 +58,7 @@ OUTAGES = {
 
 @pytest.mark.parametrize("limit", LIMITS)
 @pytest.mark.parametrize(("behaviour", "verdict"), OUTAGES.items())
+@pytest.mark.sampled(6)
 def test_an_outage_lasts_until_subscribers_are_served(tmp_path, behaviour, verdict, limit):
     template = plan("conditional", CLIENT, LOAD, CRASH + limit, declarations=FEED)
 

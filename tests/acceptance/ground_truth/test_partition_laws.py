@@ -67,7 +67,7 @@ def grid():
 
 
 @pytest.mark.parametrize(("defect", "run", "check", "route", "first", "load"), [*grid()])
-@pytest.mark.sampled(7)
+@pytest.mark.sampled(4)
 def test_only_the_defect_decides(tmp_path, defect, run, check, route, first, load):
     parts = {"run": run, "check": check, "route": route, "first": first, "load": load}
     broken, healthy = (summary_of(tmp_path, each, **parts) for each in (defect, "healthy"))

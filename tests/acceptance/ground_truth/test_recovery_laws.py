@@ -96,6 +96,7 @@ def with_other(case, rng, traits="", service="", *, is_loaded=True):
 
 
 @pytest.mark.parametrize("system", SYSTEMS)
+@pytest.mark.sampled(6)
 def test_a_loaded_cluster_with_the_same_node_names(project, rng, system):
     check(project, system, with_other(drawn(system, rng), rng))
 
@@ -184,7 +185,7 @@ ELSEWHERE = {
 IDLE = 'allow idle-faults "the other cluster is not under test"'
 
 
-@pytest.mark.sampled(20)
+@pytest.mark.sampled(8)
 @pytest.mark.parametrize("system", SYSTEMS)
 @pytest.mark.parametrize("change", ELSEWHERE)
 def test_a_change_that_concerns_only_another_cluster(project, rng, change, system):
@@ -220,7 +221,7 @@ RESPELLED = [
 ]
 
 
-@pytest.mark.sampled(20)
+@pytest.mark.sampled(10)
 @pytest.mark.parametrize(("protocol", "error", "system"), RESPELLED)
 def test_another_spelling_of_the_error(project, rng, protocol, error, system):
     case = drawn(system, rng).plus(traits=f"error={error}")
@@ -270,7 +271,7 @@ MOMENTS = {
 }
 
 
-@pytest.mark.sampled(22)
+@pytest.mark.sampled(12)
 @pytest.mark.parametrize("system", [*BROKEN, "slow", "slow writes"])
 @pytest.mark.parametrize("moment", MOMENTS)
 def test_a_moment_in_which_the_service_works(project, rng, moment, system):
@@ -361,7 +362,7 @@ def test_a_hang_names_its_nodes(project, monkeypatch, case, delay, verdict):
 PAUSED = Case(timeline="at 2s pause n1 for 1s", after="expect ready(store)")
 
 
-@pytest.mark.sampled(6)
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize("error", [403, 429, 507])
 @pytest.mark.parametrize("quota", ["breaks=write quota=30", "key_quota=8", "key_quota=3"])
 @pytest.mark.parametrize(

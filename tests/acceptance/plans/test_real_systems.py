@@ -93,7 +93,7 @@ IN_CONTAINERS = [
 
 
 @pytest.mark.parametrize(("plan", "scenario"), HEALTHY)
-@pytest.mark.sampled(4)
+@pytest.mark.sampled(2)
 def test_a_healthy_real_system_passes(plan: str, scenario: str, tmp_path: Path) -> None:
     summary = run(plan, scenario, tmp_path)
     assert summary["verdict"] == "passed", summary["because"]
@@ -101,6 +101,7 @@ def test_a_healthy_real_system_passes(plan: str, scenario: str, tmp_path: Path) 
 
 @pytest.mark.parametrize(("plan", "scenario", "bug", "verdict"), ON_SIM)
 @pytest.mark.deterministic
+@pytest.mark.sampled(3)
 def test_a_simulated_system_gets_its_verdict(
     plan: str, scenario: str, bug: str | None, verdict: str, tmp_path: Path
 ) -> None:

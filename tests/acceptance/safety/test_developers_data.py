@@ -62,6 +62,7 @@ def state(folder):
 
 
 @pytest.mark.parametrize("mode", MODES)
+@pytest.mark.sampled(1)
 def test_linked_files_survive_faults_and_redaction(folder, mode):
     (folder / "own/tls").mkdir(parents=True)
     for name in FILES:
@@ -94,7 +95,14 @@ def test_linked_files_survive_faults_and_redaction(folder, mode):
 
 @pytest.mark.parametrize(
     ("mode", "setting"),
-    [*((each, "PGHOSTADDR") for each in MODES), ("redirect", "PGSERVICE")],
+    [
+        # In these modes, a network namespace is a second barrier.
+        pytest.param("root", "PGHOSTADDR", marks=pytest.mark.nightly),
+        pytest.param("userns", "PGHOSTADDR", marks=pytest.mark.nightly),
+        ("redirect", "PGHOSTADDR"),
+        ("loopback", "PGHOSTADDR"),
+        ("redirect", "PGSERVICE"),
+    ],
 )
 def test_no_inherited_setting_leads_to_the_developers_server(folder, mode, setting):
     """The second node also runs `pg_basebackup`, and then a standby."""

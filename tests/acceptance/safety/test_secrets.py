@@ -112,6 +112,7 @@ class LeakyProject:
 @pytest.mark.parametrize(
     "command", ["planc run -v", "pytest plans --planc-backend=local --junitxml=reports/own.xml"]
 )
+@pytest.mark.sampled(2)
 def test_no_output_has_a_secret(folder, seed, command):
     project = LeakyProject(folder, f"{seed} {command}", 'expect page == "nothing"')
 

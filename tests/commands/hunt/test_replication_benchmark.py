@@ -26,6 +26,7 @@ def test_a_case_passes_planc_check(
 
 @pytest.mark.process
 @pytest.mark.parametrize("name", first_plan.CASES)
+@pytest.mark.sampled(3)
 def test_a_filled_in_first_plan_passes_planc_check(
     name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

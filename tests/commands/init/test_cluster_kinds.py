@@ -70,6 +70,7 @@ def test_every_kind_is_tested():
 @pytest.mark.process
 @pytest.mark.parametrize("kind", RESOURCES)
 class TestEachKind:
+    @pytest.mark.sampled(1)
     def test_a_healthy_store_passes(self, kind):
         write_plan(kind)
         assert verdict() == "passed"
@@ -78,6 +79,7 @@ class TestEachKind:
         write_plan(kind, "never_replicates")
         assert verdict("-x", "-k", "cut_off") == "failed"
 
+    @pytest.mark.sampled(2)
     def test_a_store_that_never_syncs_fails(self, kind):
         write_plan(kind, "never_syncs")
         assert verdict("-k", "all_nodes_lose_power") == "failed"
@@ -86,6 +88,7 @@ class TestEachKind:
 @pytest.mark.process
 @pytest.mark.parametrize("nodes", [3, 5])
 @pytest.mark.parametrize(("bug", "expected"), [("", "passed"), ("never_syncs", "failed")])
+@pytest.mark.sampled(2)
 def test_the_power_cut_of_one_node_is_enough(nodes, bug, expected):
     write_plan("default", bug, nodes)
     assert verdict("-k", "next_leader") == expected
@@ -93,6 +96,7 @@ def test_the_power_cut_of_one_node_is_enough(nodes, bug, expected):
 
 @pytest.mark.parametrize("kind", DATA_KINDS)
 @pytest.mark.parametrize("protocol", ["http", "grpc", "redis", "sql", "tcp", "exec"])
+@pytest.mark.sampled(12)
 def test_the_client_has_the_protocol_of_its_port(kind, protocol):
     options = ["--command", f"kv {{port.peer}} {{port.{protocol}}}"]
     if protocol == "exec":
@@ -127,7 +131,9 @@ def test_followers_that_refuse_are_not_stuck_after_a_load_without_faults():
 
 
 @pytest.mark.process
-@pytest.mark.parametrize(("bug", "status"), [("", 0), ("wiped_node_votes", 1)])
+@pytest.mark.parametrize(
+    ("bug", "status"), [pytest.param("", 0, marks=pytest.mark.nightly), ("wiped_node_votes", 1)]
+)
 def test_a_hunt_wipes_a_node_whose_files_are_in_a_folder(bug, status):
     write_plan("log", bug)
     PLAN.write_text(re.sub("# tolerates.*", "tolerates partition, crash, delete", PLAN.read_text()))

@@ -264,6 +264,7 @@ def test_the_requests_are_in_a_second_file_which_a_renamed_plan_keeps() -> None:
         ("size: 1 }", "size: 1, unit: 2 }"),
     ],
 )
+@pytest.mark.sampled(4)
 def test_a_change_of_the_application_replaces_its_lines(
     before: str, after: str, has_checksums: bool
 ) -> None:

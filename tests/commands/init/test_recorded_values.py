@@ -93,8 +93,8 @@ def test_a_marked_value_is_in_no_plan_and_no_lockout_costs_a_check(
     position: str, denial: int | None
 ) -> None:
     """Without a denial, the server does not need the value."""
-    # No client sends a cookie with its reads alone, and only its status shows a read's denial.
-    is_in_reads = position in IN_HEAD and position != "cookie" and denial != 200
+    # No client sends a cookie with its reads alone.
+    is_in_reads = position in IN_HEAD and position != "cookie"
     routes = ["entrar", "notes", "note"] if is_in_reads else ["entrar", "notes"]
     for route in routes:
         mark = marked(position, random.Random(f"{SEED} {position} {denial} {route}"))

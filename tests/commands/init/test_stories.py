@@ -148,6 +148,7 @@ def test_two_users_take_turns(style, restores):
 @pytest.mark.parametrize(
     ("denial", "restores"), [(401, True), (404, False), (200, True), (None, True)]
 )
+@pytest.mark.sampled(21)
 def test_a_marked_value_is_a_secret_if_it_is_needed_and_otherwise_made_up(
     position, denial, restores
 ):

@@ -51,6 +51,7 @@ def stored(repository: Repository) -> list[tuple[str, str]]:
 
 
 @pytest.mark.parametrize("command", [RUN, f"{PYTEST} -n1", nightly(PYTEST), nightly(f"{RUN} -n2")])
+@pytest.mark.sampled(1)
 def test_events_in_one_test(repository: Repository, command: str) -> None:
     rows = [("death", True, "error")] * ("-n" in command)
     rows += [(tags, ok, VERDICTS[tags][not ok]) for tags in VERDICTS for ok in (True, False)]

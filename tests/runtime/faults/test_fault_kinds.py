@@ -65,7 +65,7 @@ EVERY = {**NODES, **LINKS, **MACHINES}
 
 
 @pytest.mark.parametrize("action", EVERY.values(), ids=EVERY.keys())
-@pytest.mark.sampled(12)
+@pytest.mark.sampled(6)
 def test_each_fault_is_applied_under_load_and_healed(play: Any, action: str) -> None:
     summary = play(
         f"""

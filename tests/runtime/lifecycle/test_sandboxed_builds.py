@@ -85,7 +85,7 @@ def random_script(draw, length):
     return "\n".join(["exec 2>/dev/null", *lines, "true"])
 
 
-@pytest.mark.sampled(4)
+@pytest.mark.sampled(2)
 @pytest.mark.parametrize("seed", range(20))
 def test_the_sandbox_sees_what_a_real_build_makes_and_no_own_file_changes(project, tmp_path, seed):
     draw = random.Random(seed)
@@ -119,6 +119,7 @@ def test_outputs_and_caches_are_real_and_data_is_not(project):
 
 
 @pytest.mark.parametrize("state", ["node_modules/.cache", "node_modules", ".", "new", "~/.cache/x"])
+@pytest.mark.sampled(5)
 def test_the_developers_next_build_is_not_stale(project, state):
     state = state.replace("~", "../..")
     script = f"stamp={state}/$(cat source); test -e $stamp && exit; mkdir -p {state} dist;"

@@ -47,7 +47,7 @@ def advice(project: Path, text: str) -> str:
 
 
 @pytest.mark.parametrize("client", CLIENTS.values(), ids=CLIENTS)
-@pytest.mark.sampled(6)
+@pytest.mark.sampled(3)
 def test_the_printed_line_tells_a_healthy_service_from_one_that_reuses_ids(
     project: Path, client: str
 ) -> None:

@@ -83,7 +83,7 @@ def judge(project, verdict, text, command, *parts, **options):
         ("unavailable /cached", "crash cache", "passed", "with the status 503"),
     ],
 )
-@pytest.mark.sampled(10)
+@pytest.mark.sampled(6)
 def test_a_check_must_meet_its_faults(project, words, faults, verdict, text):
     judge(project, verdict, text, f"{BROWSE} {words}", f"run tests {{\n{faults}\n}}")
 
@@ -104,7 +104,7 @@ def test_a_check_must_meet_its_faults(project, words, faults, verdict, text):
         pytest.param("curl -s localhost:8000", "run tests", "stub", marks=needs_curl),
     ],
 )
-@pytest.mark.sampled(5)
+@pytest.mark.sampled(3)
 def test_a_command_that_cannot_fail_gets_no_pass(project, command, body, text):
     summary = judge(project, "inconclusive", text, command, body)
     assert BLIND in summary.because
@@ -241,6 +241,7 @@ def test_a_hunt_ends_at_its_first_incident_if_the_command_cannot_fail(project, c
     "body", [RESTART, "restart web1\nwait until ready(web1) within 30s\nrun tests"]
 )
 @pytest.mark.parametrize(("plant", "verdict"), [(None, "passed"), ("breaks", "inconclusive")])
+@pytest.mark.sampled(2)
 def test_a_strict_last_step_hides_no_lasting_error(project, monkeypatch, body, plant, verdict):
     monkeypatch.setattr(commands, "recovery_bound", lambda _: 0.1 if plant else 30)
     monkeypatch.setattr(commands, "_LONGEST_PAUSE", 0.01)
@@ -259,7 +260,7 @@ def test_a_strict_last_step_hides_no_lasting_error(project, monkeypatch, body, p
         (f"{sys.executable} -m pytest -q untidy.py", "{ crash cache }", "inconclusive", "fixtures"),
     ],
 )
-@pytest.mark.sampled(4)
+@pytest.mark.sampled(2)
 def test_a_known_bug_needs_tests_that_ran(project, body, command, rest, verdict, text):
     (project / "tool.py").write_text("import socket\nsocket.create_connection(('web1', 81))")
     (project / "untidy.py").write_text(

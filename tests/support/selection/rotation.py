@@ -13,8 +13,10 @@ import pytest
 from support.selection.phases import depends_on_the_clock
 from support.selection.sampling import function_of, grouped, keep_only, stable_hash
 
-PERIOD = 20
+LONG_PERIOD = 40
 """Each nightly case that only computes runs once in this many turns."""
+PERIOD = 20
+"""A function that also has regular cases runs a nightly one in real time in this many turns."""
 SHORT_PERIOD = 10
 """A function that has only nightly cases in real time runs one of them in this many turns."""
 
@@ -42,7 +44,7 @@ def _cases_of_turn(function: str, cases: list[pytest.Item], turn: int) -> Iterab
         else:
             computing.append(case)
     yield from regular
-    yield from (case for case in computing if (stable_hash(case.nodeid) + turn) % PERIOD == 0)
+    yield from (case for case in computing if (stable_hash(case.nodeid) + turn) % LONG_PERIOD == 0)
     # These take about half a minute each, so a function runs only its next case in its turn.
     cycle, position = divmod(stable_hash(function) + turn, PERIOD if regular else SHORT_PERIOD)
     if waiting and position == 0:

@@ -8,7 +8,7 @@ import pytest
 from support.selection.durations import measured
 from support.selection.journal import Entry
 from support.selection.phases import Phase
-from support.selection.rotation import PERIOD
+from support.selection.rotation import LONG_PERIOD
 
 pytestmark = pytest.mark.process
 
@@ -23,7 +23,7 @@ def test_computing(_): ...
 
 @mark.nightly
 @mark.system
-@mark.parametrize("_", range(2))
+@mark.parametrize("_", range(4))
 def test_waiting(_): ...
 """
 RESUMED = """
@@ -46,9 +46,9 @@ def test_is_not_reached(): ...
 def test_one_period_runs_each_nightly_test_once(selected, tmp_path):
     (tmp_path / "test_a.py").write_text(NIGHTLY)
 
-    runs = Counter(test for turn in range(PERIOD) for test in selected(f"--rotation={turn}"))
+    runs = Counter(test for turn in range(LONG_PERIOD) for test in selected(f"--rotation={turn}"))
 
-    assert runs == dict.fromkeys(selected(), 1) | {"test_regular": PERIOD}
+    assert runs == dict.fromkeys(selected(), 1) | {"test_regular": LONG_PERIOD}
 
 
 def test_new_tests_do_not_change_the_turn_of_others(selected, tmp_path):

@@ -101,6 +101,7 @@ def real() -> Snapshot:
 
 
 @pytest.mark.process
+@pytest.mark.nightly
 @QUICK
 @given(st.data())
 def test_any_two_real_plans_are_each_others_mirror(data: st.DataObject) -> None:

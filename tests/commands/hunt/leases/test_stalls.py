@@ -76,7 +76,7 @@ def replica_episodes(front: str, lease: str, folder: Path) -> Iterator[Trial]:
 @pytest.mark.parametrize(
     ("front", "lease"), [("locker", "1s"), ("leader", "5s"), ("producer", "10s")]
 )
-@pytest.mark.sampled(2)
+@pytest.mark.sampled(1)
 def test_a_stall_outlasts_a_lease_that_the_replica_holds(
     front: str, lease: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

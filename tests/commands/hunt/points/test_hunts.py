@@ -63,6 +63,7 @@ def test_a_correct_service_passes_every_trial_and_the_gaps_are_stated(planc: Pla
         pytest.param("in_place", 'crash db before it writes "orders"', "local", marks=NIGHTLY),
     ],
 )
+@pytest.mark.sampled(1)
 def test_a_finding_names_its_step_and_is_a_regression_test(
     planc: Planc, bug: str, fault: str, backend: str
 ) -> None:
