@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -10,6 +11,7 @@ from pathlib import Path
 from planc.cli.init.learned_plan import conclude, describe, print_notes, save
 from planc.cli.init.secret_notices import keep_secrets
 from planc.commands.init.printable_text import printable
+from planc.commands.init.printing.merging.plan_items import NotMerged
 from planc.commands.init.printing.plan_files import PlanFiles
 from planc.commands.init.project_files import StackProject, complete_story, observe_project
 from planc.commands.init.recording.exchanges import GRPC, Recording
@@ -127,15 +129,16 @@ class PlanWriter:
         project = self._project
         assert project.plan is not None
         untested = plan.leave_to_load([check.write.step for check in project.plan.checks])
-        texts = files.texts_for(plan.text(project.use))
-        # Its user may have begun to edit the first plan while the load was learned.
-        is_unedited = PlanFiles(self._root, files.path).existing().items() <= files.texts.items()
-        if texts != files.texts and is_unedited:
-            save(self._folder, replace(project, plan_path=files.path, files={}, replaced=texts))
+        # Its user may have edited or deleted the first plan while the load was learned.
+        with suppress(NotMerged):
+            texts = files.texts_for(plan.text(project.use))
+            present = PlanFiles(self._root, files.path).existing()
+            if texts != files.texts and present.items() <= files.texts.items():
+                save(self._folder, replace(project, plan_path=files.path, files={}, replaced=texts))
         print_notes(
             [
-                f"neither plan tests {call}, so no run passes until its block in {files.path} "
-                f'has `allow untested by {call} "REASON"`'
+                f"{call} changed no table and is not in the load; if a run names it as untested, "
+                f'`allow untested by {call} "REASON"` in {files.path} accepts that'
                 for call in untested
             ]
         )

@@ -77,7 +77,8 @@ class Player:
             time.sleep(RATE_WINDOW)
             refusal = self.replayer.run(visit, [step.index])
         self.cookies.update(jar.values())
-        if refusal is None and not step.is_read and self._says_something_else(request):
+        differs = self._lacks_record if step.is_read else self._says_something_else
+        if refusal is None and differs(request):
             return Refusal(step, self.page_of(request), script=self._story.script)
         return refusal
 
@@ -134,6 +135,14 @@ class Player:
         labelled = replace(template, source=replace(source, pattern=pattern, anchor=None))
         self._story.templates[labelled] = template
         return labelled
+
+    def _lacks_record(self, read: Request) -> bool:
+        """A denial with the status 200 has none of the fields of the recorded record."""
+        recorded, found = Page(read.step.answer).json, self.page_of(read).json
+        if not (isinstance(recorded, dict) and isinstance(found, dict) and found):
+            return False
+        sent = {slot.name for step in self._story.script.steps for slot in step.body_slots}
+        return not sent.isdisjoint(recorded) and found.keys().isdisjoint(recorded)
 
     def _says_something_else(self, request: Request) -> bool:
         """A refused form may get the status of a saved one, with another target or other words."""
