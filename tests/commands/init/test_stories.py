@@ -5,6 +5,7 @@ from __future__ import annotations
 import copy
 import random
 import re
+from base64 import b64encode
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
@@ -358,3 +359,20 @@ def test_only_the_writes_that_a_load_checks_are_left_to_it():
     assert untested == ["web_client.delete_card"]
     assert "web_client.create_card" in allowances
     assert {"idle-faults", *untested}.isdisjoint(allowances)
+
+
+def test_the_secret_name_of_an_account_is_in_no_path():
+    class ByOwner(Shop):
+        def api(self, method, path, headers, body):
+            return super().api(method, path.removeprefix("admin/"), headers, body)
+
+    person = Person()
+    person.send = sender(ByOwner())
+    login = b64encode(f"admin:{ADMIN_PASSWORD}".encode()).decode()
+    person.headers["authorization"] = f"Basic {login}"
+    person.api("POST", "admin/1/boards", {"title": "My plans"})
+
+    _, text = replayed(person.exchanges, ByOwner())
+
+    assert 'POST "/api/{env.RECORDED_USER}/1/boards"' in text
+    assert "admin" not in text

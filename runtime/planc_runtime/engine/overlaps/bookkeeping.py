@@ -205,7 +205,7 @@ class Bookkeeping:
 
 def _may_be_note(row: Row) -> bool:
     """Return False for a row of numbers and references, such as a vote or a refund."""
-    cells = [cell for cell in row.values() if cell not in (None, NOW)]
+    cells = [cell for cell in row.values() if cell not in (None, "", NOW)]
     return not cells or any(isinstance(cell, str) and not is_generated(cell) for cell in cells)
 
 

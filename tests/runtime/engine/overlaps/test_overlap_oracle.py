@@ -201,6 +201,7 @@ def close(db, **row):
         ({"line": "closed"}, set()),
         ({"line": "paid out", "cents": 100}, {Harm.DUPLICATE}),
         ({}, {Harm.DUPLICATE}),
+        ({"remark": ""}, {Harm.DUPLICATE}),
     ],
 )
 def test_the_content_of_a_table_tells_a_log_from_a_record(row, expected):

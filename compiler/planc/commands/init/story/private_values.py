@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from base64 import b64encode
 from collections.abc import Collection, Sequence
+from urllib.parse import unquote
 
 from planc.commands.init.binding.bodies import MADE_UP_BYTES
 from planc.commands.init.binding.credentials import LONG, MADE_UP, Credentials, occurs_in
@@ -141,4 +142,15 @@ class PrivateValues:
             is_public = (slot.is_choice or is_trivial(value)) and not occurs_in(value, secrets)
             if slot.origin == Fixed(slot.recorded) and not is_public:
                 self._make_secret(slot)
+        self._hide_secrets_in_paths()
         self._story.script.credentials = list(self._credentials.found.values())
+
+    def _hide_secrets_in_paths(self) -> None:
+        """The name of an account may be in a path. A route such as `/admin/` begins with it."""
+        steps = self._story.script.steps
+        secrets = self._secrets.difference(step.path[0] for step in steps)
+        for step in steps:
+            for at, part in enumerate(step.path):
+                if isinstance(part, str) and unquote(part) in secrets and not is_trivial(part):
+                    step.path[at] = slot = Slot("user", unquote(part), [], spelling=part)
+                    self._make_secret(slot)
