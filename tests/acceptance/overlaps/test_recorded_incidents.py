@@ -145,3 +145,5 @@ def test_a_quota_of_unique_names_and_a_check_behind_a_cache_are_tested(tmp_path)
         'duplicate by web_client.create_bill in "bills"',
         'duplicate by web_client.create_refund in "refunds"',
     ]
+    replay = run(tmp_path, "--calls", "web_client.create_bill,web_client.create_bill")
+    assert findings(replay) == ['duplicate by web_client.create_bill in "bills"']

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from math import isfinite
 
 from planc_runtime.engine.overlaps.changes import Aspect
 from planc_runtime.engine.overlaps.incidents import Incidents
@@ -72,11 +73,11 @@ class Search:
         self._subjects = await subjects.of(runs) + subjects.under(self.incidents, runs)
         # The first runs of a slow service must not leave the trials without any time.
         end = max(began + time, now() + time / 2)
-        reserve = time * _INCIDENT_SHARE if self.block.incidents else 0.0
-        ends = {
-            each: end - reserve - (time - reserve) * (1 - share) for each, share in _SHARES.items()
-        }
-        ends[Round.FIRST] = end
+        usable = 1 - _INCIDENT_SHARE if self.block.incidents else 1.0
+        ends = dict.fromkeys(Round, end)
+        # A replay has no end from which a share could be taken.
+        if isfinite(time):
+            ends |= {each: end - time * (1 - usable * share) for each, share in _SHARES.items()}
         is_counted = seconds is None and not self.selection
         for each in (Round.FIRST, Round.SECOND):
             await self._try_rounds([each], ends[each])
