@@ -43,7 +43,7 @@ cluster webs {
 
 scenario "every command uses it" {
   let there = exec "python {project}/own.py" on n1
-  let tool = exec "bundler" on n2
+  let tool = exec "project-bundler" on n2
   expect call tools.check() on n1
   expect there.exit == 0 and tool.exit == 0
 }
@@ -72,7 +72,7 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 
 def test_every_kind_of_command_uses_it(project: Path) -> None:
     create(project / ".venv")
-    program(project / "node_modules/.bin/bundler")
+    program(project / "node_modules/.bin/project-bundler")
     [result] = ran(project, PLAN, on="local")
     assert result.verdict == "passed", result
     assert main(["check", "--on", "local"]) == 0
