@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from planc_runtime.engine.overlaps.answers import is_broken, is_page
-from planc_runtime.engine.overlaps.runs import Run, Runner
+from planc_runtime.engine.overlaps.runs import Runner
 from planc_runtime.engine.overlaps.services import Services
 from planc_runtime.engine.overlaps.stages import Entry, Stage, Start, Write
 from planc_runtime.interfaces.client import Reply
@@ -34,25 +34,18 @@ class BrokenReads:
     services: Services
     _exempt: dict[tuple[Write, ...], Collection[Entry]] = field(default_factory=dict)
     """The reads that fail after calls in series too, as for a record that has been deleted."""
-    _harmless: list[object] = field(default_factory=list)
-    """The endings of trials after which all reads have worked. Many trials end alike."""
 
     async def prepare(self, start: Start, orders: Sequence[tuple[Write, ...]]) -> None:
         """Find the exempt reads before any trial, if the damage of one cannot be undone."""
         if not self.runner.session.may_restore and self.runner.session.reads:
             await self._learn(start, orders)
 
-    async def after(self, run: Run, start: Start, orders: Sequence[tuple[Write, ...]]) -> Breakage:
+    async def after(
+        self, stage: Stage, start: Start, orders: Sequence[tuple[Write, ...]]
+    ) -> Breakage:
         """Return the reads that keep failing, although they work after each of these orders."""
         session, is_in_memory = self.runner.session, False
-        # An error may have damaged the service's memory, which the tables do not show.
-        has_error = any(map(is_broken, run.replies))
-        ending = self.runner.outcome(run).all_facts, start, orders
-        if ending in self._harmless and not (has_error or self.runner.is_patient):
-            return Breakage({})
-        broken = await self._failing(run.stage, distinct(self._judged(session.reads, orders)))
-        if not broken:
-            self._harmless.append(ending)
+        broken = await self._failing(stage, distinct(self._judged(session.reads, orders)))
         if broken and session.may_restore:
             read = next(iter(broken))
             if await self._failing(await session.stage(Start(read.home, is_fresh=False)), [read]):

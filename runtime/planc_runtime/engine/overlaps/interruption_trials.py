@@ -182,7 +182,7 @@ class Interruptions:
             return await self._effects_again(alarm)
         alarm = replace(alarm, places=difference.places)
         view, stages = await self._views.read(run.stage), runner.session.stages
-        broken, is_in_memory = await self._reads.after(run, self._start, self._orders)
+        broken, is_in_memory = await self._reads.after(run.stage, self._start, self._orders)
         if broken and not is_in_memory:
             return [replace(alarm, kind=difference.harm or Harm.BROKEN_REMAINDER, broken=broken)]
         if difference.harm is not None:

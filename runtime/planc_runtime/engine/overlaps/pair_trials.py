@@ -300,7 +300,7 @@ class Pair:
         # If the tables prove the harm, the reads only add to the evidence of its confirmation.
         is_proven = both_succeed and not is_open and self._runner.session.may_restore
         if self._runner.is_patient or not is_proven:
-            broken, _ = await self._reads.after(run, self._start, orders)
+            broken, _ = await self._reads.after(run.stage, self._start, orders)
         if difference is not None and difference.culprit is not None:
             alarm = replace(alarm, culprit=self._writes[difference.culprit].entry)
         if difference is not None and difference.harm is not None:

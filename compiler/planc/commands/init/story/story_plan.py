@@ -212,7 +212,8 @@ def _is_same_request(one: Step, other: Step) -> bool:
 
     def outline(step: Step) -> object:
         fields = [slot.name for slot in step.body_slots]
-        return step.door, step.method, len(step.path), step.selectors, step.operation, fields
+        selection = step.selectors, step.operation, step.action
+        return step.door, step.method, len(step.path), selection, fields
 
     return outline(one) == outline(other) and all(
         part == counterpart
