@@ -31,7 +31,10 @@ _ACCESS_DENIED = (1044, 1045, 1130, 1698)
 _SETTINGS = f"""set names utf8mb4, sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES',
 time_zone = '+00:00', foreign_key_checks = 0, sql_safe_updates = 0, group_concat_max_len = 1 << 26,
 lock_wait_timeout = {LOCK_TIMEOUT}, innodb_lock_wait_timeout = {LOCK_TIMEOUT}"""
-_VERSION = "show global status where variable_name in ('Com_alter_table', 'Com_create_table')"
+_DEFINITIONS = """show global status where variable_name
+in ('Com_alter_table', 'Com_drop_table', 'Com_rename_table', 'Com_create_table')"""
+_CREATION_TIMES = """select table_name, create_time, engine from information_schema.tables
+where table_schema = database() order by 1"""
 _TABLES = """select table_name, data_length, create_options not like '%DIRECTORY%'
 and engine in ('InnoDB', 'MyISAM', 'Aria', 'MEMORY', 'ROCKSDB') from information_schema.tables
 where table_schema = database() and table_type in ('BASE TABLE', 'SYSTEM VERSIONED') order by 1"""
@@ -83,6 +86,8 @@ class MysqlDatabase(ServerDatabase):
     def _connect(self) -> Any:
         self._bytes: dict[Table, int] = {}
         self._digests: dict[Table, str] = {}
+        self._creations: str | None = None
+        self._creation_times: list[Any] = []
         self._connection = connect(self._server, self._login, self.name)
         self._fetch(_SETTINGS)
         # At the level `serializable`, a read would lock the application's rows.
@@ -99,8 +104,15 @@ class MysqlDatabase(ServerDatabase):
         if self._version is None and self._doubt is None:
             self._repair_tables()
         self._fetch(f"start transaction read {'write' if writes else 'only'}")
-        yield self._fetch(_VERSION), self._fetch("show tables")
+        yield self._catalog_version()
         self._fetch("commit")
+
+    def _catalog_version(self) -> object:
+        """Some services send `create table if not exists` with each request, to no effect."""
+        counts = dict(self._fetch(_DEFINITIONS))
+        if (creations := counts.pop("Com_create_table", None)) != self._creations:
+            self._creations, self._creation_times = creations, self._fetch(_CREATION_TIMES)
+        return counts, self._creation_times, self._fetch("show tables")
 
     def _repair_tables(self) -> None:
         # After a crash, a query repairs a MyISAM table, but not in a read-only transaction.

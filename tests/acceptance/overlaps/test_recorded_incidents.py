@@ -107,7 +107,8 @@ def test_another_option_reuses_the_recording_and_an_early_answer_fails(tmp_path)
 def test_a_refused_write_is_named_and_the_others_are_tested(on_postgres, tmp_path):
     project = shutil.copytree(on_postgres, tmp_path / "ledger")
     edit(project / "plans/service_requests.plan", 'POST "/entries"', 'POST "/moved"')
-    edit(project / "plans/service.plan", "(?s)crash web.*crash postgres", "")
+    for_one_table = 'allow untested by web_client.create_entry in "entries" "it cannot be held"'
+    edit(project / "plans/service.plan", "(?s)crash web.*crash postgres", for_one_table)
 
     summary = run(project)
 

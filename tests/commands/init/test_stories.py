@@ -17,6 +17,7 @@ from tests.commands.init.recorded_shop import ADMIN_PASSWORD, API_KEY, Shop
 from tests.commands.init.test_learning import CASES, OWN_PASSWORD, Person, bearer, sanitized, sender
 from tests.commands.init.test_recorded_values import keys_of, recorded
 
+from planc.commands.init.binding.steps import Fixed, Slot
 from planc.commands.init.project_files import stack_project
 from planc.commands.init.recording.exchanges import Recording
 from planc.commands.init.recording.kept_recording import KeptRecording
@@ -359,6 +360,35 @@ def test_only_the_writes_that_a_load_checks_are_left_to_it():
     assert untested == ["web_client.delete_card"]
     assert "web_client.create_card" in allowances
     assert {"idle-faults", *untested}.isdisjoint(allowances)
+
+
+def test_the_load_of_one_action_excuses_no_other_action_at_its_path():
+    bearer(person := Person())
+    story = replayed(person.exchanges)[0].story
+    story.stores = Stores()
+    write = story.writes[-1]
+    write.effect, other = frozenset(), copy.copy(write.step)
+    for step, action in ((write.step, "archive"), (other, "expand")):
+        step.query = [("action=", Slot("action", action, [Fixed(action)], is_choice=True))]
+    plan = StoryPlan(story, load_stack(".", ["compose.yaml"]), [], [], {})
+
+    assert plan.leave_to_load([other]) == ["web_client.archive_row"]
+    assert plan.leave_to_load([write.step]) == []
+
+
+def test_without_sql_each_allowance_has_a_table_and_so_accepts_no_refusal():
+    class WithDocuments(InProcess):
+        def stores(self, cookies=()):
+            return Stores(has_tables=True, has_sql=False)
+
+    bearer(person := Person())
+    stack = WithDocuments(Shop())
+    story = tell(Recording("", person.exchanges), stack, stack.save(), {}, print)
+    plan = StoryPlan(story, load_stack(".", ["compose.yaml"]), [], [], {})
+
+    lines = re.findall("allow untested .*", files_of(plan).texts["plans/stack.plan"])
+    assert len(lines) == 5
+    assert all(' in "' in line for line in lines)
 
 
 def test_the_secret_name_of_an_account_is_in_no_path():

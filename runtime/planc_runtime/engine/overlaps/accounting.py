@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from typing import NamedTuple
 
 from planc_runtime.clients.exchange_text import exchange_of
@@ -18,7 +18,8 @@ class Gap(NamedTuple):
     reason: str
     is_idle: bool = False
     """Whether `allow idle-faults` accepts it, because the service lets no run try it."""
-    table: str | None = None
+    tables: Collection[str] = ()
+    """An `allow untested` line for one of these accepts it, as does one without a table."""
 
 
 def calls_without_a_run(search: Search, line_of: Callable[[SourceLocation], str]) -> Iterator[Gap]:
@@ -60,7 +61,9 @@ def _unread_data(search: Search, entry: Entry) -> Iterator[Gap]:
     if not (changes and all(each.sql for each in changes)):
         tables = set(databases.unread_tables)
     for table in sorted(tables):
-        yield Gap(entry.call.name, f"it may change {table}, which planc has not read", table=table)
+        yield Gap(
+            entry.call.name, f"it may change {table}, which planc has not read", tables=[table]
+        )
     has_no_effect = entry.change.is_repeatable and not (entry.places or tables)
     writes_elsewhere = any(e.changes and not (e.sql or e.is_embedded) for e in entry.trace)
     if databases.has_unread_database and (has_no_effect or writes_elsewhere):
@@ -115,10 +118,15 @@ def _missing_trials(search: Search, entry: Entry) -> Iterator[Gap]:
         )
     for table in sorted(entry.unrepeated_tables):
         reason = f"on fresh records it does not change {table}: take its ids from responses"
-        yield Gap(entry.call.name, reason, is_idle=True, table=table)
+        yield Gap(entry.call.name, reason, is_idle=True, tables=[table])
     if fault := tally.unmet.get(entry):
         yield Gap(entry.call.name, f"it was refused in the trial of `{fault.describe()}`")
     if entry.change.facts and not entry.statements:
         has_no_sql = bool(databases.nodes) and not databases.servers
         reason = "planc saw no SQL, so it was neither held nor stopped half-way"
-        yield Gap(entry.call.name, reason, is_idle=has_no_sql)
+        yield Gap(
+            entry.call.name,
+            reason,
+            is_idle=has_no_sql,
+            tables=entry.change.tables if has_no_sql else (),
+        )

@@ -175,7 +175,7 @@ class Conclusion:
         if gap.is_idle and self.config.declaration.idle_faults:
             return True
         own = (each for each in self.block.rules if each.call == gap.call)
-        return any(each.subject == UNTESTED and each.table in (None, gap.table) for each in own)
+        return any(each.subject == UNTESTED and each.table in (None, *gap.tables) for each in own)
 
     def _record_invariants(self) -> None:
         invariants = self.search.runner.invariants

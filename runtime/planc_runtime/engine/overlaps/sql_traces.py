@@ -11,9 +11,14 @@ from planc_runtime.interfaces.sql_statements import SqlStatement
 
 def mentions(statement: SqlStatement, tables: Collection[str]) -> bool:
     """Return whether a statement names one of some tables. One without a text may name any."""
-    names = "|".join(re.escape(each.rpartition(".")[2]) for each in tables)
-    pattern = rf"(?<!\w)({names})(?!\w)"
-    return bool(names and (not statement.sql or re.search(pattern, statement.sql, re.IGNORECASE)))
+    if not (tables and statement.sql):
+        return bool(tables)
+    text = statement.sql.lower()
+    names = (table.rpartition(".")[2].lower() for table in tables)
+    # The first test spares most of the searches, which cost seconds in a wide schema.
+    return any(
+        name in text and re.search(rf"(?<!\w){re.escape(name)}(?!\w)", text) for name in names
+    )
 
 
 def named_in(statements: Iterable[SqlStatement], tables: Iterable[str]) -> set[str]:

@@ -87,6 +87,11 @@ async def follows_the_schema(system):
     assert await system.run("select * from later") == [[]]
     await system.run("alter table later add b int")
     assert "later was altered" in await system.refusal(later)
+    await system.run("create table if not exists later (c int)\ninsert into later values (1, 2)")
+    assert (await databases.read())["later"].rows == [{"a": 1, "b": 2}]
+    await system.run("drop table later\ncreate table later (a int, b int, c int)")
+    await system.run("insert into later values (1, 2, 3)")
+    assert (await databases.read())["later"].rows == [{"a": 1, "b": 2, "c": 3}]
     await system.run("drop table later")
 
 

@@ -6,6 +6,7 @@ import json
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
+from typing import NamedTuple
 
 from planc.commands.init.binding.credentials import LONG
 from planc.commands.init.binding.shapes import is_trivial
@@ -14,7 +15,7 @@ from planc.commands.init.starting.stack_facts import has_containers, long_runnin
 from planc.commands.init.starting.stack_names import StackNames
 from planc.commands.init.story.call_printer import CallPrinter
 from planc.commands.init.story.story import Purpose, Request, Story
-from planc.syntax.printer import comment
+from planc.syntax.printer import comment, literal
 from planc.tools.format import NotFormatted, format_source
 from planc_formats.compose.stack import Stack, plan_name
 from planc_vocabulary.faults import FAULTS
@@ -24,6 +25,17 @@ _ALIKE = 3
 """How many writes of one kind get trials. The number of pairs grows with its square."""
 _ALL_STALLS, _SHORTEST_STALL, _LONGEST_STALL = 18, 3, 6
 """Seconds. A stall finds the retries after a timeout that is shorter."""
+
+
+class _Exemption(NamedTuple):
+    subject: str
+    reason: str
+    table: str = ""
+    """With a table, the line does not apply if the write is refused or cannot be repeated."""
+
+    def line(self, call: str) -> str:
+        place = f" in {literal(self.table)}" if self.table else ""
+        return f"allow {self.subject} by {call}{place} {literal(self.reason)}"
 
 
 class StoryPlan:
@@ -76,7 +88,7 @@ class StoryPlan:
             text in page for text in texts if len(text) >= LONG // 2 for page in pages[at + 1 :]
         )
 
-    def _find_exemptions(self) -> dict[str, tuple[str, str]]:
+    def _find_exemptions(self) -> dict[str, _Exemption]:
         """Return what an `allow` line accepts for each call, and why."""
         found, tested, kinds = {}, set(), Counter[object]()
         for request, call in self._printer.calls.items():
@@ -84,17 +96,20 @@ class StoryPlan:
             kinds[kind] += 1
             if request.purpose is Purpose.READ:
                 if request.refusal:
-                    found[call] = UNTESTED, "this read did not replay"
+                    found[call] = _Exemption(UNTESTED, "this read did not replay")
             elif request.purpose is Purpose.LOGIN:
-                found[call] = SKIPPED, "it only opens or closes a session"
+                found[call] = _Exemption(SKIPPED, "it only opens or closes a session")
             elif request.purpose is Purpose.SESSION_WRITE:
-                found[call] = UNTESTED, "it changes only its session, which may not be compared"
+                found[call] = _Exemption(
+                    UNTESTED, "it changes only its session, which may not be compared"
+                )
             elif _may_be_search(request) and not self.blind_spot:
-                found[call] = UNTESTED, "it changes no table, as a search does"
+                found[call] = _Exemption(UNTESTED, "it changes no table, as a search does")
             elif kinds[kind] > _ALIKE and request.effect:
-                found[call] = SKIPPED, f"{_ALIKE} writes like it come before it"
+                found[call] = _Exemption(SKIPPED, f"{_ALIKE} writes like it come before it")
             elif request.effect and not self.story.stores.has_sql:
-                found[call] = UNTESTED, "without SQL, it is overlapped but cannot be held"
+                reason = "without SQL, it is overlapped but cannot be held"
+                found[call] = _Exemption(UNTESTED, reason, request.step.table)
             else:
                 tested.add(call)
         return {call: exemption for call, exemption in found.items() if call not in tested}
@@ -103,11 +118,13 @@ class StoryPlan:
         """Accept the writes that only a load can test. Return those that no plan tests."""
         stores, untested = self.story.stores, []
         for request, call in self._printer.calls.items():
-            if request.purpose is not Purpose.WRITE or request.refusal or call in self._exemptions:
+            if request.purpose is not Purpose.WRITE or request.refusal:
+                continue
+            if call in self._exemptions and not self._exemptions[call].table:
                 continue
             is_loaded = any(_is_same_request(request.step, step) for step in checked)
             if is_loaded and (stores.restore_obstacle or not request.effect):
-                self._exemptions[call] = UNTESTED, "the load checks it"
+                self._exemptions[call] = _Exemption(UNTESTED, "the load checks it")
             elif not request.effect:
                 untested.append(call)
         return list(dict.fromkeys(untested))
@@ -159,8 +176,7 @@ class StoryPlan:
         if incidents := list(self._incidents()):
             yield from ("", "# The writes meet these incidents, one at a time.", *incidents)
         yield ""
-        for call, (subject, reason) in self._exemptions.items():
-            yield f'allow {subject} by {call} "{reason}"'
+        yield from (exemption.line(call) for call, exemption in self._exemptions.items())
         yield from ("}", "}", "")
 
     def summary(self) -> Iterator[str]:
@@ -171,7 +187,7 @@ class StoryPlan:
             if request.refusal:
                 refused.append(f"{title}: {request.refusal}")
             elif call in self._exemptions:
-                others.append(f"{title}: {self._exemptions[call][1]}")
+                others.append(f"{title}: {self._exemptions[call].reason}")
             elif request.purpose is Purpose.WRITE and request.effect:
                 tables = sorted({touch.table for touch in request.effect})
                 tested.append(f"{title} changes {', '.join(tables)}")
