@@ -26,6 +26,12 @@ def sql(text, *values):
         return cursor.fetchall() if cursor.description else []
 
 
+def send_notices(last=1 << 30):
+    """Do the jobs of a healthy queue, which the next write or a timer wakes."""
+    for (entry,) in sql("select id from entries where id <= ?", last):
+        sql("insert into notices values (?) on conflict do nothing", entry)
+
+
 def book(text):
     def store():
         sql("insert into entries (text) values (?)", text)
@@ -33,6 +39,10 @@ def book(text):
     thread = threading.Thread(target=store)
     if "answers-early" in MODE:
         thread.start()
+    elif "notifies-late" in MODE:
+        send_notices()
+        (added,) = sql("insert into entries (text) values (?) returning id", text)
+        threading.Timer(0.7, send_notices, added).start()
     elif "swallows" in MODE:
         with suppress(Exception):
             store()
@@ -125,6 +135,7 @@ if __name__ == "__main__":
     sql(f"create {unlogged} table if not exists entries (id {key}, text text)")
     sql(f"create table if not exists bills (id {key}, title text unique)")
     sql("create table if not exists refunds (bill integer)")
+    sql("create table if not exists notices (entry integer primary key)")
     if "forgets" in MODE:
         sql("delete from entries")
     if "connects-once" in MODE:

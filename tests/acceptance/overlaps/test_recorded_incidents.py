@@ -92,6 +92,17 @@ def test_each_incident_finds_its_bug(on_postgres, tmp_path, mode, incident, harm
     assert [each.split()[0] for each in findings(summary)] == [harm]
 
 
+def test_work_that_outlasts_the_first_wait_is_no_lost_update(on_postgres, tmp_path):
+    project = shutil.copytree(on_postgres, tmp_path / "ledger")
+    edit(project / "plans/start.plan", "healthy", "notifies-late")
+    skipped = 'allow skipped by visitor.sign_up "it has no queue"'
+    edit(project / "plans/service.plan", "(?s)crash web.*crash postgres", skipped)
+
+    summary = run(project)
+
+    assert (summary.verdict, findings(summary)) == ("passed", [])
+
+
 def test_another_option_reuses_the_recording_and_an_early_answer_fails(tmp_path):
     record(tmp_path)
     (tmp_path / "use.py").unlink()

@@ -15,6 +15,7 @@ from planc_runtime.engine.overlaps.repeatability import turns_to_fresh_records
 from planc_runtime.engine.overlaps.runs import Runner
 from planc_runtime.engine.overlaps.services import Services
 from planc_runtime.engine.overlaps.session import NoFreshRecords, RestoreFailed
+from planc_runtime.engine.overlaps.slow_work import SlowWork
 from planc_runtime.engine.overlaps.stages import Entry
 from planc_runtime.engine.overlaps.subjects import Subjects
 from planc_runtime.engine.overlaps.trials import (
@@ -57,6 +58,7 @@ class Search:
     _studied: set[Subject] = field(default_factory=set)
     _harmed: set[Subject] = field(default_factory=set)
     _further_trials: int = 0
+    _slow_work: SlowWork = field(default_factory=SlowWork)
 
     async def run(self, began: float, seconds: float | None) -> None:
         try:
@@ -208,8 +210,14 @@ class Search:
             alarms = [each for each in alarms if subject.differs(each.run)]
             with suppress(Void):
                 alarms = await self._attempt(subject, trial) or alarms
-        if any(each.fails for each in alarms):
-            alarms = await self._confirmed(subject, [each for each in alarms if each.fails])
+        if failures := [alarm for alarm in alarms if alarm.fails]:
+            if slow := await self._slow_work.behind(self.runner, failures):
+                # The trial and its references were read too early, so all are made again.
+                self._studied = {other for other in self._studied if slow.isdisjoint(other.entries)}
+                self._further_trials -= trial.rank.round is Round.FURTHER
+                subject.pending.append(trial)
+                return
+            alarms = await self._confirmed(subject, failures)
         for alarm in alarms:
             self._report(alarm)
             if alarm.fails:
