@@ -211,12 +211,9 @@ class Search:
             with suppress(Void):
                 alarms = await self._attempt(subject, trial) or alarms
         if failures := [alarm for alarm in alarms if alarm.fails]:
-            if slow := await self._slow_work.behind(self.runner, failures):
-                # The trial and its references were read too early, so all are made again.
-                self._studied = {other for other in self._studied if slow.isdisjoint(other.entries)}
-                self._further_trials -= trial.rank.round is Round.FURTHER
-                subject.pending.append(trial)
-                return
+            # The references of such writes were read too early, so they are made again.
+            slow = await self._slow_work.behind(self.runner, failures)
+            self._studied = {other for other in self._studied if slow.isdisjoint(other.entries)}
             alarms = await self._confirmed(subject, failures)
         for alarm in alarms:
             self._report(alarm)
