@@ -12,8 +12,9 @@ from contextlib import contextmanager, nullcontext, suppress
 from functools import lru_cache
 from pathlib import Path
 from types import ModuleType
+from unittest import mock
 
-from coverage import Coverage
+from coverage import Coverage, inorout
 
 from planc_host.platform_support import where
 from planc_runtime.backend_support.launch.jvm_hook_builder import build_hook
@@ -93,12 +94,16 @@ class CoverageMeasurement:
             check_preimported=False,
         )
         coverage.set_option("run:disable_warnings", _DISABLED_WARNINGS)
-        coverage.start()
-        try:
-            yield
-        finally:
-            coverage.stop()
-            coverage.save()
+        # After each change of `sys.path`, the tracer of any thread imports the packages of `source`
+        # and then unloads all new modules, also one that another thread is importing. Without a
+        # `source`, there is nothing to unload.
+        with mock.patch.object(inorout, "sys_modules_saved", nullcontext, create=True):
+            coverage.start()
+            try:
+                yield
+            finally:
+                coverage.stop()
+                coverage.save()
         recorded = coverage.get_data()
         # Test modules and the Python files next to a plan are run by the scenario, not by nodes.
         tests = {module.parent, (root / self._declaration.plan.source).parent} - {root}

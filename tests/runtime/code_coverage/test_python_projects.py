@@ -11,7 +11,7 @@ import venv
 import pytest
 from lxml import etree, html
 
-from support.coverage_projects import PLAN, build, planc, reported, shell, write
+from support.coverage_projects import PLAN, build, command_of, planc, reported, shell, write
 
 SERVER = """import asyncio
 
@@ -151,3 +151,37 @@ def test_an_installed_copy_in_an_environment_without_coverage(tmp_path):
 
     assert status == 0, output
     assert reported(root)["src/shop/server.py", 7], output
+
+
+IMPORT_BESIDE_A_THREAD = """import sys
+from coverage import misc
+
+# The tracer of another thread has listed the modules, and goes on in the middle of the import.
+saved = misc.SysModuleSaver()
+misc.SysModuleSaver = lambda: saved
+sys.path.append("more")
+"""
+
+
+@pytest.mark.process
+def test_the_tracer_unloads_no_module_that_is_being_imported(tmp_path):
+    checks = "plans/systems/checks.py"
+    racing = {checks: IMPORT_BESIDE_A_THREAD + FILES[checks]}
+    write(tmp_path, FILES | racing | {"pyproject.toml": PYTEST})
+
+    status, output = planc(tmp_path, "run", "plans/up.plan")
+
+    assert status == 0, output
+
+
+@pytest.mark.system
+def test_the_tracer_of_a_real_node_unloads_no_module_either(tmp_path):
+    root = build("python", tmp_path)
+    server = f"{IMPORT_BESIDE_A_THREAD}import colorsys\n{(root / 'shop/server.py').read_text()}"
+    scenario = 'scenario "calm" { expect call caller.ask("plain") has value == "1" }'
+    plan = PLAN % (command_of("python", root), scenario)
+    write(root, {"shop/server.py": server, "plans/shop.plan": plan})
+
+    status, output = planc(root, "run", "--on", "local", "--coverage")
+
+    assert status == 0, output

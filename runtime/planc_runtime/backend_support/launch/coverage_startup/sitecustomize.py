@@ -148,6 +148,9 @@ def _start_tracer(coverage: Any, settings: dict[str, Any]) -> Any:
     folders = [*site.getsitepackages(), site.getusersitepackages()]
     if any(Path(folder, name).is_dir() for folder in folders for name in settings["packages"]):
         options["include"] = settings["include"]
+    # The tracer must not unload what another thread imports; see engine/coverage_measurement.py.
+    with contextlib.suppress(AttributeError):
+        coverage.inorout.sys_modules_saved = contextlib.nullcontext
 
     def start(concurrency: list[str] | None) -> Any:
         measured = coverage.Coverage(concurrency=concurrency, **options)
