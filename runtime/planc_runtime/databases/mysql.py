@@ -33,8 +33,8 @@ time_zone = '+00:00', foreign_key_checks = 0, sql_safe_updates = 0, group_concat
 lock_wait_timeout = {LOCK_TIMEOUT}, innodb_lock_wait_timeout = {LOCK_TIMEOUT}"""
 _DEFINITIONS = """show global status where variable_name
 in ('Com_alter_table', 'Com_drop_table', 'Com_rename_table', 'Com_create_table')"""
-_CREATION_TIMES = """select table_name, create_time, engine from information_schema.tables
-where table_schema = database() order by 1"""
+_CREATION_TIMES = """select table_name, create_time, engine, create_time > now() - interval 2 second
+from information_schema.tables where table_schema = database() order by 1"""
 _TABLES = """select table_name, data_length, create_options not like '%DIRECTORY%'
 and engine in ('InnoDB', 'MyISAM', 'Aria', 'MEMORY', 'ROCKSDB') from information_schema.tables
 where table_schema = database() and table_type in ('BASE TABLE', 'SYSTEM VERSIONED') order by 1"""
@@ -112,6 +112,9 @@ class MysqlDatabase(ServerDatabase):
         counts = dict(self._fetch(_DEFINITIONS))
         if (creations := counts.pop("Com_create_table", None)) != self._creations:
             self._creations, self._creation_times = creations, self._fetch(_CREATION_TIMES)
+        # A table that is replaced within a second of its creation keeps its time.
+        if any(is_recent for *_, is_recent in self._creation_times):
+            counts["Com_create_table"] = creations
         return counts, self._creation_times, self._fetch("show tables")
 
     def _repair_tables(self) -> None:

@@ -92,6 +92,9 @@ async def follows_the_schema(system):
     await system.run("drop table later\ncreate table later (a int, b int, c int)")
     await system.run("insert into later values (1, 2, 3)")
     assert (await databases.read())["later"].rows == [{"a": 1, "b": 2, "c": 3}]
+    if system.driver == "pymysql" and "MariaDB" in str(await system.run("select version()")):
+        await system.run("create or replace table later select 1 a, 2 b, 3 c, 4 d")
+        assert (await databases.read())["later"].rows == [{"a": 1, "b": 2, "c": 3, "d": 4}]
     await system.run("drop table later")
 
 
