@@ -177,7 +177,8 @@ def test_the_tracer_unloads_no_module_that_is_being_imported(tmp_path):
 @pytest.mark.system
 def test_the_tracer_of_a_real_node_unloads_no_module_either(tmp_path):
     root = build("python", tmp_path)
-    server = f"{IMPORT_BESIDE_A_THREAD}import colorsys\n{(root / 'shop/server.py').read_text()}"
+    imports = "import colorsys; sys.path.pop(); import tabnanny; assert 'colorsys' in sys.modules\n"
+    server = IMPORT_BESIDE_A_THREAD + imports + (root / "shop/server.py").read_text()
     scenario = 'scenario "calm" { expect call caller.ask("plain") has value == "1" }'
     plan = PLAN % (command_of("python", root), scenario)
     write(root, {"shop/server.py": server, "plans/shop.plan": plan})
