@@ -29,7 +29,16 @@ def sql(text, *values):
 def send_notices(last=1 << 30):
     """Do the jobs of a healthy queue, which the next write or a timer wakes."""
     for (entry,) in sql("select id from entries where id <= ?", last):
-        sql("insert into notices values (?) on conflict do nothing", entry)
+        if sql("insert into notices values (?) on conflict do nothing returning 1", entry):
+            count_notice()
+
+
+def count_notice():
+    if "miscounts" in MODE:
+        ((unread,),) = sql("select unread from inbox")
+        sql("update inbox set unread = ?", unread + 1)
+    else:
+        sql("update inbox set unread = unread + 1")
 
 
 def book(text):
@@ -136,6 +145,8 @@ if __name__ == "__main__":
     sql(f"create table if not exists bills (id {key}, title text unique)")
     sql("create table if not exists refunds (bill integer)")
     sql("create table if not exists notices (entry integer primary key)")
+    sql("create table if not exists inbox (id integer primary key, unread integer)")
+    sql("insert into inbox values (1, 0) on conflict do nothing")
     if "forgets" in MODE:
         sql("delete from entries")
     if "connects-once" in MODE:

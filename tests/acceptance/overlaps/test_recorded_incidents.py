@@ -92,15 +92,22 @@ def test_each_incident_finds_its_bug(on_postgres, tmp_path, mode, incident, harm
     assert [each.split()[0] for each in findings(summary)] == [harm]
 
 
-def test_work_that_outlasts_the_first_wait_is_no_lost_update(on_postgres, tmp_path):
+@pytest.mark.parametrize(
+    ("worker", "verdict", "harms"),
+    [
+        pytest.param("counts", "passed", [], marks=pytest.mark.nightly),
+        ("miscounts", "failed", ['lost-update by web_client.create_entry in "inbox"']),
+    ],
+)
+def test_work_that_outlasts_the_first_wait_is_judged(on_postgres, tmp_path, worker, verdict, harms):
     project = shutil.copytree(on_postgres, tmp_path / "ledger")
-    edit(project / "plans/start.plan", "healthy", "notifies-late")
+    edit(project / "plans/start.plan", "healthy", f"notifies-late {worker}")
     skipped = 'allow skipped by visitor.sign_up "it has no queue"'
     edit(project / "plans/service.plan", "(?s)crash web.*crash postgres", skipped)
 
     summary = run(project)
 
-    assert (summary.verdict, findings(summary)) == ("passed", [])
+    assert (summary.verdict, findings(summary)) == (verdict, harms)
 
 
 def test_another_option_reuses_the_recording_and_an_early_answer_fails(tmp_path):

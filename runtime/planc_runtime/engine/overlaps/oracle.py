@@ -157,7 +157,7 @@ def differing(first: Facts, second: Facts) -> list[Place]:
 def _comparable(trial: Outcome, serial: Serial) -> tuple[Outcome, Serial]:
     """Of the places that each run finds with another value, keep only the counters."""
     shared = {place for each in (trial, *serial) for place in each.change.shared}
-    omitted = {each for each in shared if not _is_counter(each, serial)}
+    omitted = {each for each in shared if not is_counter(each, [run.facts for run in serial])}
     first, *others = (
         replace(each, facts={k: v for k, v in each.facts.items() if k not in omitted})
         for each in (trial, *serial)
@@ -165,8 +165,9 @@ def _comparable(trial: Outcome, serial: Serial) -> tuple[Outcome, Serial]:
     return first, Serial(*others)
 
 
-def _is_counter(place: Place, serial: Serial) -> bool:
-    a, b, ab, ba = (_amount(place, each.facts) for each in serial)
+def is_counter(place: Place, serial: Sequence[Facts]) -> bool:
+    """Return whether the effects of two calls add up. The facts are in the order of `Serial`."""
+    a, b, ab, ba = (_amount(place, facts) for facts in serial)
     return a + b == ab == ba != 0
 
 

@@ -11,7 +11,7 @@ from planc_runtime.engine.overlaps.answers import is_broken, is_throttled
 from planc_runtime.engine.overlaps.broken_reads import BrokenReads
 from planc_runtime.engine.overlaps.invariants import Violation, violation_in
 from planc_runtime.engine.overlaps.limits import is_stored_refusal
-from planc_runtime.engine.overlaps.observer import LATE_WAIT, TICK
+from planc_runtime.engine.overlaps.observer import TICK, LateWork
 from planc_runtime.engine.overlaps.oracle import Difference, Serial, judge_effects, judge_overlap
 from planc_runtime.engine.overlaps.points import Distance, Tier, holds
 from planc_runtime.engine.overlaps.runs import Run, Runner
@@ -74,6 +74,8 @@ class Pair:
         self._start = choices[0][2]
         self.entries = [each.entry for each in self._writes]
         self._serial: Sequence[Run] = ()
+        self._awaited: Sequence[LateWork] = ()
+        """What those runs have waited for."""
         self.pending = self._plan([each.entry.trace for each in self._writes])
 
     async def study(self) -> bool:
@@ -86,8 +88,7 @@ class Pair:
             if serial := await self._in_series(start, a, b):
                 self._choices = [(a, b, start)]
                 self._writes, self._start, self._serial = (a, b), start, serial
-                for old, new in zip(earlier, serial, strict=False):
-                    self._observer.relevance.learn_repetition(old.change, new.change)
+                self._learn_what_is_random(earlier)
                 if not earlier:
                     self.pending = self._plan([each.trace for each in serial[:2]])
                 await self._reads.prepare(start, self._orders(has_refusal=True))
@@ -97,6 +98,15 @@ class Pair:
         if not earlier and one.home >= other.earliest and not self._start.repeated:
             self._tally.apart.append(f"{one.call.name} with {other.call.name}")
         return False
+
+    def _learn_what_is_random(self, earlier: Sequence[Run]) -> None:
+        relevance, awaited = self._observer.relevance, [entry.late for entry in self.entries]
+        # A run that ended before a worker's change is not equal to one that waits for it.
+        if awaited == self._awaited:
+            for old, new in zip(earlier, self._serial, strict=False):
+                relevance.learn_repetition(old.change, new.change)
+        relevance.learn_counters([run.change for run in self._serial])
+        self._awaited = awaited
 
     async def _in_series(self, start: Start, a: Write, b: Write) -> Sequence[Run]:
         runner = self._runner
@@ -126,7 +136,8 @@ class Pair:
                 is_needed = turns.total() < _SURE_HOLDS[self._distance]
                 turn = self._distance + turns[tier]
                 rank = Rank(Round.SECOND if is_needed else Round.FURTHER, tier, turn)
-                trials.append(Trial(Method.HOLD, rank, point, first))
+                is_late = bool(self._serial) and point.statement.time > self._serial[first].answered
+                trials.append(Trial(Method.HOLD, rank, point, first, is_late=is_late))
                 turns[tier] += 1
         trials.sort(key=lambda each: each.rank)
         if not all(traces):
@@ -197,7 +208,7 @@ class Pair:
         assert watch is not None
         assert trial.point is not None
         call = self._writes[second].entry.call
-        is_late = trial.point.statement.time > self._serial[first].answered
+        grace = self.entries[first].late.with_margin().seconds if trial.is_late else 0.0
 
         def is_unheard() -> bool:
             senders = {each.sender for each in watch.statements[len(order) :]}
@@ -206,7 +217,7 @@ class Pair:
         parked, hold = None, await watch.hold(trial.point.matcher())
         try:
             calls[first] = self._send(stage, first)
-            held = await await_hold(hold, calls[first], LATE_WAIT if is_late else 0.0)
+            held = await await_hold(hold, calls[first], grace)
             order += [(first, each) for each in watch.statements]
             calls[second] = self._send(stage, second)
             waits_for_lock = await self._await_end_or_lock(calls[second], second)
@@ -216,12 +227,12 @@ class Pair:
                 self.pending = [each for each in self.pending if each.method is not Method.HOLD]
                 self._give_up_holds()
                 raise Void
-            if calls[first].done() and not is_late:
+            if calls[first].done() and not trial.is_late:
                 # It has not waited for its answer, as SQLite does not without a busy timeout.
                 self._give_up_holds()
                 raise Void
             self._tally.behind_mutex += is_stalled and is_unheard()
-            if any(each.changes for index, each in order if index == first):
+            if trial.is_late or any(each.changes for index, each in order if index == first):
                 await self._await_workers()
             order += [(second, each) for each in watch.statements[len(order) :]]
             has_waited = not calls[second].done()

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Hashable
+from collections.abc import Hashable, Sequence
 from itertools import accumulate, pairwise
 from typing import NamedTuple
 
 from planc_runtime.engine.overlaps.bookkeeping import Bookkeeping
 from planc_runtime.engine.overlaps.changes import Aspect, Change, Facts, Place
+from planc_runtime.engine.overlaps.oracle import is_counter
 
 CHANGED = "<changed>"
 """The fact of a cell that gets another value in each run, such as a salted hash."""
@@ -71,6 +72,11 @@ class Relevance:
                 self._random.add(place)
         self._repeated |= _fields(first) & _fields(second)
         self._random_keys |= _objects_with_more(first, second) & _objects_with_more(second, first)
+
+    def learn_counters(self, serial: Sequence[Change]) -> None:
+        """A number that adds up is not random. Late work of another run had only disturbed it."""
+        facts = [change.facts for change in serial]
+        self._random = {place for place in self._random if not is_counter(place, facts)}
 
     def _object_with_random_key(self, place: Place) -> str:
         """Return the object in which a key on the path to a place is random, or ""."""

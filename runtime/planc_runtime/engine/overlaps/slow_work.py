@@ -47,6 +47,9 @@ async def _learns_late_tables(runner: Runner, start: Start, entry: Entry, tables
     _, late = await observer.settle(run.end.contents, _QUIET)
     if late.tables.isdisjoint(tables):
         return False
+    facts = runner.outcome(await runner.reread(run)).facts
+    late_places = (place for place in facts if place.table in late.tables)
+    entry.places = list(dict.fromkeys([*entry.places, *late_places]))
     # One sample may be far below the longest delay, and a run waits for twice this time at most.
     seconds = max(entry.late.seconds, late.seconds, _QUIET / 2)
     entry.late = LateWork(entry.late.tables | (late.tables & tables), seconds)

@@ -78,6 +78,8 @@ class Trial(NamedTuple):
     incident: Fault | None = None
     is_thorough: bool = False
     """Whether the incident ends a process even if the write seems safe from that."""
+    is_late: bool = False
+    """Whether the point comes after the response, in the work of a queue."""
 
 
 class Advisory(Enum):
