@@ -95,7 +95,7 @@ def test_each_incident_finds_its_bug(on_postgres, tmp_path, mode, incident, harm
 @pytest.mark.parametrize(
     ("worker", "verdict", "harms"),
     [
-        pytest.param("counts", "passed", [], marks=pytest.mark.nightly),
+        ("counts", "passed", []),
         ("miscounts", "failed", ['lost-update by web_client.create_entry in "inbox"']),
     ],
 )
