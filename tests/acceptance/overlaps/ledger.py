@@ -27,7 +27,7 @@ def sql(text, *values):
 
 
 def send_notices(last=1 << 30):
-    """Do the jobs of a healthy queue, which the next write or a timer wakes."""
+    """Do the jobs of a queue, which a timer or the next write wakes."""
     for (entry,) in sql("select id from entries where id <= ?", last):
         if sql("insert into notices values (?) on conflict do nothing returning 1", entry):
             count_notice()
@@ -41,6 +41,11 @@ def count_notice():
         sql("update inbox set unread = unread + 1")
 
 
+def tick():
+    threading.Timer(1.7, tick).start()
+    sql("update clock set ticks = ticks + 1")
+
+
 def book(text):
     def store():
         sql("insert into entries (text) values (?)", text)
@@ -49,7 +54,8 @@ def book(text):
     if "answers-early" in MODE:
         thread.start()
     elif "notifies-late" in MODE:
-        send_notices()
+        if "wakes" in MODE:
+            send_notices()
         (added,) = sql("insert into entries (text) values (?) returning id", text)
         threading.Timer(0.7, send_notices, added).start()
     elif "swallows" in MODE:
@@ -147,6 +153,10 @@ if __name__ == "__main__":
     sql("create table if not exists notices (entry integer primary key)")
     sql("create table if not exists inbox (id integer primary key, unread integer)")
     sql("insert into inbox values (1, 0) on conflict do nothing")
+    if "ticks" in MODE:
+        sql("create table if not exists clock (id integer primary key, ticks integer)")
+        sql("insert into clock values (1, 0) on conflict do nothing")
+        tick()
     if "forgets" in MODE:
         sql("delete from entries")
     if "connects-once" in MODE:

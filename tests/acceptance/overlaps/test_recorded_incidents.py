@@ -92,22 +92,28 @@ def test_each_incident_finds_its_bug(on_postgres, tmp_path, mode, incident, harm
     assert [each.split()[0] for each in findings(summary)] == [harm]
 
 
-@pytest.mark.parametrize(
-    ("worker", "verdict", "harms"),
-    [
-        ("counts", "passed", []),
-        ("miscounts", "failed", ['lost-update by web_client.create_entry in "inbox"']),
-    ],
-)
-def test_work_that_outlasts_the_first_wait_is_judged(on_postgres, tmp_path, worker, verdict, harms):
-    project = shutil.copytree(on_postgres, tmp_path / "ledger")
-    edit(project / "plans/start.plan", "healthy", f"notifies-late {worker}")
+def with_slow_queue(recorded, folder, mode):
+    project = shutil.copytree(recorded, folder / "ledger")
+    edit(project / "plans/start.plan", "healthy", f"notifies-late {mode}")
     skipped = 'allow skipped by visitor.sign_up "it has no queue"'
     edit(project / "plans/service.plan", "(?s)crash web.*crash postgres", skipped)
+    return project
 
-    summary = run(project)
 
-    assert (summary.verdict, findings(summary)) == (verdict, harms)
+def test_a_slow_queue_beside_a_timer_is_no_lost_update(on_postgres, tmp_path):
+    summary = run(with_slow_queue(on_postgres, tmp_path, "wakes ticks"))
+
+    assert (summary.verdict, findings(summary)) == ("passed", [])
+    (remark,) = (each for each in summary.remarks if "clock" in each)
+    assert remark.startswith("not tested: the changes that a timer")
+
+
+def test_a_race_is_found_in_a_slow_job_that_does_nothing_after_a_restore(on_postgres, tmp_path):
+    project = with_slow_queue(on_postgres, tmp_path, "miscounts")
+
+    summary = run(project, "--calls", "web_client.create_entry,web_client.create_entry")
+
+    assert findings(summary) == ['lost-update by web_client.create_entry in "inbox"']
 
 
 def test_another_option_reuses_the_recording_and_an_early_answer_fails(tmp_path):

@@ -18,6 +18,7 @@ from planc_runtime.engine.overlaps.accounting import (
 from planc_runtime.engine.overlaps.answers import is_refusal
 from planc_runtime.engine.overlaps.invariants import Violation
 from planc_runtime.engine.overlaps.search import Search
+from planc_runtime.engine.overlaps.slow_work import WINDOW
 from planc_runtime.engine.overlaps.trials import Advisory, Alarm, Method, findings_among
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.recorder import Recorder
@@ -263,6 +264,9 @@ class Conclusion:
             yield f"taken for logs or sessions, unless a read shows harm: {_listed(omitted)}"
         if periodic := sorted(f"{e.column} of {e.table}" for e in observer.effects.periodic):
             yield f"not compared, because they also arrive without a call: {_listed(periodic)}"
+        if late := sorted(session.slow_work.unexplained):
+            cause = f"a timer, or a job that takes over {WINDOW} s"
+            yield f"not tested: the changes that {cause}, makes to {_listed(late)}"
         if random := observer.relevance.random_columns:
             yield f"not compared, because they differ between equal runs: {_listed(random)}"
         yield from observer.databases.unread

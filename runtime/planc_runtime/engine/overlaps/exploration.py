@@ -27,6 +27,7 @@ async def explore(
     search.on_alarm = conclusion.announce_findings
     if not recorder.quiet:
         search.on_trial = partial(_show_progress, config)
+    session.slow_work.is_sought = seconds != 0
     try:
         await session.run()
         if conclusion.record_broken_calls() and not block.is_whole_session:

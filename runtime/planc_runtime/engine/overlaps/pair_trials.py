@@ -11,7 +11,7 @@ from planc_runtime.engine.overlaps.answers import is_broken, is_throttled
 from planc_runtime.engine.overlaps.broken_reads import BrokenReads
 from planc_runtime.engine.overlaps.invariants import Violation, violation_in
 from planc_runtime.engine.overlaps.limits import is_stored_refusal
-from planc_runtime.engine.overlaps.observer import TICK, LateWork
+from planc_runtime.engine.overlaps.observer import TICK
 from planc_runtime.engine.overlaps.oracle import Difference, Serial, judge_effects, judge_overlap
 from planc_runtime.engine.overlaps.points import Distance, Tier, holds
 from planc_runtime.engine.overlaps.runs import Run, Runner
@@ -74,8 +74,6 @@ class Pair:
         self._start = choices[0][2]
         self.entries = [each.entry for each in self._writes]
         self._serial: Sequence[Run] = ()
-        self._awaited: Sequence[LateWork] = ()
-        """What those runs have waited for."""
         self.pending = self._plan([each.entry.trace for each in self._writes])
 
     async def study(self) -> bool:
@@ -88,7 +86,9 @@ class Pair:
             if serial := await self._in_series(start, a, b):
                 self._choices = [(a, b, start)]
                 self._writes, self._start, self._serial = (a, b), start, serial
-                self._learn_what_is_random(earlier)
+                for old, new in zip(earlier, serial, strict=False):
+                    self._observer.relevance.learn_repetition(old.change, new.change)
+                self._observer.relevance.learn_counters([run.change for run in serial])
                 if not earlier:
                     self.pending = self._plan([each.trace for each in serial[:2]])
                 await self._reads.prepare(start, self._orders(has_refusal=True))
@@ -98,15 +98,6 @@ class Pair:
         if not earlier and one.home >= other.earliest and not self._start.repeated:
             self._tally.apart.append(f"{one.call.name} with {other.call.name}")
         return False
-
-    def _learn_what_is_random(self, earlier: Sequence[Run]) -> None:
-        relevance, awaited = self._observer.relevance, [entry.late for entry in self.entries]
-        # A run that ended before a worker's change is not equal to one that waits for it.
-        if awaited == self._awaited:
-            for old, new in zip(earlier, self._serial, strict=False):
-                relevance.learn_repetition(old.change, new.change)
-        relevance.learn_counters([run.change for run in self._serial])
-        self._awaited = awaited
 
     async def _in_series(self, start: Start, a: Write, b: Write) -> Sequence[Run]:
         runner = self._runner

@@ -28,6 +28,8 @@ class Relevance:
         self._random_keys: set[_Field] = set()
         """The objects in documents that get another key in each run, such as the id of a user."""
         self._repeated: set[_Field] = set()
+        self.timed: set[str] = set()
+        """The tables that change only while time passes, so that a longer run has more of them."""
         self.omitted: set[str] = set()
         """The tables and columns that have changed, and count as bookkeeping."""
 
@@ -53,6 +55,8 @@ class Relevance:
         facts: dict[Place, Hashable] = {}
         counts = Counter[Place]()
         for place, fact in change.facts.items():
+            if place.table in self.timed:
+                continue
             if name := self._object_with_random_key(place):
                 # The number of entries still shows that one is lost.
                 counts[place._replace(column=f"{name}.*")] += 1

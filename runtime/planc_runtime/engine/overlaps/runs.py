@@ -94,9 +94,6 @@ class Runner:
         await self.session.return_to(run.end)
         return run
 
-    def forget_shared_runs(self) -> None:
-        self._shared.clear()
-
     async def in_order(self, start: Start, writes: Sequence[Write]) -> Run:
         run = await self.begin(start)
         for write in writes:

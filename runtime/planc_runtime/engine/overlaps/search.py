@@ -15,7 +15,6 @@ from planc_runtime.engine.overlaps.repeatability import turns_to_fresh_records
 from planc_runtime.engine.overlaps.runs import Runner
 from planc_runtime.engine.overlaps.services import Services
 from planc_runtime.engine.overlaps.session import NoFreshRecords, RestoreFailed
-from planc_runtime.engine.overlaps.slow_work import SlowWork
 from planc_runtime.engine.overlaps.stages import Entry
 from planc_runtime.engine.overlaps.subjects import Subjects
 from planc_runtime.engine.overlaps.trials import (
@@ -58,11 +57,6 @@ class Search:
     _studied: set[Subject] = field(default_factory=set)
     _harmed: set[Subject] = field(default_factory=set)
     _further_trials: int = 0
-    _slow_work: SlowWork = field(default_factory=SlowWork)
-
-    @property
-    def _source(self) -> Subjects:
-        return Subjects(self.runner, self.services, self.tally, self.selection)
 
     async def run(self, began: float, seconds: float | None) -> None:
         try:
@@ -73,7 +67,7 @@ class Search:
 
     async def _run_rounds(self, began: float, seconds: float | None) -> None:
         now, time = self.runner.observer.now, seconds or _LONGEST_SEARCH
-        subjects = self._source
+        subjects = Subjects(self.runner, self.services, self.tally, self.selection)
         await subjects.find_writes_outside_tables()
         runs = await subjects.repeatable_writes()
         self._subjects = await subjects.of(runs) + subjects.under(self.incidents, runs)
@@ -96,8 +90,8 @@ class Search:
             await self._try_rounds([Round.SECOND], ends[Round.LIMITS])
         await self._try_rounds([Round.SECOND, Round.FURTHER], ends[Round.LIMITS], most)
         await self._try_rounds([Round.INCIDENTS, Round.CRASHES, Round.RESTARTS], end)
-        # Slow work can add pairs in any round.
-        await self._try_rounds([Round.FIRST, Round.SECOND] if is_counted else list(Round), end)
+        if not is_counted:
+            await self._try_rounds(list(Round), end)
         if not self._has_replayed():
             self._count_left_out(unwalked, is_counted=is_counted)
 
@@ -154,12 +148,9 @@ class Search:
         """Return whether a refused write works on fresh records, which it gets from now on."""
         for entry in dict.fromkeys(subject.entries):
             if await turns_to_fresh_records(self.runner, entry):
-                self._forget_studies({entry})
+                self._studied = {each for each in self._studied if entry not in each.entries}
                 return True
         return False
-
-    def _forget_studies(self, entries: set[Entry]) -> None:
-        self._studied = {each for each in self._studied if entries.isdisjoint(each.entries)}
 
     def _priority(self, subject: Subject, trial: Trial) -> tuple[Round, bool, Rank]:
         """The further trials of a pair that has failed mostly show the same harm again."""
@@ -210,7 +201,6 @@ class Search:
         self.tally.done[trial.method] += 1
         if trial.method.is_overlap and len(set(subject.entries)) == 1:
             self.tally.overlapped.update(subject.entries)
-        alarms = await self._without_hasty(subject, alarms)
         is_doubtful = [each.kind for each in alarms] == [Advisory.NOT_SERIAL]
         if is_doubtful and isinstance(subject, Pair) and await subject.study():
             # The second serial runs show which values are random. Only that refutes the first
@@ -224,17 +214,6 @@ class Search:
             self._report(alarm)
             if alarm.fails:
                 self._harmed.add(subject)
-
-    async def _without_hasty(self, subject: Subject, alarms: list[Alarm]) -> list[Alarm]:
-        """If slow work explains an alarm, repeat its trial, and try that work for races too."""
-        suspects = [each for each in alarms if each.fails or each.kind is Advisory.NOT_SERIAL]
-        if not suspects or not (slow := await self._slow_work.behind(self.runner, suspects)):
-            return alarms
-        self._forget_studies(slow)
-        self._subjects += self._source.of_late_work(slow)
-        subject.pending.append(alarms[0].trial)
-        late = {table for entry in slow for table in entry.late.tables}
-        return [each for each in alarms if not (each.tables and late.issuperset(each.tables))]
 
     def _report(self, alarm: Alarm) -> None:
         if self._is_known(alarm):

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 from itertools import takewhile
 from typing import Any
 
@@ -12,13 +13,13 @@ from planc_runtime.databases.contents import Contents, Counters, DatabaseError
 from planc_runtime.engine.overlaps.answers import Acknowledgement, is_served, result_of, values_in
 from planc_runtime.engine.overlaps.bookkeeping import Sighting
 from planc_runtime.engine.overlaps.changes import (
-    change_between,
     names_of_new_rows,
 )
 from planc_runtime.engine.overlaps.earlier_steps import Definition, needed_by, substituted
 from planc_runtime.engine.overlaps.observer import Observer
 from planc_runtime.engine.overlaps.sender import Call, Sender
-from planc_runtime.engine.overlaps.sql_traces import interpreted, mentions
+from planc_runtime.engine.overlaps.slow_work import SlowWork
+from planc_runtime.engine.overlaps.sql_traces import mentions
 from planc_runtime.engine.overlaps.stages import Entry, Stage, Start, State
 from planc_runtime.errors import StepFailed
 from planc_runtime.interfaces.client import Reply
@@ -62,6 +63,7 @@ class Session:
         self._observer = observer
         self._databases = observer.databases
         self.quiet = _WORKER_QUIET if has_worker else _QUIET
+        self.slow_work = SlowWork(observer)
         self._states: dict[int, State] = {}
         self._limits: dict[Start, State] = {}
         self._restore_error: str | None = None
@@ -113,11 +115,13 @@ class Session:
                 result = NamedValue(await self._sender.value_of(source), step.name)
             if step.name:
                 self._results[step.name], available[step.name] = result, earliest
+        await self.slow_work.learn_timers()
         await self._remember(len(self.steps))
         self._restore_mocks = self._observer.effects.checkpoint()
         self._learn_bookkeeping()
         for entry in list(self.entries.values()):
             await self._find_home(entry)
+        await self._confirm_slow_work()
         failed = [entry for entry in self.entries.values() if not is_served(entry.reply)]
         self.refused += (self.entries.pop(entry.position) for entry in failed)
         self._classify()
@@ -224,16 +228,17 @@ class Session:
         entry.reply = await self._sender.send(stage.call_of(entry))
         entry.acknowledgement = Acknowledgement(entry.reply)
         after = await observer.read()
-        if is_served(entry.reply) and not entry.call.is_declared_read:
-            if quiet and after == stage.contents and entry.call.name not in self.skipped:
+        may_leave_work = is_served(entry.reply) and not entry.call.is_declared_read
+        is_awaited = may_leave_work and quiet and entry.call.name not in self.skipped
+        if may_leave_work:
+            if is_awaited and after == stage.contents:
                 # The first write may create the database, or leave all of its work to a queue.
                 await self._databases.discover()
                 after, quiet = await observer.read(), _WORKER_QUIET
             after, entry.late = await observer.settle(after, quiet)
-        entry.change = change_between(stage.contents, after, stage.fresh)
-        entry.statements = tuple(observer.statements)
-        entry.trace = interpreted(entry.statements, after, entry.change.tables)
-        entry.sent = observer.effects.count() - stage.sent
+        entry.note_effects(stage, after, observer)
+        if is_awaited:
+            await self.slow_work.watch(entry, stage, after, quiet)
         # Only an expectation could tell that a page is stale.
         is_compared = self._has_invariants or entry.call.is_flow or entry.is_view
         if entry.call.is_declared_read and entry.change.is_repeatable and is_compared:
@@ -283,6 +288,22 @@ class Session:
                 if not was_served and (name := self.steps[entry.position].name):
                     self._results[name] = result_of(attempt.reply, name)
                 return
+
+    async def _confirm_slow_work(self) -> None:
+        """A queue may drop a job that it has done before, so fresh records are tried too."""
+        for position, entry in self.entries.items():
+            ways = (False, True) if self.may_restore else (True,)
+            starts = (Start(entry.home, is_fresh) for is_fresh in ways)
+            repetitions = [partial(self._send_again, entry, start) for start in starts]
+            self.entries[position] = await self.slow_work.confirmed(entry, repetitions)
+        self.slow_work.ignore_timers(self.entries.values())
+
+    async def _send_again(self, entry: Entry, start: Start) -> Stage | None:
+        with suppress(NoFreshRecords, RestoreFailed):
+            stage = await self.stage(start)
+            if entry.acknowledgement.matches(await self._sender.send(stage.call_of(entry))):
+                return stage
+        return None
 
     def _has_worked(self, entry: Entry) -> bool:
         """A refusal with the status 200 may still renew its session, or leave a line in a log."""

@@ -1,57 +1,110 @@
-"""The search for work that a write leaves to a queue, and that its first run did not wait for.
+"""The search for work that a write leaves to a slow queue.
 
-Such work lands in whichever run comes next, so a trial seems to lose or repeat it.
+Only a wait before the first restore shows it, because a job whose row is gone does nothing. A timer
+may fire in that wait too, so work belongs to a write only if it follows each repetition.
 """
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from contextlib import suppress
-from dataclasses import dataclass, field
+import asyncio
+from collections import Counter
+from collections.abc import Awaitable, Callable, Iterable
+from dataclasses import dataclass, field, replace
+from typing import NamedTuple
 
-from planc_runtime.engine.overlaps.observer import LateWork
-from planc_runtime.engine.overlaps.points import tables_of
-from planc_runtime.engine.overlaps.runs import Runner
-from planc_runtime.engine.overlaps.session import NoFreshRecords
-from planc_runtime.engine.overlaps.stages import Entry, Start, Write
-from planc_runtime.engine.overlaps.trials import Alarm
+from planc_runtime.databases.contents import Contents
+from planc_runtime.engine.overlaps.changes import Change, Place, change_between
+from planc_runtime.engine.overlaps.observer import LateWork, Observer
+from planc_runtime.engine.overlaps.stages import Entry, Stage
 
-_QUIET = 2.5
-"""Seconds. The polls of an idle queue may back off to two seconds."""
+WINDOW = 2.5
+"""Seconds after a response. The polls of an idle queue may back off to two seconds."""
+_REPEATED_WINDOW, _IDLE_WINDOW = 3.0, 4.0
+"""A timer that can fire after two repetitions in a row also fires in each idle window."""
+
+Repetition = Callable[[], Awaitable[Stage | None]]
+"""Sends a write again, and returns the state before it unless it is refused."""
+
+
+class _Candidate(NamedTuple):
+    tables: frozenset[str]
+    early: Entry
+    """The write as it was seen before those tables changed."""
 
 
 @dataclass(slots=True)
 class SlowWork:
-    _watched: set[tuple[Entry, str]] = field(default_factory=set)
+    observer: Observer
+    is_sought: bool = True
+    unexplained: set[str] = field(default_factory=set)
+    """The tables and mocks that have changed late, but not after each repetition."""
+    _periodic: frozenset[str] = frozenset()
+    _candidates: dict[Entry, _Candidate] = field(default_factory=dict)
 
-    async def behind(self, runner: Runner, alarms: Sequence[Alarm]) -> set[Entry]:
-        """Return the writes that turn out to change a harmed table late, which runs now await."""
-        run, found = alarms[0].run, set()
-        unexplained = {table for alarm in alarms for table in alarm.tables}
-        for entry, _ in run.writes:
-            unexplained -= (entry.change.tables | tables_of(entry)) - entry.late.tables
-        for entry, _ in run.writes:
-            tables = unexplained - entry.late.tables
-            if questions := {(entry, table) for table in tables} - self._watched:
-                self._watched |= questions
-                with suppress(NoFreshRecords):
-                    if await _learns_late_tables(runner, run.stage.start, entry, tables):
-                        found.add(entry)
-        return found
+    async def watch(self, entry: Entry, stage: Stage, contents: Contents, quiet: float) -> None:
+        """Add to a write what follows it, after `contents` have lasted for `quiet` seconds."""
+        if not self.is_sought:
+            return
+        observer, sent = self.observer, self.observer.effects.count()
+        await asyncio.sleep(WINDOW - quiet)
+        later = await observer.read()
+        if self._tables(change_between(contents, later), sent):
+            later, _ = await observer.settle(later, quiet)
+            tables = self._tables(change_between(contents, later), sent)
+            self._candidates[entry] = _Candidate(tables, replace(entry))
+            entry.note_effects(stage, later, observer)
 
+    async def learn_timers(self) -> None:
+        """Find what keeps changing without a call. The first window may still get a last job."""
+        observer, candidates = self.observer, self._candidates
+        tables = frozenset().union(*(candidate.tables for candidate in candidates.values()))
+        for _ in range(2):
+            if not tables:
+                return
+            before, sent = await observer.read(), observer.effects.count()
+            await asyncio.sleep(_IDLE_WINDOW)
+            after = await observer.read()
+            tables &= self._tables(change_between(before, after), sent)
+        self._periodic = tables
 
-async def _learns_late_tables(runner: Runner, start: Start, entry: Entry, tables: set[str]) -> bool:
-    observer = runner.observer
-    await observer.settle(await observer.read(), _QUIET)
-    run = await runner.alone(start, Write(entry))
-    _, late = await observer.settle(run.end.contents, _QUIET)
-    if late.tables.isdisjoint(tables):
-        return False
-    facts = runner.outcome(await runner.reread(run)).facts
-    late_places = (place for place in facts if place.table in late.tables)
-    entry.places = list(dict.fromkeys([*entry.places, *late_places]))
-    # One sample may be far below the longest delay, and a run waits for twice this time at most.
-    seconds = max(entry.late.seconds, late.seconds, _QUIET / 2)
-    entry.late = LateWork(entry.late.tables | (late.tables & tables), seconds)
-    runner.forget_shared_runs()
-    return True
+    async def confirmed(self, entry: Entry, repetitions: Iterable[Repetition]) -> Entry:
+        """Return a write with only the work that follows it in one of the ways to repeat it."""
+        if (candidate := self._candidates.get(entry)) is None:
+            return entry
+        own = LateWork()
+        for repeat in repetitions:
+            if (own := await self._recurring(candidate, repeat)).tables:
+                break
+        self.unexplained |= candidate.tables - own.tables
+        if not own.tables:
+            return candidate.early
+        entry.late = LateWork(entry.late.tables | own.tables, max(entry.late.seconds, own.seconds))
+        return entry
+
+    def ignore_timers(self, entries: Iterable[Entry]) -> None:
+        """Stop comparing what has changed late, unless a call changes it too."""
+        timed = set(self.unexplained)
+        for entry in entries:
+            early = self._candidates[entry].early if entry in self._candidates else entry
+            timed -= entry.late.tables | early.change.tables
+        self.observer.relevance.timed = timed
+
+    async def _recurring(self, candidate: _Candidate, repeat: Repetition) -> LateWork:
+        observer, tables = self.observer, candidate.tables - self._periodic
+        # A run waits for twice this time, and a few samples may lack the longest delay.
+        seconds = WINDOW / 2
+        for _ in range(2):
+            if not tables or (stage := await repeat()) is None:
+                return LateWork()
+            awaited = LateWork(tables, _REPEATED_WINDOW)
+            contents, late = await observer.settle(await observer.read(), 0.0, awaited)
+            # This time, the job may have ended before the first read.
+            changed = self._tables(change_between(stage.contents, contents), stage.sent)
+            tables &= late.tables | (changed - candidate.early.change.tables)
+            seconds = max(seconds, late.seconds)
+        return LateWork(tables, seconds)
+
+    def _tables(self, change: Change, sent: Counter[Place]) -> frozenset[str]:
+        """Return the tables of a change, and the mocks that have got more than `sent`."""
+        places = [*change.facts, *(self.observer.effects.count() - sent)]
+        return frozenset(place.table for place in places)

@@ -13,9 +13,11 @@ from planc_runtime.engine.overlaps.changes import (
     Change,
     Place,
     RowNames,
+    change_between,
 )
-from planc_runtime.engine.overlaps.observer import LateWork
+from planc_runtime.engine.overlaps.observer import LateWork, Observer
 from planc_runtime.engine.overlaps.sender import Call
+from planc_runtime.engine.overlaps.sql_traces import interpreted
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.plan.expr import Expr
@@ -60,6 +62,13 @@ class Entry:
         """Whether a read has a structured response, and can be sent at any time."""
         is_harmless = self.call.is_declared_read or not self.change.facts
         return is_harmless and bool(leaves_of(self.reply))
+
+    def note_effects(self, stage: Stage, contents: Contents, observer: Observer) -> None:
+        """Attribute to the call all that has happened since a stage."""
+        self.change = change_between(stage.contents, contents, stage.fresh)
+        self.statements = tuple(observer.statements)
+        self.trace = interpreted(self.statements, contents, self.change.tables)
+        self.sent = observer.effects.count() - stage.sent
 
 
 class Write(NamedTuple):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from itertools import combinations_with_replacement
@@ -14,7 +14,7 @@ from planc_runtime.engine.overlaps.incidents import Incidents
 from planc_runtime.engine.overlaps.interruption_trials import Interruptions
 from planc_runtime.engine.overlaps.limits import last_accepting_start
 from planc_runtime.engine.overlaps.pair_trials import Choice, Pair
-from planc_runtime.engine.overlaps.points import Distance, cached_reads, distance, tables_of
+from planc_runtime.engine.overlaps.points import Distance, cached_reads, distance
 from planc_runtime.engine.overlaps.repeatability import repeatable_run
 from planc_runtime.engine.overlaps.runs import Run, Runner
 from planc_runtime.engine.overlaps.services import Services
@@ -73,16 +73,6 @@ class Subjects:
                 if self._is_selected(read, entry) and read.earliest <= entry.home:
                     subjects.append(CacheFill(self.runner, read, entry))
         return subjects
-
-    def of_late_work(self, slow: Collection[Entry]) -> Iterator[Pair]:
-        """Yield new pairs for writes whose first ones have no hold in the work of their queue."""
-        writes = [
-            each for each in self.runner.session.writes if each not in self.tally.unrepeatable
-        ]
-        for one, other in combinations_with_replacement(writes, 2):
-            late = {table for entry in (one, other) if entry in slow for table in entry.late.tables}
-            if self._is_selected(one, other) and late & tables_of(one) & tables_of(other):
-                yield from self._pairs(one, other, Distance.SAME_TABLE)
 
     def under(self, incidents: Incidents, runs: dict[Entry, Run]) -> list[Subject]:
         """The witness is the last write that adds a row, when the tables have the most to lose."""

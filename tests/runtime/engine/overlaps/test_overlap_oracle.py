@@ -186,6 +186,17 @@ def test_of_an_object_with_random_keys_only_the_size_is_compared(program, expect
     assert relevance.random_columns in (["items.word.acl.*"], ["accounts.doc.*"])
 
 
+def test_a_counter_that_late_work_has_disturbed_is_compared_once_it_adds_up():
+    relevance = Relevance()
+    once, twice = outcome([deposit], (0, 0)).change, outcome([deposit] * 2, (0, 0, 1, 1)).change
+    relevance.learn_repetition(once, twice)
+    assert not harms(deposit, deposit, relevance)
+
+    relevance.learn_counters([once, once, twice, twice])
+
+    assert harms(deposit, deposit, relevance) == {Harm.LOST_UPDATE}
+
+
 def close(db, **row):
     if db["accounts"][0]["name"] == "closed":
         return False
