@@ -133,6 +133,9 @@ class Handler(BaseHTTPRequestHandler):
                 return 201, {}
             case "DELETE", "/entries/1":
                 return (200 if sql("delete from entries where id = 1 returning 1") else 404), {}
+            case "POST", "/recalls":
+                recall = "delete from entries where id not in (select entry from notices)"
+                return (200 if sql(f"{recall} returning 1") else 409), {}
             case "POST", "/bills":
                 return open_bill(body["title"])
             case "POST", "/refunds":

@@ -116,6 +116,17 @@ def test_a_race_is_found_in_a_slow_job_that_does_nothing_after_a_restore(on_post
     assert findings(summary) == ['lost-update by web_client.create_entry in "inbox"']
 
 
+def test_a_write_that_must_precede_a_slow_job_is_tested(on_postgres, tmp_path):
+    project = with_slow_queue(on_postgres, tmp_path, "")
+    edit(project / "plans/service_requests.plan", "cookies", 'cookies\nrecall_it() POST "/recalls"')
+    step = "call web_client.recall_it() on web\nallow skipped by visitor"
+    edit(project / "plans/service.plan", "allow skipped by visitor", step)
+
+    summary = run(project, "--calls", "web_client.recall_it")
+
+    assert summary.expectations[-1].data["writes"]["web_client.recall_it"] == "tested"
+
+
 def test_another_option_reuses_the_recording_and_an_early_answer_fails(tmp_path):
     record(tmp_path)
     (tmp_path / "use.py").unlink()

@@ -37,7 +37,7 @@ async def explore(
         if is_usable:
             await _check_run_in_order(search.runner)
         if is_usable and seconds != 0:
-            await search.run(began, seconds)
+            await search.run(began + session.slow_work.seconds, seconds)
         await session.finish()
     except (DatabaseError, StepFailed, CancelledError):
         conclusion.record_findings()

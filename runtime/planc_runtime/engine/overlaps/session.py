@@ -65,6 +65,8 @@ class Session:
         self.quiet = _WORKER_QUIET if has_worker else _QUIET
         self.slow_work = SlowWork(observer)
         self._states: dict[int, State] = {}
+        self._before_slow_work: State | None = None
+        """The state that the last write has left at first, if a slow job has changed it since."""
         self._limits: dict[Start, State] = {}
         self._restore_error: str | None = None
         self._restore_mocks = observer.effects.checkpoint()
@@ -207,7 +209,19 @@ class Session:
         self.entries[position] = entry
         await self._sender.log_in(call)
         await self._observe(entry, await self._remember(position), self.quiet)
+        if not is_served(entry.reply) and self._before_slow_work and self.may_restore:
+            with suppress(RestoreFailed):
+                await self._overtake_job(entry, self._before_slow_work)
         return entry
+
+    async def _overtake_job(self, entry: Entry, early: State) -> None:
+        """A call may work only while a job is pending, as the cancellation of an order does."""
+        late = self._states[entry.position]
+        await self.return_to(early)
+        await self._observe(entry, await self._remember(entry.position), self.quiet)
+        if not is_served(entry.reply):
+            self._states[entry.position] = late
+            await self.return_to(late)
 
     async def _bind_twice(
         self, position: int, results: Mapping[str, Expr], renewed: Mapping[int, Expr]
@@ -237,8 +251,10 @@ class Session:
                 after, quiet = await observer.read(), _WORKER_QUIET
             after, entry.late = await observer.settle(after, quiet)
         entry.note_effects(stage, after, observer)
-        if is_awaited:
-            await self.slow_work.watch(entry, stage, after, quiet)
+        if may_leave_work:
+            early = self.state_with(after)
+            has_job = is_awaited and await self.slow_work.follows(entry, stage, after, quiet)
+            self._before_slow_work = early if has_job else None
         # Only an expectation could tell that a page is stale.
         is_compared = self._has_invariants or entry.call.is_flow or entry.is_view
         if entry.call.is_declared_read and entry.change.is_repeatable and is_compared:

@@ -36,23 +36,27 @@ class _Candidate(NamedTuple):
 class SlowWork:
     observer: Observer
     is_sought: bool = True
+    seconds: float = 0.0
+    """The time spent on this search, which a block's `for` does not count."""
     unexplained: set[str] = field(default_factory=set)
     """The tables and mocks that have changed late, but not after each repetition."""
     _periodic: frozenset[str] = frozenset()
     _candidates: dict[Entry, _Candidate] = field(default_factory=dict)
 
-    async def watch(self, entry: Entry, stage: Stage, contents: Contents, quiet: float) -> None:
-        """Add to a write what follows it, after `contents` have lasted for `quiet` seconds."""
+    async def follows(self, entry: Entry, stage: Stage, contents: Contents, quiet: float) -> bool:
+        """Add any further changes to a write, whose `contents` have lasted for `quiet` seconds."""
         if not self.is_sought:
-            return
+            return False
         observer, sent = self.observer, self.observer.effects.count()
-        await asyncio.sleep(WINDOW - quiet)
+        await self._wait(WINDOW - quiet)
         later = await observer.read()
-        if self._tables(change_between(contents, later), sent):
-            later, _ = await observer.settle(later, quiet)
-            tables = self._tables(change_between(contents, later), sent)
-            self._candidates[entry] = _Candidate(tables, replace(entry))
-            entry.note_effects(stage, later, observer)
+        if not self._tables(change_between(contents, later), sent):
+            return False
+        later, _ = await observer.settle(later, quiet)
+        tables = self._tables(change_between(contents, later), sent)
+        self._candidates[entry] = _Candidate(tables, replace(entry))
+        entry.note_effects(stage, later, observer)
+        return True
 
     async def learn_timers(self) -> None:
         """Find what keeps changing without a call. The first window may still get a last job."""
@@ -62,7 +66,7 @@ class SlowWork:
             if not tables:
                 return
             before, sent = await observer.read(), observer.effects.count()
-            await asyncio.sleep(_IDLE_WINDOW)
+            await self._wait(_IDLE_WINDOW)
             after = await observer.read()
             tables &= self._tables(change_between(before, after), sent)
         self._periodic = tables
@@ -102,7 +106,12 @@ class SlowWork:
             changed = self._tables(change_between(stage.contents, contents), stage.sent)
             tables &= late.tables | (changed - candidate.early.change.tables)
             seconds = max(seconds, late.seconds)
+            self.seconds += late.seconds
         return LateWork(tables, seconds)
+
+    async def _wait(self, seconds: float) -> None:
+        self.seconds += seconds
+        await asyncio.sleep(seconds)
 
     def _tables(self, change: Change, sent: Counter[Place]) -> frozenset[str]:
         """Return the tables of a change, and the mocks that have got more than `sent`."""
