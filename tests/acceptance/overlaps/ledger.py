@@ -57,7 +57,7 @@ def book(text):
         if "wakes" in MODE:
             send_notices()
         (added,) = sql("insert into entries (text) values (?) returning id", text)
-        threading.Timer(0.7, send_notices, added).start()
+        threading.Timer(1.0, send_notices, added).start()
     elif "swallows" in MODE:
         with suppress(Exception):
             store()

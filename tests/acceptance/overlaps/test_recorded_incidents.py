@@ -105,7 +105,17 @@ def test_a_slow_queue_beside_a_timer_is_no_lost_update(on_postgres, tmp_path):
 
     assert (summary.verdict, findings(summary)) == ("passed", [])
     (remark,) = (each for each in summary.remarks if "clock" in each)
-    assert remark.startswith("not tested: the changes that a timer")
+    assert remark.startswith("not tested: what a timer")
+
+
+def test_the_ticks_of_a_timer_are_no_work_of_a_write(on_postgres, tmp_path):
+    project = shutil.copytree(on_postgres, tmp_path / "ledger")
+    edit(project / "plans/start.plan", "healthy", "ticks")
+
+    summary = run(project, "--calls", "web_client.create_entry,web_client.create_entry")
+
+    assert summary.verdict == "passed"
+    assert any(each.endswith("mocks: clock") for each in summary.remarks)
 
 
 def test_a_race_is_found_in_a_slow_job_that_does_nothing_after_a_restore(on_postgres, tmp_path):

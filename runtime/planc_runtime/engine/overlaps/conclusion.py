@@ -264,9 +264,9 @@ class Conclusion:
             yield f"taken for logs or sessions, unless a read shows harm: {_listed(omitted)}"
         if periodic := sorted(f"{e.column} of {e.table}" for e in observer.effects.periodic):
             yield f"not compared, because they also arrive without a call: {_listed(periodic)}"
-        if late := sorted(session.slow_work.unexplained):
-            cause = f"a timer, or a job that takes over {WINDOW} s"
-            yield f"not tested: the changes that {cause}, makes to {_listed(late)}"
+        if late := sorted(session.slow_work.unexplained | observer.relevance.timed):
+            cause = f"a timer or a job of over {WINDOW} s"
+            yield f"not tested: what {cause} does to these tables or mocks: {_listed(late)}"
         if random := observer.relevance.random_columns:
             yield f"not compared, because they differ between equal runs: {_listed(random)}"
         yield from observer.databases.unread

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import asyncio
+from collections import Counter
 from collections.abc import AsyncIterator, Callable, Collection, Sequence
 from dataclasses import dataclass
 
 from planc_runtime.databases.contents import Contents, Databases
-from planc_runtime.engine.overlaps.changes import change_between
+from planc_runtime.engine.overlaps.changes import Place, change_between
 from planc_runtime.engine.overlaps.mock_effects import MockEffects
 from planc_runtime.engine.overlaps.relevance import Relevance
 from planc_runtime.engine.overlaps.sql_traces import named_in
@@ -55,6 +56,11 @@ class Observer:
         await self.await_commits(ended)
         return await self.databases.read()
 
+    def changed(self, before: Contents, after: Contents, sent: Counter[Place]) -> frozenset[str]:
+        """Return the tables that differ, and the mocks that have got more than `sent`."""
+        facts = self.relevance.with_bookkeeping(change_between(before, after))
+        return frozenset(place.table for place in (*facts, *(self.effects.count() - sent)))
+
     async def await_commits(self, ended: Collection[str] = ()) -> None:
         """Wait until no transaction is open, except on the connections `ended`."""
         deadline = self.now() + _COMMIT_WAIT
@@ -77,9 +83,8 @@ class Observer:
             sent = self.effects.count()
             await asyncio.sleep(_POLL)
             earlier, contents = contents, await self.databases.read()
-            facts = self.relevance.with_bookkeeping(change_between(earlier, contents))
-            if places := [*facts, *(self.effects.count() - sent)]:
-                changed.update(place.table for place in places)
+            if tables := self.changed(earlier, contents, sent):
+                changed |= tables
                 last = self.now()
 
     async def drain(self, quiet: float) -> Contents:

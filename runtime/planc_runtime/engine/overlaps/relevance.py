@@ -35,7 +35,8 @@ class Relevance:
 
     @property
     def random_columns(self) -> list[str]:
-        places = (each for each in self._random if each.column and each.table not in self.omitted)
+        ignored = self.omitted | self.timed
+        places = (each for each in self._random if each.column and each.table not in ignored)
         objects = (f"{table}.{name}.*" for table, name in self._random_keys)
         return sorted({f"{each.table}.{each.column}" for each in places}.union(objects))
 

@@ -17,6 +17,7 @@ from planc_runtime.engine.overlaps.services import Services
 from planc_runtime.engine.overlaps.session import NoFreshRecords, RestoreFailed
 from planc_runtime.engine.overlaps.stages import Entry
 from planc_runtime.engine.overlaps.subjects import Subjects
+from planc_runtime.engine.overlaps.timers import LONGEST_PERIOD, ignore_ticks, ticking
 from planc_runtime.engine.overlaps.trials import (
     Advisory,
     Alarm,
@@ -57,6 +58,8 @@ class Search:
     _studied: set[Subject] = field(default_factory=set)
     _harmed: set[Subject] = field(default_factory=set)
     _further_trials: int = 0
+    _watched: set[str] = field(default_factory=set)
+    """The tables that have been watched for the ticks of a timer."""
 
     async def run(self, began: float, seconds: float | None) -> None:
         try:
@@ -209,11 +212,29 @@ class Search:
             with suppress(Void):
                 alarms = await self._attempt(subject, trial) or alarms
         if failures := [alarm for alarm in alarms if alarm.fails]:
-            alarms = await self._confirmed(subject, failures)
+            alarms = await self._without_ticks(subject, await self._confirmed(subject, failures))
         for alarm in alarms:
             self._report(alarm)
             if alarm.fails:
                 self._harmed.add(subject)
+
+    async def _without_ticks(self, subject: Subject, alarms: list[Alarm]) -> list[Alarm]:
+        """Watch the harmed tables that no write changes at once, and ignore those that tick."""
+        observer, writes = self.runner.observer, self.runner.session.writes
+        failures = [alarm for alarm in alarms if alarm.fails]
+        places = (place for alarm in failures for place in alarm.places)
+        tables = {place.table for place in places if place.aspect is not Aspect.SENT}
+        tables -= self._watched.union(*(e.change.tables - e.late.tables for e in writes))
+        self._watched |= tables
+        if not (timed := await ticking(observer, frozenset(tables), LONGEST_PERIOD)):
+            return alarms
+        ignore_ticks(observer, timed, writes)
+        # The ticks may have hidden a harm in another table.
+        subject.pending.append(failures[0].trial)
+        if any(timed & write.change.tables for write in writes):
+            # A job may change that table too, so the harm is neither proven nor refuted.
+            self.tally.unconfirmed += (e for e in failures if timed.intersection(e.tables))
+        return [alarm for alarm in alarms if timed.isdisjoint(alarm.tables)]
 
     def _report(self, alarm: Alarm) -> None:
         if self._is_known(alarm):

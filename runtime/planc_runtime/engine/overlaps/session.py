@@ -5,16 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
-from functools import partial
 from itertools import takewhile
 from typing import Any
 
 from planc_runtime.databases.contents import Contents, Counters, DatabaseError
 from planc_runtime.engine.overlaps.answers import Acknowledgement, is_served, result_of, values_in
 from planc_runtime.engine.overlaps.bookkeeping import Sighting
-from planc_runtime.engine.overlaps.changes import (
-    names_of_new_rows,
-)
+from planc_runtime.engine.overlaps.changes import names_of_new_rows
 from planc_runtime.engine.overlaps.earlier_steps import Definition, needed_by, substituted
 from planc_runtime.engine.overlaps.observer import Observer
 from planc_runtime.engine.overlaps.sender import Call, Sender
@@ -117,13 +114,14 @@ class Session:
                 result = NamedValue(await self._sender.value_of(source), step.name)
             if step.name:
                 self._results[step.name], available[step.name] = result, earliest
-        await self.slow_work.learn_timers()
         await self._remember(len(self.steps))
         self._restore_mocks = self._observer.effects.checkpoint()
         self._learn_bookkeeping()
         for entry in list(self.entries.values()):
             await self._find_home(entry)
-        await self._confirm_slow_work()
+        writes = [each for each in self._possible_writes() if each.call.name not in self.skipped]
+        for entry in await self.slow_work.confirm(writes, self._send_again, self.quiet):
+            self.entries[entry.position] = entry
         failed = [entry for entry in self.entries.values() if not is_served(entry.reply)]
         self.refused += (self.entries.pop(entry.position) for entry in failed)
         self._classify()
@@ -305,16 +303,9 @@ class Session:
                     self._results[name] = result_of(attempt.reply, name)
                 return
 
-    async def _confirm_slow_work(self) -> None:
-        """A queue may drop a job that it has done before, so fresh records are tried too."""
-        for position, entry in self.entries.items():
-            ways = (False, True) if self.may_restore else (True,)
-            starts = (Start(entry.home, is_fresh) for is_fresh in ways)
-            repetitions = [partial(self._send_again, entry, start) for start in starts]
-            self.entries[position] = await self.slow_work.confirmed(entry, repetitions)
-        self.slow_work.ignore_timers(self.entries.values())
-
     async def _send_again(self, entry: Entry, start: Start) -> Stage | None:
+        if not (start.is_fresh or self.may_restore):
+            return None
         with suppress(NoFreshRecords, RestoreFailed):
             stage = await self.stage(start)
             if entry.acknowledgement.matches(await self._sender.send(stage.call_of(entry))):

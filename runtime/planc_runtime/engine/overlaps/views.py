@@ -8,6 +8,7 @@ from typing import NamedTuple
 
 from planc_runtime.engine.overlaps.answers import Path, leaves_of
 from planc_runtime.engine.overlaps.runs import Runner
+from planc_runtime.engine.overlaps.sql_traces import queried_in
 from planc_runtime.engine.overlaps.stages import Entry, Stage, Start, Write
 from planc_runtime.interfaces.client import Reply
 
@@ -36,7 +37,9 @@ class Views:
 
     async def read(self, stage: Stage, *, only_declared: bool = False) -> View:
         runner = self._runner
-        reads = [each for each in runner.session.reads if each.is_view]
+        views = (each for each in runner.session.reads if each.is_view)
+        timed = runner.observer.relevance.timed
+        reads = [each for each in views if not queried_in(each.statements, timed)]
         if only_declared:
             reads = [each for each in reads if not each.call.may_write]
         return {each: await runner.sender.send(stage.call_of(each)) for each in reads}
