@@ -33,7 +33,7 @@ async def _changed_in_pause(observer: Observer, seconds: float) -> set[str]:
 
 
 def ignore_ticks(observer: Observer, tables: Collection[str], entries: Iterable[Entry]) -> None:
-    """Stop comparing and awaiting some tables, although a tick has followed a call by chance."""
+    """Stop comparing and awaiting some tables, even if a tick happened to follow a call."""
     observer.relevance.timed.update(tables)
     for entry in entries:
         own = entry.late.tables.difference(tables)
