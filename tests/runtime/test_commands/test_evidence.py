@@ -195,6 +195,9 @@ def test_without_namespaces(project, monkeypatch, mode, command, faults, verdict
     monkeypatch.setenv(network_mode.VARIABLE, mode)
     if mode == network_mode.REDIRECT and not network_mode.probe(mode).capabilities:
         pytest.skip("needs the proxy")
+    # The socket table is sampled, so a connection right after a restart may count as before it.
+    site, server = project / "plans/site.plan", "python3 -S web.py {node.ip} {back.cache.ip}"
+    site.write_text(site.read_text().replace(server, f"sh -c 'sleep 1; exec {server}'"))
     body = f"expect count(running(pollers)) == 1\nrun tests {faults}"
     judge(project, verdict, text, command, body, "", POLLER)
 
