@@ -43,7 +43,7 @@ def count_notice():
 
 def tick():
     threading.Timer(1.7, tick).start()
-    sql("update clock set ticks = ticks + 1")
+    sql("update inbox set ticks = ticks + 1")
 
 
 def book(text):
@@ -57,7 +57,7 @@ def book(text):
         if "wakes" in MODE:
             send_notices()
         (added,) = sql("insert into entries (text) values (?) returning id", text)
-        threading.Timer(1.0, send_notices, added).start()
+        threading.Timer(4.0 if "dawdles" in MODE else 1.0, send_notices, added).start()
     elif "swallows" in MODE:
         with suppress(Exception):
             store()
@@ -140,6 +140,8 @@ class Handler(BaseHTTPRequestHandler):
                 return open_bill(body["title"])
             case "POST", "/refunds":
                 return refund(body["target"]), {}
+            case "GET", "/entries" if "chokes" in MODE and sql("select 1 from notices"):
+                return 500, {}
             case "GET", "/entries":
                 return 200, sql("select text from entries")
         return 404, {}
@@ -154,11 +156,9 @@ if __name__ == "__main__":
     sql(f"create table if not exists bills (id {key}, title text unique)")
     sql("create table if not exists refunds (bill integer)")
     sql("create table if not exists notices (entry integer primary key)")
-    sql("create table if not exists inbox (id integer primary key, unread integer)")
-    sql("insert into inbox values (1, 0) on conflict do nothing")
+    sql("create table if not exists inbox (id integer primary key, unread integer, ticks integer)")
+    sql("insert into inbox values (1, 0, 0) on conflict do nothing")
     if "ticks" in MODE:
-        sql("create table if not exists clock (id integer primary key, ticks integer)")
-        sql("insert into clock values (1, 0) on conflict do nothing")
         tick()
     if "forgets" in MODE:
         sql("delete from entries")

@@ -104,7 +104,7 @@ def test_a_slow_queue_beside_a_timer_is_no_lost_update(on_postgres, tmp_path):
     summary = run(with_slow_queue(on_postgres, tmp_path, "wakes ticks"))
 
     assert (summary.verdict, findings(summary)) == ("passed", [])
-    (remark,) = (each for each in summary.remarks if "clock" in each)
+    (remark,) = (each for each in summary.remarks if "inbox.ticks" in each)
     assert remark.startswith("not tested: what a timer")
 
 
@@ -115,11 +115,11 @@ def test_the_ticks_of_a_timer_are_no_work_of_a_write(on_postgres, tmp_path):
     summary = run(project, "--calls", "web_client.create_entry,web_client.create_entry")
 
     assert summary.verdict == "passed"
-    assert any(each.endswith("mocks: clock") for each in summary.remarks)
+    assert any(each.endswith("does to inbox.ticks") for each in summary.remarks)
 
 
-def test_a_race_is_found_in_a_slow_job_that_does_nothing_after_a_restore(on_postgres, tmp_path):
-    project = with_slow_queue(on_postgres, tmp_path, "miscounts")
+def test_a_race_is_found_in_a_slow_job_that_shares_its_row_with_a_timer(on_postgres, tmp_path):
+    project = with_slow_queue(on_postgres, tmp_path, "miscounts ticks")
 
     summary = run(project, "--calls", "web_client.create_entry,web_client.create_entry")
 
@@ -135,6 +135,23 @@ def test_a_write_that_must_precede_a_slow_job_is_tested(on_postgres, tmp_path):
     summary = run(project, "--calls", "web_client.recall_it")
 
     assert summary.expectations[-1].data["writes"]["web_client.recall_it"] == "tested"
+    assert any(each.endswith("without it: web_client.recall_it") for each in summary.remarks)
+
+
+def test_a_job_that_breaks_the_next_call_fails(on_postgres, tmp_path):
+    summary = run(with_slow_queue(on_postgres, tmp_path, "chokes"), "--calls", "visitor.sign_up")
+
+    assert summary.verdict == "failed"
+    assert "does not work even without an overlap" in summary.expectations[0].measured
+
+
+def test_a_job_that_no_trial_awaits_is_untested(on_postgres, tmp_path):
+    project = with_slow_queue(on_postgres, tmp_path, "dawdles miscounts")
+
+    summary = run(project, "--calls", "web_client.create_entry,web_client.create_entry")
+
+    assert summary.verdict == "inconclusive"
+    assert 'untested by web_client.create_entry in "notices"' in summary.expectations[-1].measured
 
 
 def test_another_option_reuses_the_recording_and_an_early_answer_fails(tmp_path):

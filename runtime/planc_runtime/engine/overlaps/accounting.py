@@ -6,7 +6,9 @@ from collections.abc import Callable, Collection, Iterator
 from typing import NamedTuple
 
 from planc_runtime.clients.exchange_text import exchange_of
+from planc_runtime.engine.overlaps.finding_text import target_text
 from planc_runtime.engine.overlaps.search import Search
+from planc_runtime.engine.overlaps.slow_work import WINDOW
 from planc_runtime.engine.overlaps.sql_traces import named_in
 from planc_runtime.engine.overlaps.stages import Entry
 from planc_runtime.plan.excerpts import excerpt
@@ -20,6 +22,12 @@ class Gap(NamedTuple):
     """Whether `allow idle-faults` accepts it, because the service lets no run try it."""
     tables: Collection[str] = ()
     """An `allow untested` line for one of these accepts it, as does one without a table."""
+    is_of_job: bool = False
+    """Whether a line for its table may name any call, because the next run may blame another."""
+
+    @property
+    def target(self) -> str:
+        return target_text(self.call, sorted(self.tables) if self.is_of_job else ())
 
 
 def calls_without_a_run(search: Search, line_of: Callable[[SourceLocation], str]) -> Iterator[Gap]:
@@ -52,6 +60,20 @@ def gaps_of(search: Search) -> Iterator[Gap]:
             yield from _unread_data(search, entry)
         if is_selected and entry in session.writes:
             yield from _missing_trials(search, entry)
+    yield from _untested_jobs(search)
+
+
+def _untested_jobs(search: Search) -> Iterator[Gap]:
+    slow_work = search.runner.session.slow_work
+    for table, entry in slow_work.too_slow.items():
+        reason = (
+            f"the job of this or an earlier call does not always change {table} within {WINDOW} s: "
+            "shorten the delay or the poll interval of the queue"
+        )
+        yield Gap(entry.call.name, reason, is_idle=True, tables=[table], is_of_job=True)
+    for table, entry in slow_work.beside_timer.items():
+        reason = f"its job and a timer change the same part of {table}: turn the timer off"
+        yield Gap(entry.call.name, reason, is_idle=True, tables=[table], is_of_job=True)
 
 
 def _unread_data(search: Search, entry: Entry) -> Iterator[Gap]:

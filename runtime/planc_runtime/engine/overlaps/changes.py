@@ -10,7 +10,7 @@ For example, a call that takes 30 grams from a jar and adds a vote has these fac
 from __future__ import annotations
 
 from collections import Counter, defaultdict
-from collections.abc import Hashable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from decimal import Decimal
 from enum import IntEnum
@@ -39,6 +39,21 @@ class Place(NamedTuple):
     table: str
     row: str = ""
     column: str = ""
+
+    @property
+    def part(self) -> Place:
+        """The same place in any row: a column, or the new or the removed rows of a table."""
+        if self.aspect is Aspect.VALUES:
+            return Place(Aspect.ADDED, self.table)
+        if self.aspect is Aspect.CELL:
+            return Place(Aspect.CELL, self.table, column=self.column.partition(".")[0])
+        return self._replace(row="")
+
+    def is_within(self, places: Collection[Place]) -> bool:
+        """Return whether some places or parts include it. A column includes its new rows."""
+        if self.aspect is Aspect.VALUES and self._replace(aspect=Aspect.CELL).part in places:
+            return True
+        return self in places or self.part in places
 
 
 Facts = Mapping[Place, Hashable]
@@ -77,6 +92,14 @@ class Change:
     def value_at(self, place: Place) -> Any:
         _, after = self.rows.get((place.table, place.row), (None, None))
         return after.get(place.column) if after else None
+
+
+def parts_of(places: Iterable[Place]) -> set[Place]:
+    return {place.part for place in places}
+
+
+def tables_at(places: Iterable[Place]) -> frozenset[str]:
+    return frozenset(place.table for place in places)
 
 
 def is_amount(place: Place, facts: Facts) -> bool:

@@ -16,6 +16,7 @@ from planc_runtime.engine.overlaps.accounting import (
     gaps_without_trials,
 )
 from planc_runtime.engine.overlaps.answers import is_refusal
+from planc_runtime.engine.overlaps.changes import Aspect, Place
 from planc_runtime.engine.overlaps.invariants import Violation
 from planc_runtime.engine.overlaps.search import Search
 from planc_runtime.engine.overlaps.slow_work import WINDOW
@@ -175,7 +176,11 @@ class Conclusion:
     def _is_accepted(self, gap: Gap) -> bool:
         if gap.is_idle and self.config.declaration.idle_faults:
             return True
-        own = (each for each in self.block.rules if each.call == gap.call)
+        own = (
+            each
+            for each in self.block.rules
+            if each.call == gap.call or (gap.is_of_job and each.table)
+        )
         return any(each.subject == UNTESTED and each.table in (None, *gap.tables) for each in own)
 
     def _record_invariants(self) -> None:
@@ -264,9 +269,12 @@ class Conclusion:
             yield f"taken for logs or sessions, unless a read shows harm: {_listed(omitted)}"
         if periodic := sorted(f"{e.column} of {e.table}" for e in observer.effects.periodic):
             yield f"not compared, because they also arrive without a call: {_listed(periodic)}"
-        if late := sorted(session.slow_work.unexplained | observer.relevance.timed):
-            cause = f"a timer or a job of over {WINDOW} s"
-            yield f"not tested: what {cause} does to these tables or mocks: {_listed(late)}"
+        if timed := sorted(map(_timed_text, observer.relevance.timed)):
+            yield f"not tested: what a timer or a job of over {WINDOW} s does to {_listed(timed)}"
+        if early := [each.call.name for each in session.before_jobs]:
+            yield f"refused after the last write's job, so sent without it: {_listed(early)}"
+        if broken := [each.call.name for each in session.broken_in_order]:
+            yield f"got a server error in order, and worked at another attempt: {_listed(broken)}"
         if random := observer.relevance.random_columns:
             yield f"not compared, because they differ between equal runs: {_listed(random)}"
         yield from observer.databases.unread
@@ -283,11 +291,19 @@ def _symptom(alarm: Alarm) -> str:
     return ADVISORY if isinstance(alarm.kind, Advisory) else str(alarm.kind)
 
 
+def _timed_text(place: Place) -> str:
+    if place.aspect is not Aspect.CELL:
+        return f"the rows of {place.table}"
+    column = f"{place.table}.{place.column}"
+    return f"{column} where {place.row}" if place.row else column
+
+
 def _gap_texts(gaps: Sequence[Gap], *, with_line: bool) -> Iterator[str]:
     for reason in dict.fromkeys(each.reason for each in gaps):
         names = list(dict.fromkeys(e.call for e in gaps if e.reason == reason))
         text = f"not tested: {', '.join(names)}, because {reason}"
-        line = f'`allow {UNTESTED} by {names[0]} "REASON"` in the block accepts that'
+        target = next(each for each in gaps if each.reason == reason).target
+        line = f'`allow {UNTESTED} {target} "REASON"` in the block accepts that'
         yield f"{text} ({line})" if with_line else text
 
 

@@ -242,9 +242,13 @@ def evidence(alarm: Alarm) -> list[str]:
 
 
 def target(alarm: Alarm) -> str:
-    """Return the words by which a line of the plan names the call and the table of an alarm."""
-    table = f" in {json.dumps(alarm.tables[0], ensure_ascii=False)}" if alarm.tables else ""
-    return f"by {alarm.culprit.call.name}{table}"
+    return target_text(alarm.culprit.call.name, alarm.tables)
+
+
+def target_text(call: str, tables: Sequence[str]) -> str:
+    """Return the words by which a line of the plan names a call, and the first of some tables."""
+    table = f" in {json.dumps(tables[0], ensure_ascii=False)}" if tables else ""
+    return f"by {call}{table}"
 
 
 def _row_after(run: Run, place: Place, names: Sequence[str], alarm: Alarm) -> str:

@@ -8,7 +8,7 @@ from collections.abc import AsyncIterator, Callable, Collection, Sequence
 from dataclasses import dataclass
 
 from planc_runtime.databases.contents import Contents, Databases
-from planc_runtime.engine.overlaps.changes import Place, change_between
+from planc_runtime.engine.overlaps.changes import Place, change_between, tables_at
 from planc_runtime.engine.overlaps.mock_effects import MockEffects
 from planc_runtime.engine.overlaps.relevance import Relevance
 from planc_runtime.engine.overlaps.sql_traces import named_in
@@ -28,12 +28,16 @@ _REPAIR_WAIT, _SWEEPER_WAIT, _REPAIR_POLL = 5.0, 20.0, 0.25
 class LateWork:
     """What a write changes after its response, as a worker does."""
 
-    tables: frozenset[str] = frozenset()
-    """The names of tables and mocks."""
+    places: frozenset[Place] = frozenset()
     seconds: float = 0.0
 
+    @property
+    def tables(self) -> frozenset[str]:
+        """The names of tables and mocks. A run awaits any change in each of them."""
+        return tables_at(self.places)
+
     def with_margin(self) -> LateWork:
-        return LateWork(self.tables, max(LATE_WAIT, 2 * self.seconds))
+        return LateWork(self.places, max(LATE_WAIT, 2 * self.seconds))
 
 
 @dataclass(slots=True)
@@ -56,10 +60,10 @@ class Observer:
         await self.await_commits(ended)
         return await self.databases.read()
 
-    def changed(self, before: Contents, after: Contents, sent: Counter[Place]) -> frozenset[str]:
-        """Return the tables that differ, and the mocks that have got more than `sent`."""
+    def changed(self, before: Contents, after: Contents, sent: Counter[Place]) -> frozenset[Place]:
+        """Return the places that differ, and the routes of mocks that have got more than `sent`."""
         facts = self.relevance.with_bookkeeping(change_between(before, after))
-        return frozenset(place.table for place in (*facts, *(self.effects.count() - sent)))
+        return frozenset(facts).union(self.effects.count() - sent)
 
     async def await_commits(self, ended: Collection[str] = ()) -> None:
         """Wait until no transaction is open, except on the connections `ended`."""
@@ -69,22 +73,28 @@ class Observer:
             await asyncio.sleep(TICK)
 
     async def settle(
-        self, contents: Contents, quiet: float, awaited: LateWork | None = None
+        self,
+        contents: Contents,
+        quiet: float,
+        awaited: LateWork | None = None,
+        ignored: Collection[Place] = (),
     ) -> tuple[Contents, LateWork]:
         """Read until nothing has changed for `quiet` seconds. Also return what has changed."""
         began = last = self.now()
-        changed: set[str] = set()
+        changed: set[Place] = set()
         awaited = awaited or LateWork()
         while True:
-            is_due = not awaited.tables <= changed and self.now() < began + awaited.seconds
+            missing = awaited.tables - tables_at(changed)
+            is_due = missing and self.now() < began + awaited.seconds
             # A table that never rests must not keep the trial from ending.
             if not is_due and self.now() >= min(last, began + awaited.seconds + 2 * quiet) + quiet:
                 return contents, LateWork(frozenset(changed), last - began)
             sent = self.effects.count()
             await asyncio.sleep(_POLL)
             earlier, contents = contents, await self.databases.read()
-            if tables := self.changed(earlier, contents, sent):
-                changed |= tables
+            found = self.changed(earlier, contents, sent)
+            if places := {place for place in found if not place.is_within(ignored)}:
+                changed |= places
                 last = self.now()
 
     async def drain(self, quiet: float) -> Contents:

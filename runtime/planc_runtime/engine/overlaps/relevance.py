@@ -28,15 +28,15 @@ class Relevance:
         self._random_keys: set[_Field] = set()
         """The objects in documents that get another key in each run, such as the id of a user."""
         self._repeated: set[_Field] = set()
-        self.timed: set[str] = set()
-        """The tables that change only while time passes, so that a longer run has more of them."""
+        self.timed: set[Place] = set()
+        """The cells and parts that change while time passes, and thus more in a longer run."""
         self.omitted: set[str] = set()
         """The tables and columns that have changed, and count as bookkeeping."""
 
     @property
     def random_columns(self) -> list[str]:
-        ignored = self.omitted | self.timed
-        places = (each for each in self._random if each.column and each.table not in ignored)
+        compared = (each for each in self._random if not each.is_within(self.timed))
+        places = (each for each in compared if each.column and each.table not in self.omitted)
         objects = (f"{table}.{name}.*" for table, name in self._random_keys)
         return sorted({f"{each.table}.{each.column}" for each in places}.union(objects))
 
@@ -56,7 +56,7 @@ class Relevance:
         facts: dict[Place, Hashable] = {}
         counts = Counter[Place]()
         for place, fact in change.facts.items():
-            if place.table in self.timed:
+            if self.timed and place.is_within(self.timed):
                 continue
             if name := self._object_with_random_key(place):
                 # The number of entries still shows that one is lost.

@@ -9,7 +9,7 @@ from planc_runtime.engine.overlaps.answers import is_throttled
 from planc_runtime.engine.overlaps.cell_values import is_reference
 from planc_runtime.engine.overlaps.changes import Aspect, Change, Facts
 from planc_runtime.engine.overlaps.observer import LateWork
-from planc_runtime.engine.overlaps.points import cached_reads, tables_of
+from planc_runtime.engine.overlaps.points import cached_reads
 from planc_runtime.engine.overlaps.runs import Run, Runner
 from planc_runtime.engine.overlaps.session import NoFreshRecords
 from planc_runtime.engine.overlaps.stages import Entry, Start, Write
@@ -80,10 +80,10 @@ async def _after_restore(runner: Runner, entry: Entry) -> Run | None:
 
 async def _after_late_work(runner: Runner, run: Run, entry: Entry) -> Run:
     """Work after the answer may have been so quick in the first run that it was not noticed."""
-    quiet, awaited = runner.session.quiet, LateWork(frozenset(tables_of(entry))).with_margin()
+    quiet, awaited = runner.session.quiet, LateWork(frozenset(entry.places)).with_margin()
     _, late = await runner.observer.settle(run.end.contents, quiet, awaited)
     if runner.has_worked(run := await runner.reread(run)):
-        entry.late = LateWork(late.tables, late.seconds + quiet)
+        entry.late = LateWork(late.places, late.seconds + quiet)
     return run
 
 

@@ -180,6 +180,6 @@ class Runner:
         seconds = max(each.seconds for each in late)
         limit = max(LATE_WAIT, 2 * seconds)
         # A worker that is quick may have finished before the first read.
-        tables = frozenset().union(*(each.tables for each in late if each.seconds > 0.1))
+        places = frozenset().union(*(each.places for each in late if each.seconds > 0.1))
         quiet = min(limit, 3 * seconds + 0.3) if self.is_patient else min(seconds, 0.2) + 0.05
-        return (await observer.settle(contents, quiet, LateWork(tables, limit)))[0]
+        return (await observer.settle(contents, quiet, LateWork(places, limit)))[0]

@@ -7,7 +7,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from math import isfinite
 
-from planc_runtime.engine.overlaps.changes import Aspect
+from planc_runtime.engine.overlaps.changes import Aspect, Place, parts_of
 from planc_runtime.engine.overlaps.incidents import Incidents
 from planc_runtime.engine.overlaps.invariants import Violation
 from planc_runtime.engine.overlaps.pair_trials import Pair
@@ -17,7 +17,12 @@ from planc_runtime.engine.overlaps.services import Services
 from planc_runtime.engine.overlaps.session import NoFreshRecords, RestoreFailed
 from planc_runtime.engine.overlaps.stages import Entry
 from planc_runtime.engine.overlaps.subjects import Subjects
-from planc_runtime.engine.overlaps.timers import LONGEST_PERIOD, ignore_ticks, ticking
+from planc_runtime.engine.overlaps.timers import (
+    LONGEST_PERIOD,
+    ignore_ticks,
+    possibly_timed,
+    watch_ticks,
+)
 from planc_runtime.engine.overlaps.trials import (
     Advisory,
     Alarm,
@@ -58,8 +63,8 @@ class Search:
     _studied: set[Subject] = field(default_factory=set)
     _harmed: set[Subject] = field(default_factory=set)
     _further_trials: int = 0
-    _watched: set[str] = field(default_factory=set)
-    """The tables that have been watched for the ticks of a timer."""
+    _watched: set[Place] = field(default_factory=set)
+    """The parts of tables that have been watched for the ticks of a timer."""
 
     async def run(self, began: float, seconds: float | None) -> None:
         try:
@@ -219,22 +224,21 @@ class Search:
                 self._harmed.add(subject)
 
     async def _without_ticks(self, subject: Subject, alarms: list[Alarm]) -> list[Alarm]:
-        """Watch the harmed tables that no write changes at once, and ignore those that tick."""
+        """Watch the harmed places that no write changes at once, and ignore those that tick."""
         observer, writes = self.runner.observer, self.runner.session.writes
         failures = [alarm for alarm in alarms if alarm.fails]
-        places = (place for alarm in failures for place in alarm.places)
-        tables = {place.table for place in places if place.aspect is not Aspect.SENT}
-        tables -= self._watched.union(*(e.change.tables - e.late.tables for e in writes))
-        self._watched |= tables
-        if not (timed := await ticking(observer, frozenset(tables), LONGEST_PERIOD)):
+        harmed = parts_of(place for alarm in failures for place in alarm.places)
+        parts = possibly_timed(observer, harmed, writes) - self._watched
+        self._watched |= parts
+        if not (timed := parts & (await watch_ticks(observer, parts, LONGEST_PERIOD)).parts):
             return alarms
         ignore_ticks(observer, timed, writes)
-        # The ticks may have hidden a harm in another table.
+        # The ticks may have hidden a harm in another place.
         subject.pending.append(failures[0].trial)
-        if any(timed & write.change.tables for write in writes):
-            # A job may change that table too, so the harm is neither proven nor refuted.
-            self.tally.unconfirmed += (e for e in failures if timed.intersection(e.tables))
-        return [alarm for alarm in alarms if timed.isdisjoint(alarm.tables)]
+        if any(timed & parts_of(write.change.facts) for write in writes):
+            # A job may change that place too, so the harm is neither proven nor refuted.
+            self.tally.unconfirmed += (each for each in failures if timed & parts_of(each.places))
+        return [alarm for alarm in alarms if timed.isdisjoint(parts_of(alarm.places))]
 
     def _report(self, alarm: Alarm) -> None:
         if self._is_known(alarm):

@@ -9,7 +9,14 @@ from itertools import takewhile
 from typing import Any
 
 from planc_runtime.databases.contents import Contents, Counters, DatabaseError
-from planc_runtime.engine.overlaps.answers import Acknowledgement, is_served, result_of, values_in
+from planc_runtime.engine.overlaps.answers import (
+    Acknowledgement,
+    is_broken,
+    is_refusal,
+    is_served,
+    result_of,
+    values_in,
+)
 from planc_runtime.engine.overlaps.bookkeeping import Sighting
 from planc_runtime.engine.overlaps.changes import names_of_new_rows
 from planc_runtime.engine.overlaps.earlier_steps import Definition, needed_by, substituted
@@ -51,6 +58,13 @@ class Session:
         self._is_whole_session = block.is_whole_session
         self._may_be_untested = block.calls_with(UNTESTED)
         self._has_invariants = bool(block.invariants)
+        self._has_incidents = bool(block.incidents)
+        self._must_work_in_order: set[Entry] = set()
+        """The calls with a server error after a job or in a recording, which no order excuses."""
+        self.before_jobs: list[Entry] = []
+        """The calls that are refused once the job of the write before them has run."""
+        self.broken_in_order: list[Entry] = []
+        """The calls that have got a server error in order, and have worked at another attempt."""
         self._first_counters: Sequence[Counters] = ()
         self.with_first_ids: set[int] = set()
         """The positions whose fresh records get the first ids again, which a cache may confuse."""
@@ -114,13 +128,15 @@ class Session:
                 result = NamedValue(await self._sender.value_of(source), step.name)
             if step.name:
                 self._results[step.name], available[step.name] = result, earliest
+        await self.slow_work.watch_end()
         await self._remember(len(self.steps))
         self._restore_mocks = self._observer.effects.checkpoint()
         self._learn_bookkeeping()
         for entry in list(self.entries.values()):
             await self._find_home(entry)
         writes = [each for each in self._possible_writes() if each.call.name not in self.skipped]
-        for entry in await self.slow_work.confirm(writes, self._send_again, self.quiet):
+        calls = [each for each in self.entries.values() if each.call.name not in self.skipped]
+        for entry in await self.slow_work.confirm(writes, calls, self._send_again, self.quiet):
             self.entries[entry.position] = entry
         failed = [entry for entry in self.entries.values() if not is_served(entry.reply)]
         self.refused += (self.entries.pop(entry.position) for entry in failed)
@@ -207,7 +223,9 @@ class Session:
         self.entries[position] = entry
         await self._sender.log_in(call)
         await self._observe(entry, await self._remember(position), self.quiet)
-        if not is_served(entry.reply) and self._before_slow_work and self.may_restore:
+        if is_broken(entry.reply) and (self._before_slow_work or self._has_incidents):
+            self._must_work_in_order.add(entry)
+        elif is_refusal(entry.reply) and self._before_slow_work and self.may_restore:
             with suppress(RestoreFailed):
                 await self._overtake_job(entry, self._before_slow_work)
         return entry
@@ -217,7 +235,9 @@ class Session:
         late = self._states[entry.position]
         await self.return_to(early)
         await self._observe(entry, await self._remember(entry.position), self.quiet)
-        if not is_served(entry.reply):
+        if is_served(entry.reply):
+            self.before_jobs.append(entry)
+        else:
             self._states[entry.position] = late
             await self.return_to(late)
 
@@ -282,6 +302,8 @@ class Session:
         positions = [each.position for each in earlier if each.change.facts]
         if self._has_worked(entry) or entry.call.name in self.skipped:
             return
+        if entry in self._must_work_in_order:
+            positions = [entry.position] if self.may_restore else []
         was_served = is_served(entry.reply)
         if was_served and self._is_whole_session and entry.call.name in self._may_be_untested:
             return  # It is known to store nothing, so an effect elsewhere would not be its own.
@@ -299,6 +321,8 @@ class Session:
             does_more = attempt.change.tables - (entry.change.tables if was_served else set())
             if self._has_worked(attempt) or (is_served(attempt.reply) and does_more):
                 self.entries[entry.position] = attempt
+                if is_broken(entry.reply):
+                    self.broken_in_order.append(entry)
                 if not was_served and (name := self.steps[entry.position].name):
                     self._results[name] = result_of(attempt.reply, name)
                 return

@@ -6,19 +6,30 @@ may fire in that wait too, so work belongs to a write only if it follows each re
 
 from __future__ import annotations
 
-import asyncio
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from copy import copy
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from planc_runtime.databases.contents import Contents
+from planc_runtime.engine.overlaps.changes import Aspect, Place, change_between, parts_of, tables_at
 from planc_runtime.engine.overlaps.observer import LateWork, Observer
+from planc_runtime.engine.overlaps.oracle import differing
 from planc_runtime.engine.overlaps.stages import Entry, Stage, Start
-from planc_runtime.engine.overlaps.timers import ignore_ticks, ticking
+from planc_runtime.engine.overlaps.timers import (
+    LONGEST_PERIOD,
+    Pause,
+    Ticks,
+    ignore_ticks,
+    watch_pause,
+    watch_ticks,
+)
+from planc_runtime.engine.overlaps.traces_of_jobs import traces_of_jobs
 
 WINDOW = 2.5
 """Seconds after a response. The polls of an idle queue may back off to two seconds."""
+_LAST_WINDOW = 3.0
+"""Further seconds after the last write, which show the job of a queue that polls every 5 s."""
 _REPEATED_WINDOW, _IDLE_WINDOW = 3.0, 4.0
 """A timer that can fire after two repetitions in a row also fires in each idle window."""
 
@@ -26,10 +37,9 @@ Repeat = Callable[[Entry, Start], Awaitable[Stage | None]]
 """Sends a write again, and returns the state before it unless that fails."""
 
 
-class _Candidate(NamedTuple):
-    tables: frozenset[str]
-    early: Entry
-    """The write as it was seen before those tables changed."""
+class _Sighting(NamedTuple):
+    entry: Entry
+    pause: Pause
 
 
 @dataclass(slots=True)
@@ -38,87 +48,144 @@ class SlowWork:
     is_sought: bool = True
     seconds: float = 0.0
     """The time spent on this search, which a block's `for` does not count."""
-    _of_jobs: set[str] = field(default_factory=set)
-    """The tables and mocks that change late after each repetition of some write."""
-    unexplained: set[str] = field(default_factory=set)
-    """Those that have changed late after a write, but not after each of its repetitions."""
-    _candidates: dict[Entry, _Candidate] = field(default_factory=dict)
+    too_slow: dict[str, Entry] = field(default_factory=dict)
+    """The tables and mocks of the jobs that no repetition shows, each with the write before."""
+    beside_timer: dict[str, Entry] = field(default_factory=dict)
+    """The same for the jobs that change what a timer changes too."""
+    _sightings: list[_Sighting] = field(default_factory=list)
+    _early: dict[Entry, Entry] = field(default_factory=dict)
+    """Each write that late changes have followed, as it was seen before them."""
 
     async def follows(self, entry: Entry, stage: Stage, contents: Contents, quiet: float) -> bool:
         """Add any further changes to a write, whose `contents` have lasted for `quiet` seconds."""
         if not self.is_sought:
             return False
-        observer, sent = self.observer, self.observer.effects.count()
-        await asyncio.sleep(WINDOW - quiet)
-        self.seconds += WINDOW - quiet
-        later = await observer.read()
-        if not observer.changed(contents, later, sent):
+        pause = await self._watch_after(entry, contents, WINDOW - quiet)
+        if not pause.places:
             return False
-        later, _ = await observer.settle(later, quiet)
-        tables = observer.changed(contents, later, sent)
-        self._candidates[entry] = _Candidate(tables, copy(entry))
-        entry.note_effects(stage, later, observer)
+        later, rest = await self.observer.settle(pause.contents, quiet)
+        pause.places |= rest.places
+        self._early[entry] = copy(entry)
+        entry.note_effects(stage, later, self.observer)
         return True
 
-    async def confirm(self, writes: Sequence[Entry], repeat: Repeat, quiet: float) -> list[Entry]:
-        """Return the writes with only their own work, and ignore the tables of timers."""
-        observer, began = self.observer, self.observer.now()
-        late = frozenset().union(*(candidate.tables for candidate in self._candidates.values()))
-        periodic = await ticking(observer, late, _IDLE_WINDOW)
-        writes = [await self._with_own_work(write, repeat, periodic) for write in writes]
-        timed = self.unexplained - self._of_jobs
-        for write in writes:
-            early = self._candidates[write].early if write in self._candidates else write
-            timed -= await self._always_changed(write, repeat, timed & early.change.tables, quiet)
-        ignore_ticks(observer, timed, writes)
-        self.seconds += observer.now() - began
-        return writes
+    async def watch_end(self) -> None:
+        """The slower jobs of the other writes show while the next ones are watched."""
+        if self._sightings:
+            last = self._sightings[-1].entry
+            await self._watch_after(last, await self.observer.read(), _LAST_WINDOW)
 
-    async def _with_own_work(self, entry: Entry, repeat: Repeat, periodic: frozenset[str]) -> Entry:
-        if (candidate := self._candidates.get(entry)) is None:
-            return entry
-        possible = candidate._replace(tables=candidate.tables - periodic)
-        own = await self._recurring(entry, possible, repeat, is_fresh=False)
-        if not own.tables:
-            # A queue may drop a job that it has done before.
-            own = await self._recurring(entry, possible, repeat, is_fresh=True)
-        self.unexplained |= candidate.tables - own.tables
-        if not own.tables:
-            return candidate.early
-        self._of_jobs |= own.tables
-        entry.late = LateWork(entry.late.tables | own.tables, max(entry.late.seconds, own.seconds))
-        return entry
+    async def _watch_after(self, entry: Entry, contents: Contents, seconds: float) -> Pause:
+        pause = await watch_pause(self.observer, contents, seconds)
+        self._sightings.append(_Sighting(entry, pause))
+        self.seconds += seconds
+        return pause
+
+    async def confirm(
+        self, writes: Sequence[Entry], calls: Collection[Entry], repeat: Repeat, quiet: float
+    ) -> list[Entry]:
+        """Return the writes with only their own work, and ignore what timers change."""
+        observer, began = self.observer, self.observer.now()
+        late = {place for each in self._sightings for place in each.pause.places}
+        ticks = await watch_ticks(observer, late, _IDLE_WINDOW)
+        jobs = {write: await self._job_of(write, repeat, ticks.places) for write in writes}
+        of_jobs = {table for job in jobs.values() for table in job.tables}
+        others = parts_of(
+            e for e in late if e.table not in of_jobs and not e.is_within(ticks.places)
+        )
+        self._note_jobs_beside(ticks)
+        await self._note_slower_jobs(jobs, calls, ticks.places)
+        # One request to a mock does not show that its route is periodic.
+        timed = ticks.places | {part for part in others if part.aspect is not Aspect.SENT}
+        confirmed = []
+        for write, job in jobs.items():
+            early = self._early.get(write, write)
+            timed -= await self._always_changed(early, job, repeat, timed, quiet)
+            write.late = LateWork(
+                early.late.places | job.places, max(early.late.seconds, job.seconds)
+            )
+            confirmed.append(write if job.places else early)
+        ignore_ticks(observer, timed, confirmed)
+        self.seconds += observer.now() - began
+        return confirmed
+
+    def _note_jobs_beside(self, ticks: Ticks) -> None:
+        for entry, pause in self._sightings:
+            self.beside_timer |= dict.fromkeys(tables_at(ticks.shared_with_job(pause)), entry)
+
+    async def _note_slower_jobs(
+        self, jobs: Mapping[Entry, LateWork], calls: Collection[Entry], timed: Collection[Place]
+    ) -> None:
+        tested = {write.position: parts_of(job.places) for write, job in jobs.items()}
+        early = [self._early.get(call, call) for call in calls]
+        suspects = {
+            place: entry
+            for entry, pause in self._sightings
+            for place in traces_of_jobs(pause, early, self.observer.relevance.bookkeeping)
+            if not (place.is_within(timed) or place.part in tested.get(entry.position, ()))
+        }
+        ticks = await watch_ticks(self.observer, suspects, LONGEST_PERIOD)
+        self._note_jobs_beside(ticks)
+        for place, entry in suspects.items():
+            if not place.is_within(ticks.places):
+                self.too_slow.setdefault(place.table, entry)
+
+    async def _job_of(self, entry: Entry, repeat: Repeat, timed: Collection[Place]) -> LateWork:
+        if entry not in self._early:
+            return LateWork()
+        job = await self._recurring(entry, repeat, timed, is_fresh=False)
+        # A queue may drop a job that it has done before.
+        return job if job.places else await self._recurring(entry, repeat, timed, is_fresh=True)
+
+    async def _recurring(
+        self, entry: Entry, repeat: Repeat, timed: Collection[Place], *, is_fresh: bool
+    ) -> LateWork:
+        observer = self.observer
+        pause = next(each.pause for each in self._sightings if each.entry is entry)
+        places = frozenset(each for each in pause.places if not each.is_within(timed))
+        # A run waits for twice this time, and a few samples may lack the longest delay.
+        seconds = WINDOW / 2
+        for _ in range(2):
+            if not places or (stage := await repeat(entry, Start(entry.home, is_fresh))) is None:
+                return LateWork()
+            awaited = LateWork(places, _REPEATED_WINDOW)
+            contents, late = await observer.settle(await observer.read(), 0.0, awaited, timed)
+            # This time, the job may have ended before the first read.
+            done = self._beyond_early_work(entry, stage, contents)
+            tables = late.tables | tables_at(each for each in done if not each.is_within(timed))
+            places = frozenset(each for each in places if each.table in tables)
+            seconds = max(seconds, late.seconds)
+        return LateWork(places, seconds) if places else LateWork()
+
+    def _beyond_early_work(self, entry: Entry, stage: Stage, contents: Contents) -> set[Place]:
+        """Return what a repetition has done, and the first run had not done at once."""
+        early, facts = self._early[entry], change_between(stage.contents, contents).facts
+        early_parts, whole = parts_of(early.change.facts), entry.change.facts
+        return {
+            *(each for each in facts if each.part not in early_parts),
+            *(
+                each
+                for each in differing(whole, early.change.facts)
+                if facts.get(each) == whole.get(each)
+            ),
+            *(self.observer.effects.count() - stage.sent - early.sent),
+        }
 
     async def _always_changed(
-        self, entry: Entry, repeat: Repeat, tables: set[str], quiet: float
-    ) -> set[str]:
-        """Return those of some tables that a write changes itself, and not a tick beside it."""
-        observer, start = self.observer, Start(entry.home, is_fresh=False)
+        self, early: Entry, job: LateWork, repeat: Repeat, timed: set[Place], quiet: float
+    ) -> set[Place]:
+        """Return the timed places that a write changes itself, and not a tick beside it."""
+        observer, start = self.observer, Start(early.home, is_fresh=False)
+        first = {*early.change.facts, *early.sent}
+        own = timed & (first | parts_of(first))
         for _ in range(3):
-            if not tables or (stage := await repeat(entry, start)) is None:
+            if not own or (stage := await repeat(early, start)) is None:
                 break
             contents, _ = await observer.settle(await observer.read(), quiet)
             changed = observer.changed(stage.contents, contents, stage.sent)
             # A repetition without any effect, as behind a cache, shows nothing.
-            if changed & entry.change.tables:
-                tables = tables & changed
-            if entry.late.tables & self._of_jobs:
-                await observer.settle(contents, quiet, entry.late.with_margin())
-        return tables
-
-    async def _recurring(
-        self, entry: Entry, candidate: _Candidate, repeat: Repeat, *, is_fresh: bool
-    ) -> LateWork:
-        observer, tables = self.observer, candidate.tables
-        # A run waits for twice this time, and a few samples may lack the longest delay.
-        seconds = WINDOW / 2
-        for _ in range(2):
-            if not tables or (stage := await repeat(entry, Start(entry.home, is_fresh))) is None:
-                return LateWork()
-            awaited = LateWork(tables, _REPEATED_WINDOW)
-            contents, late = await observer.settle(await observer.read(), 0.0, awaited)
-            # This time, the job may have ended before the first read.
-            changed = observer.changed(stage.contents, contents, stage.sent)
-            tables &= late.tables | (changed - candidate.early.change.tables)
-            seconds = max(seconds, late.seconds)
-        return LateWork(tables, seconds)
+            if tables_at(changed) & tables_at(first):
+                own &= changed | parts_of(changed)
+            if job.places:
+                await observer.settle(contents, quiet, job.with_margin(), timed)
+        return own

@@ -8,6 +8,12 @@ from dataclasses import replace
 
 from planc_runtime.interfaces.sql_statements import SqlStatement
 
+_LITERAL = re.compile(r"'[^']*'|\b\d+\b")
+
+
+def without_literals(sql: str) -> str:
+    return _LITERAL.sub("?", sql)
+
 
 def mentions(statement: SqlStatement, tables: Collection[str]) -> bool:
     """Return whether a statement names one of some tables. One without a text may name any."""

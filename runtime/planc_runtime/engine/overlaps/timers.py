@@ -1,40 +1,137 @@
-"""Recognition of the tables that a timer changes. A longer run has more of its ticks."""
+"""Recognition of the places that a timer changes. A longer run has more of its ticks."""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Collection, Iterable
+from collections import defaultdict
+from collections.abc import Collection, Iterable, Sequence
+from dataclasses import dataclass, field
+from functools import cached_property
 
+from planc_runtime.databases.contents import Contents
+from planc_runtime.engine.overlaps.cell_values import masked
+from planc_runtime.engine.overlaps.changes import (
+    Aspect,
+    Change,
+    Place,
+    change_between,
+    parts_of,
+    tables_at,
+)
 from planc_runtime.engine.overlaps.observer import LateWork, Observer
+from planc_runtime.engine.overlaps.sql_traces import mentions, without_literals
 from planc_runtime.engine.overlaps.stages import Entry
+from planc_runtime.interfaces.sql_statements import SqlStatement
 
 _POLL = 0.25
 LONGEST_PERIOD = 10.5
 """Seconds. A slower timer rarely fires both in a trial and in its confirmation."""
 
 
-async def ticking(observer: Observer, tables: frozenset[str], seconds: float) -> frozenset[str]:
-    """Return those that change in two pauses in a row. The first may still get a last job."""
-    for _ in range(2):
-        if tables:
-            tables &= await _changed_in_pause(observer, seconds)
-    return tables
+@dataclass(slots=True)
+class Pause:
+    """What has happened while no call was running."""
+
+    contents: Contents
+    """The tables at its end."""
+    places: set[Place] = field(default_factory=set)
+    changes: list[Change] = field(default_factory=list)
+    statements: Sequence[SqlStatement] = ()
+
+    def traits_of(self, part: Place) -> dict[str, set[str]]:
+        """Return the SQL that has updated a column, or the values in each column of new rows."""
+        traits: dict[str, set[str]] = defaultdict(set)
+        if part.aspect is Aspect.ADDED:
+            for row in (row for each in self.changes for row in each.added.get(part.table, ())):
+                for column, cell in row.items():
+                    traits[column].add(masked(cell))
+        elif part.aspect is Aspect.CELL:
+            for each in self.statements:
+                if each.changes and mentions(each, [part.table]) and mentions(each, [part.column]):
+                    traits[part.column].add(without_literals(each.sql))
+        return traits
 
 
-async def _changed_in_pause(observer: Observer, seconds: float) -> set[str]:
+@dataclass(frozen=True)
+class Ticks:
+    """What changes in two pauses in a row. The first may still get a last job."""
+
+    first: Pause
+    second: Pause
+
+    @cached_property
+    def parts(self) -> set[Place]:
+        return parts_of(self.first.places) & parts_of(self.second.places)
+
+    @cached_property
+    def places(self) -> set[Place]:
+        """The parts, with single cells instead of a column whose other rows are left alone."""
+        places = set()
+        for part in self.parts:
+            earlier, cells = (_in_part(each.places, part) for each in (self.first, self.second))
+            has_same_cells = part.aspect is Aspect.CELL and cells == earlier
+            rows = {cell.row for cell in cells}
+            if has_same_cells and len(rows) < len(self.second.contents[part.table].rows):
+                places |= cells
+            else:
+                places.add(part)
+        return places
+
+    def shared_with_job(self, pause: Pause) -> set[Place]:
+        """Return the timed parts that another pause has changed in a way that no tick does."""
+        shared, timed = set(), self.places
+        for part in parts_of(each for each in pause.places if each.is_within(timed)):
+            first, second = self.first.traits_of(part), self.second.traits_of(part)
+            for column, traits in pause.traits_of(part).items():
+                if first[column] and first[column] == second[column] and traits - first[column]:
+                    shared.add(part)
+        return shared
+
+
+def _in_part(places: Iterable[Place], part: Place) -> set[Place]:
+    return {place for place in places if place.part == part}
+
+
+async def watch_ticks(observer: Observer, places: Collection[Place], seconds: float) -> Ticks:
+    """Watch the idle system for as long as one of some places may be a timer's."""
+    first = second = Pause({})
+    if places:
+        first = await watch_pause(observer, await observer.read(), seconds)
+    if parts_of(places) & parts_of(first.places):
+        second = await watch_pause(observer, first.contents, seconds)
+    return Ticks(first, second)
+
+
+async def watch_pause(observer: Observer, contents: Contents, seconds: float) -> Pause:
     """One timer may delete what another has added, so the ends of the pause can look alike."""
-    contents, sent, changed = await observer.read(), observer.effects.count(), set[str]()
-    end = observer.now() + seconds
-    while observer.now() < end:
-        await asyncio.sleep(_POLL)
-        earlier, contents = contents, await observer.read()
-        changed |= observer.changed(earlier, contents, sent)
-    return changed
+    pause, sent = Pause(contents), observer.effects.count()
+    end, count = observer.now() + seconds, len(observer.statements)
+    while (left := end - observer.now()) > 0:
+        await asyncio.sleep(min(_POLL, left))
+        earlier, pause.contents = pause.contents, await observer.read()
+        pause.places |= observer.changed(earlier, pause.contents, sent)
+        pause.changes.append(change_between(earlier, pause.contents))
+    pause.statements = observer.statements[count:]
+    return pause
 
 
-def ignore_ticks(observer: Observer, tables: Collection[str], entries: Iterable[Entry]) -> None:
-    """Stop comparing and awaiting some tables, even if a tick happened to follow a call."""
-    observer.relevance.timed.update(tables)
+def possibly_timed(observer: Observer, parts: set[Place], writes: Iterable[Entry]) -> set[Place]:
+    """Return those that no write changes at once. Without late work, that goes by whole tables."""
+    parts = {part for part in parts if part.aspect is not Aspect.SENT}
+    for write in writes:
+        prompt_tables = (
+            write.change.tables - write.late.tables - tables_at(observer.relevance.timed)
+        )
+        prompt_parts = parts_of(write.change.facts) - parts_of(write.late.places)
+        parts = {part for part in parts - prompt_parts if part.table not in prompt_tables}
+    return parts
+
+
+def ignore_ticks(observer: Observer, timed: Collection[Place], entries: Iterable[Entry]) -> None:
+    """Stop comparing and awaiting some places, even if a tick happened to follow a call."""
+    for place in timed:
+        is_route = place.aspect is Aspect.SENT
+        (observer.effects.periodic if is_route else observer.relevance.timed).add(place)
     for entry in entries:
-        own = entry.late.tables.difference(tables)
+        own = frozenset(each for each in entry.late.places if not each.is_within(timed))
         entry.late = LateWork(own, entry.late.seconds if own else 0.0)

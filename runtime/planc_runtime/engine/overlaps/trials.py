@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import re
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -14,6 +13,7 @@ from planc_runtime.engine.overlaps.changes import Place
 from planc_runtime.engine.overlaps.invariants import Violation
 from planc_runtime.engine.overlaps.points import Point, Tier
 from planc_runtime.engine.overlaps.runs import Run
+from planc_runtime.engine.overlaps.sql_traces import without_literals
 from planc_runtime.engine.overlaps.stages import Entry
 from planc_runtime.engine.overlaps.views import Telltale
 from planc_runtime.interfaces.client import Reply
@@ -26,7 +26,6 @@ from planc_vocabulary.overlaps import ADVISORY, Harm
 
 _OF_BOTH_CALLS = (Harm.BOTH_SUCCEED, Harm.NOT_SERIAL)
 """The harms for which neither call of a pair is more to blame."""
-_LITERAL = re.compile(r"'[^']*'|\b\d+\b")
 
 
 class Method(Enum):
@@ -176,7 +175,7 @@ def findings_among(
 
 def _run_same_code(one: Entry, other: Entry) -> bool:
     """Two operations with the same route and SQL, such as edits of two fields, have one handler."""
-    first, second = ([_LITERAL.sub("?", s.sql) for s in e.statements] for e in (one, other))
+    first, second = ([without_literals(s.sql) for s in e.statements] for e in (one, other))
     has_same_sql = any(first) and first == second
     return one.call.name == other.call.name or (has_same_sql and _route(one) == _route(other))
 

@@ -2,20 +2,24 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from planc_runtime.engine.overlaps.answers import Path, leaves_of
+from planc_runtime.engine.overlaps.changes import tables_at
 from planc_runtime.engine.overlaps.runs import Runner
-from planc_runtime.engine.overlaps.sql_traces import queried_in
+from planc_runtime.engine.overlaps.sql_traces import mentions
 from planc_runtime.engine.overlaps.stages import Entry, Stage, Start, Write
+from planc_runtime.engine.overlaps.timers import LONGEST_PERIOD
 from planc_runtime.interfaces.client import Reply
 
 View = Mapping[Entry, Reply]
 Order = tuple[Write, ...]
 _STATUS: Path = ("the status",)
 _GONE = (404, 410)
+_POLL = 0.5
 
 
 class Telltale(NamedTuple):
@@ -34,12 +38,11 @@ class Views:
     def __init__(self, runner: Runner) -> None:
         self._runner = runner
         self._seen: dict[tuple[Start, Order], list[View]] = defaultdict(list)
+        self._outlasted: set[tuple[Start, Order]] = set()
 
     async def read(self, stage: Stage, *, only_declared: bool = False) -> View:
         runner = self._runner
-        views = (each for each in runner.session.reads if each.is_view)
-        timed = runner.observer.relevance.timed
-        reads = [each for each in views if not queried_in(each.statements, timed)]
+        reads = [each for each in runner.session.reads if each.is_view]
         if only_declared:
             reads = [each for each in reads if not each.call.may_write]
         return {each: await runner.sender.send(stage.call_of(each)) for each in reads}
@@ -55,9 +58,30 @@ class Views:
             wanted = max(2, len(seen) + self._runner.is_patient)
             while len(seen) < wanted and (not seen or telltale_among(view, seen)):
                 seen.append(await self.read((await self._runner.in_order(start, order)).stage))
+            if (found := telltale_among(view, seen)) and self._may_show_ticks(found.read):
+                await self._read_during_ticks(view, start, order)
             if (found := telltale_among(view, seen)) is None:
                 return None
         return found
+
+    def _may_show_ticks(self, read: Entry) -> bool:
+        timed = tables_at(self._runner.observer.relevance.timed)
+        # The queries of a read are unknown on SQLite, and behind a view.
+        return bool(timed) and (not read.trace or any(mentions(each, timed) for each in read.trace))
+
+    async def _read_during_ticks(self, view: View, start: Start, order: Order) -> None:
+        """Two quick runs agree on a value that a timer changes, so one of them has to last."""
+        if (start, order) in self._outlasted:
+            return
+        seen, now = self._seen[start, order], self._runner.observer.now
+        stage = (await self._runner.in_order(start, order)).stage
+        end = now() + LONGEST_PERIOD
+        while now() < end:
+            await asyncio.sleep(_POLL)
+            seen.append(await self.read(stage))
+            if not telltale_among(view, seen):
+                return
+        self._outlasted.add((start, order))
 
 
 def telltale_among(view: View, equal_runs: Sequence[View]) -> Telltale | None:

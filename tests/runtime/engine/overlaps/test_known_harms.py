@@ -3,10 +3,13 @@
 from collections import Counter
 from types import SimpleNamespace
 
+import pytest
+
+from planc_runtime.engine.overlaps.accounting import Gap
 from planc_runtime.engine.overlaps.changes import Aspect, Place
 from planc_runtime.engine.overlaps.conclusion import Conclusion
 from planc_runtime.engine.overlaps.trials import Alarm, Method, Tally, Trial, findings_among
-from planc_vocabulary.overlaps import Harm
+from planc_vocabulary.overlaps import UNTESTED, Harm
 
 VOTE = SimpleNamespace(call=SimpleNamespace(name="api.vote"), statements=[])
 TWICE, LOST = (
@@ -37,3 +40,13 @@ def test_a_known_harm_excuses_no_unconfirmed_one_of_another_kind(monkeypatch):
     [doubt] = Conclusion(None, None, SimpleNamespace(known=[line], incidents=()), search)._doubts()
 
     assert "lost-update by api.vote" in doubt
+
+
+@pytest.mark.parametrize(("table", "accepts"), [("votes", True), ("polls", False), (None, False)])
+def test_a_line_for_the_table_of_an_untested_job_may_name_another_call(table, accepts):
+    line = SimpleNamespace(subject=UNTESTED, call="api.open", table=table)
+    conclusion = Conclusion(None, None, SimpleNamespace(rules=[line]), None)
+    gap = Gap("api.vote", "", tables=["votes"])
+
+    assert conclusion._is_accepted(gap._replace(is_of_job=True)) == accepts
+    assert not conclusion._is_accepted(gap)

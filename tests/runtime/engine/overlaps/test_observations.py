@@ -7,6 +7,7 @@ from unittest.mock import AsyncMock, MagicMock, Mock
 import pytest
 
 from planc_runtime.engine.overlaps import exploration
+from planc_runtime.engine.overlaps.changes import Aspect, Place
 from planc_runtime.engine.overlaps.mock_effects import MockEffects
 from planc_runtime.engine.overlaps.observer import LateWork, Observer
 from planc_runtime.engine.overlaps.pair_trials import Pair
@@ -76,7 +77,11 @@ def test_refused_and_periodic_requests_are_no_effects(monkeypatch):
     [({"mails"}, True, True), ({"mails"}, False, False), (set(), True, False)],
 )
 def test_a_hold_after_a_change_outlasts_the_worker(monkeypatch, late_tables, has_written, waits):
-    late, hold, pauses = LateWork(frozenset(late_tables), 7.0), AsyncMock(), []
+    late, hold, pauses = (
+        LateWork(frozenset(Place(Aspect.ADDED, e) for e in late_tables), 7.0),
+        AsyncMock(),
+        [],
+    )
     watch = Mock(hold=AsyncMock(return_value=hold), statements=[Mock(changes=has_written)])
     runner = Mock(observer=Mock(watch=watch, statements=[], now=lambda: 0.0))
     write = Write(Mock(trace=(), statements=(), late=late))

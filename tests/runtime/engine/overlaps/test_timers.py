@@ -1,38 +1,211 @@
-"""The watch for timers, on tables whose contents are a function of a virtual clock."""
+"""Timers and slow jobs, on a service whose tables follow a virtual clock."""
 
 import asyncio
 from collections import Counter
+from copy import deepcopy
 from types import SimpleNamespace
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
 from planc_runtime.databases.contents import TableRows
-from planc_runtime.engine.overlaps import timers
+from planc_runtime.engine.overlaps.changes import Aspect, Place
 from planc_runtime.engine.overlaps.observer import Observer
 from planc_runtime.engine.overlaps.relevance import Relevance
+from planc_runtime.engine.overlaps.slow_work import SlowWork
+from planc_runtime.engine.overlaps.stages import Entry, Stage
+from planc_runtime.engine.overlaps.timers import watch_ticks
+from planc_runtime.engine.overlaps.views import Views
+
+FIRST_TABLES = {
+    "orders": [],
+    "events": [],
+    "totals": [{"id": 1, "sold": 0, "age": 0}, {"id": 2, "sold": 0, "age": 0}],
+    "scheduler": [{"id": 1, "runs": 0}],
+}
+MAIL, METRICS = (Place(Aspect.SENT, "provider", column=each) for each in ("/mail", "/metrics"))
+EVENTS, SOLD = Place(Aspect.ADDED, "events"), Place(Aspect.CELL, "totals", column="sold")
+
+
+class Service:
+    def __init__(self):
+        self.time, self.due, self.serial = 0.0, [], 100
+        self.tables, self.sent, self.statements = deepcopy(FIRST_TABLES), Counter(), []
+        effects = SimpleNamespace(count=self.sent.copy, periodic=set())
+        self.observer = Observer(self, self, Relevance(), effects, lambda: self.time)
+        self.slow_work = SlowWork(self.observer)
+
+    async def sleep(self, seconds):
+        self.time += seconds
+        for task in [each for each in self.due if each[0] <= self.time]:
+            self.due.remove(task)
+            task[1](self)
+
+    async def read(self):
+        return {name: TableRows(("id",), deepcopy(rows)) for name, rows in self.tables.items()}
+
+    def after(self, seconds, work):
+        self.due.append((self.time + seconds, work))
+
+    def every(self, seconds, work):
+        for turn in range(1, 100):
+            self.after(turn * seconds, work)
+
+    async def study(self, job, delay=1.0):
+        """Return an order that reads the totals and starts a job, as the trials would get it."""
+
+        async def order(*_):
+            self.tables = deepcopy(FIRST_TABLES)
+            stage = Stage(None, await self.read(), {}, self.sent.copy())
+            self.statements.append(statement("SELECT sold from totals"))
+            insert("orders", item="tea")(self)
+            if job:
+                self.after(delay, job)
+            return stage
+
+        entry, stage = Entry(0, None, Mock(), None, 0, 0), await order()
+        entry.note_effects(stage, await self.read(), self.observer)
+        await self.slow_work.follows(entry, stage, await self.read(), 0.1)
+        await self.slow_work.watch_end()
+        (entry,) = await self.slow_work.confirm([entry], [entry], order, 0.1)
+        return entry
+
+
+def statement(sql):
+    return Mock(sql=sql, label="", changes=not sql.startswith("SELECT"), commits=True)
+
+
+def insert(table, **cells):
+    def work(service):
+        service.serial += 1
+        service.tables[table].append({"id": service.serial, **cells})
+
+    return work
+
+
+def count(table, column, row=0, formula="?"):
+    def work(service):
+        service.tables[table][row][column] += 1
+        service.statements.append(statement(f"UPDATE {table} set {column} = {formula}"))
+
+    return work
+
+
+def post(route):
+    return lambda service: service.sent.update([route])
+
+
+@pytest.fixture
+def service(monkeypatch):
+    service = Service()
+    monkeypatch.setattr(asyncio, "sleep", service.sleep)
+    return service
+
+
+def ticking(service):
+    return asyncio.run(watch_ticks(service.observer, [EVENTS], 4.0)).parts
+
+
+def test_a_last_job_is_no_timer(service):
+    service.after(2, insert("events", kind="sale"))
+
+    assert not ticking(service)
+
+
+def test_a_timer_is_seen_although_another_one_deletes_its_rows(service):
+    service.every(1.3, insert("events", kind="beat"))
+    service.every(2, lambda _: service.tables["events"].clear())
+
+    assert EVENTS in ticking(service)
 
 
 @pytest.mark.parametrize(
-    ("ids_at", "is_timed"),
+    ("timer", "job", "part"),
     [
-        pytest.param(lambda time: range(time // 3), True, id="heartbeats"),
-        pytest.param(lambda time: range(time // 4, (time + 6) // 4), True, id="with a clean-up"),
-        pytest.param(lambda time: range(min(time, 2)), False, id="a last job"),
-        pytest.param(lambda time: range(1), False, id="idle"),
+        pytest.param(count("totals", "age"), count("totals", "sold"), SOLD, id="one row"),
+        pytest.param(count("totals", "sold", 1), count("totals", "sold"), SOLD, id="one column"),
+        pytest.param(post(METRICS), post(MAIL), MAIL, id="one mock"),
     ],
 )
-def test_only_a_table_that_keeps_changing_is_timed(monkeypatch, ids_at, is_timed):
-    clock = SimpleNamespace(time=0.0)
+def test_a_job_beside_a_timer_is_awaited_and_compared(service, timer, job, part):
+    service.every(0.7, timer)
 
-    async def sleep(seconds):
-        clock.time += seconds
+    entry = asyncio.run(service.study(job))
 
-    async def read():
-        rows = [{"id": each, "host": "web"} for each in ids_at(int(clock.time))]
-        return {"beats": TableRows(("id",), rows)}
+    (place,) = entry.late.places
+    observer = service.observer
+    (timed,) = observer.relevance.timed | observer.effects.periodic
+    assert place.part == part
+    assert not place.is_within([timed])
+    assert not service.slow_work.too_slow | service.slow_work.beside_timer
 
-    monkeypatch.setattr(asyncio, "sleep", sleep)
-    databases, effects = SimpleNamespace(read=read), SimpleNamespace(count=Counter)
-    observer = Observer(databases, None, Relevance(), effects, lambda: clock.time)
 
-    assert bool(asyncio.run(timers.ticking(observer, frozenset({"beats"}), 4.0))) == is_timed
+@pytest.mark.parametrize("period", [0.7, 5.0])
+@pytest.mark.parametrize(
+    ("timer", "job", "table"),
+    [
+        (insert("events", kind="beat"), insert("events", kind="tea"), "events"),
+        (count("totals", "sold", formula="sold + 1"), count("totals", "sold"), "totals"),
+    ],
+)
+def test_a_job_in_the_place_of_a_timer_is_tested_or_named(service, timer, job, table, period):
+    service.every(period, timer)
+
+    entry = asyncio.run(service.study(job))
+
+    assert table in {*service.slow_work.beside_timer, *entry.late.tables}
+
+
+@pytest.mark.parametrize(
+    ("job", "table"),
+    [
+        (count("totals", "sold"), "totals"),
+        (insert("events", item="tea"), "events"),
+        (post(MAIL), "provider"),
+    ],
+)
+def test_a_job_that_is_too_slow_is_named(service, job, table):
+    asyncio.run(service.study(job, delay=5.0))
+
+    assert list(service.slow_work.too_slow) == [table]
+
+
+@pytest.mark.parametrize("period", [0.3, 1.7, 3.3, 5.0])
+@pytest.mark.parametrize(
+    "timer", [count("totals", "age"), insert("events", item="tea"), post(METRICS)]
+)
+def test_a_timer_alone_is_no_job(service, timer, period):
+    service.every(period, timer)
+
+    entry = asyncio.run(service.study(None))
+
+    assert not entry.late.places
+    assert not service.slow_work.too_slow | service.slow_work.beside_timer
+
+
+@pytest.mark.parametrize("upkeep", [count("scheduler", "runs"), insert("events", kind="boot")])
+def test_upkeep_without_a_link_to_the_calls_is_only_ignored(service, upkeep):
+    service.after(2, upkeep)
+
+    asyncio.run(service.study(None))
+
+    assert service.observer.relevance.timed
+    assert not service.slow_work.too_slow
+
+
+@pytest.mark.parametrize(("sold", "path"), [(0, None), (7, ("sold",))])
+def test_a_read_is_compared_except_for_what_a_timer_changes(service, sold, path):
+    def reply(row):
+        return Mock(fields={"status": 200, "json": dict(row)}, succeeded=True, last_step=None)
+
+    service.every(3, count("totals", "age"))
+    service.observer.relevance.timed.add(Place(Aspect.CELL, "totals", column="age"))
+    read = Mock(trace=[statement("SELECT * from totals")])
+    runner = Mock(observer=service.observer, is_patient=False, session=Mock(reads=[read]))
+    runner.in_order = AsyncMock(return_value=Mock())
+    runner.sender.send = AsyncMock(side_effect=lambda _: reply(service.tables["totals"][0]))
+    view = {read: reply({"id": 1, "age": 9, "sold": sold})}
+
+    found = asyncio.run(Views(runner).telltale(view, None, [()]))
+
+    assert (found and found.path) == path
