@@ -65,13 +65,13 @@ def gaps_of(search: Search) -> Iterator[Gap]:
 
 def _untested_jobs(search: Search) -> Iterator[Gap]:
     slow_work = search.runner.session.slow_work
-    for table, entry in slow_work.too_slow.items():
+    for table, entry in sorted(slow_work.too_slow.items()):
         reason = (
             f"the job of this or an earlier call does not always change {table} within {WINDOW} s: "
             "shorten the delay or the poll interval of the queue"
         )
         yield Gap(entry.call.name, reason, is_idle=True, tables=[table], is_of_job=True)
-    for table, entry in slow_work.beside_timer.items():
+    for table, entry in sorted(slow_work.beside_timer.items()):
         reason = f"its job and a timer change the same part of {table}: turn the timer off"
         yield Gap(entry.call.name, reason, is_idle=True, tables=[table], is_of_job=True)
 

@@ -94,9 +94,12 @@ class SlowWork:
             e for e in late if e.table not in of_jobs and not e.is_within(ticks.places)
         )
         self._note_jobs_beside(ticks)
-        await self._note_slower_jobs(jobs, calls, ticks.places)
+        await self._note_slower_jobs(jobs, calls, ticks)
         # One request to a mock does not show that its route is periodic.
         timed = ticks.places | {part for part in others if part.aspect is not Aspect.SENT}
+        # The rows that one timer adds are often deleted by a slower one.
+        growing = tables_at(part for part in timed if part.aspect is Aspect.ADDED) - of_jobs
+        timed |= {Place(Aspect.REMOVED, table) for table in growing}
         confirmed = []
         for write, job in jobs.items():
             early = self._early.get(write, write)
@@ -114,20 +117,23 @@ class SlowWork:
             self.beside_timer |= dict.fromkeys(tables_at(ticks.shared_with_job(pause)), entry)
 
     async def _note_slower_jobs(
-        self, jobs: Mapping[Entry, LateWork], calls: Collection[Entry], timed: Collection[Place]
+        self, jobs: Mapping[Entry, LateWork], calls: Collection[Entry], ticks: Ticks
     ) -> None:
         tested = {write.position: parts_of(job.places) for write, job in jobs.items()}
         early = [self._early.get(call, call) for call in calls]
-        suspects = {
-            place: entry
-            for entry, pause in self._sightings
-            for place in traces_of_jobs(pause, early, self.observer.relevance.bookkeeping)
-            if not (place.is_within(timed) or place.part in tested.get(entry.position, ()))
-        }
-        ticks = await watch_ticks(self.observer, suspects, LONGEST_PERIOD)
-        self._note_jobs_beside(ticks)
-        for place, entry in suspects.items():
-            if not place.is_within(ticks.places):
+        suspects: list[tuple[Place, _Sighting]] = []
+        for seen in self._sightings:
+            traces = traces_of_jobs(seen.pause, early, self.observer.relevance.bookkeeping)
+            # One place stands for its part, because a job may change thousands of rows.
+            samples = {each.part: each for each in traces if not each.is_within(ticks.places)}
+            for part in samples.keys() - tested.get(seen.entry.position, set()):
+                if not ticks.explain(samples[part], seen.pause):
+                    suspects.append((samples[part], seen))
+        places = [place for place, _ in suspects]
+        slow_ticks = await watch_ticks(self.observer, places, LONGEST_PERIOD)
+        self._note_jobs_beside(slow_ticks)
+        for place, (entry, pause) in suspects:
+            if not slow_ticks.explain(place, pause):
                 self.too_slow.setdefault(place.table, entry)
 
     async def _job_of(self, entry: Entry, repeat: Repeat, timed: Collection[Place]) -> LateWork:

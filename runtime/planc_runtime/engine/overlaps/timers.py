@@ -46,10 +46,16 @@ class Pause:
                 for column, cell in row.items():
                     traits[column].add(masked(cell))
         elif part.aspect is Aspect.CELL:
-            for each in self.statements:
-                if each.changes and mentions(each, [part.table]) and mentions(each, [part.column]):
-                    traits[part.column].add(without_literals(each.sql))
+            traits[part.column] = self.writes_of(part)
         return traits
+
+    def writes_of(self, part: Place) -> set[str]:
+        """Return the SQL that may have changed a part of a table, as far as it is known."""
+        names = filter(None, (part.table, part.column))
+        writes = [each for each in self.statements if each.changes and each.sql]
+        for name in names:
+            writes = [each for each in writes if mentions(each, [name])]
+        return {without_literals(each.sql) for each in writes}
 
 
 @dataclass(frozen=True)
@@ -77,6 +83,19 @@ class Ticks:
                 places.add(part)
         return places
 
+    def explain(self, place: Place, pause: Pause) -> bool:
+        """A timer that keeps a summary stores the same values again while the system is idle."""
+        if place.is_within(self.places):
+            return True
+        if writes := pause.writes_of(place.part):
+            return writes <= self.first.writes_of(place.part) & self.second.writes_of(place.part)
+        return any(
+            (other.table, other.row) == (place.table, place.row) and other.is_within(self.places)
+            for change in pause.changes
+            if place in change.facts
+            for other in change.facts
+        )
+
     def shared_with_job(self, pause: Pause) -> set[Place]:
         """Return the timed parts that another pause has changed in a way that no tick does."""
         shared, timed = set(), self.places
@@ -97,7 +116,8 @@ async def watch_ticks(observer: Observer, places: Collection[Place], seconds: fl
     first = second = Pause({})
     if places:
         first = await watch_pause(observer, await observer.read(), seconds)
-    if parts_of(places) & parts_of(first.places):
+    parts = parts_of(places)
+    if parts & parts_of(first.places) or any(map(first.writes_of, parts)):
         second = await watch_pause(observer, first.contents, seconds)
     return Ticks(first, second)
 

@@ -183,6 +183,24 @@ def test_a_timer_alone_is_no_job(service, timer, period):
     assert not service.slow_work.too_slow | service.slow_work.beside_timer
 
 
+@pytest.mark.parametrize("has_sql", [True, False])
+def test_the_summary_that_a_timer_keeps_is_no_job(service, has_sql):
+    def summarize(_):
+        row = service.tables["totals"][0]
+        row["sold"] = len(service.tables["orders"])
+        if has_sql:
+            service.statements.append(statement("UPDATE totals set sold = ?"))
+        else:
+            row["age"] += 1
+
+    service.every(5, summarize)
+
+    asyncio.run(service.study(None))
+
+    assert SOLD in service.observer.relevance.timed
+    assert not service.slow_work.too_slow
+
+
 @pytest.mark.parametrize("upkeep", [count("scheduler", "runs"), insert("events", kind="boot")])
 def test_upkeep_without_a_link_to_the_calls_is_only_ignored(service, upkeep):
     service.after(2, upkeep)
