@@ -21,7 +21,7 @@ from planc.execution.runner.purposes import HOLD, LEARN
 from planc.execution.runner.pytest_supervisor import RunObserver, SilentObserver, on_stop_signal
 from planc.execution.runner.report_dir import LOG, scratch_dir
 from planc.execution.runner.request import RunRequest, new_run_id
-from planc.execution.runner.result import RunProgress
+from planc.execution.runner.result import RunProgress, RunResult
 from planc.pipeline.build import Build
 from planc.pipeline.lint_driver import EditedInputs
 from planc.syntax.printer import literal
@@ -48,6 +48,7 @@ class SessionResult:
     summary: ScenarioSummary | None
     reason: str
     """Why it did not pass, if it did not."""
+    was_held: bool = False
 
     @property
     def has_passed(self) -> bool:
@@ -58,7 +59,13 @@ class SessionResult:
         return self.summary.expectations if self.summary else []
 
     def error(self, stack: Stack) -> NotObserved:
-        exits = dict(exits_of(self.summary, stack)) if self.summary else {}
+        if (summary := self.summary) is None:
+            return NotObserved(self.reason)
+        names = {plan_name(name): name for name in stack.services}
+        services = {node.name: names.get(node.service.rpartition(".")[2]) for node in summary.nodes}
+        exits = {
+            name: ended.status for ended in summary.exits if (name := services.get(ended.node))
+        }
         return NotObserved(self.reason, exits)
 
 
@@ -76,12 +83,12 @@ class _RequestProgress(SilentObserver):
         self._display.tick(progress)
 
 
-class Attendant:
+class _Attendant:
     """Uses a held cluster, and keeps an error until the session has removed the stack."""
 
     def __init__(self, use: Callable[[HeldCluster], None]) -> None:
         self._use = use
-        self._error: BaseException | None = None
+        self.error: BaseException | None = None
         self.has_begun = False
 
     def __call__(self, cluster: HeldCluster) -> None:
@@ -90,13 +97,9 @@ class Attendant:
             self._use(cluster)
         except Released:
             stopped = NotObserved("the stack stopped while it was in use")
-            self._error = KeyboardInterrupt() if cluster.is_interrupted else stopped
+            self.error = KeyboardInterrupt() if cluster.is_interrupted else stopped
         except Exception as error:
-            self._error = error
-
-    def raise_error(self) -> None:
-        if self._error is not None:
-            raise self._error
+            self.error = error
 
 
 @dataclass(frozen=True)
@@ -152,33 +155,33 @@ class StackSessions:
             executor: Executor | Holder = Executor(LEARN, root)
             attendant = None
             if then is not None:
-                attendant = Attendant(
+                attendant = _Attendant(
                     lambda cluster: then(cluster, survey_exchange.loads(exchange.read_bytes()))
                 )
                 executor = Holder(Executor(HOLD, root), attendant)
-            with on_stop_signal(executor.stop), exported(self.variables):
-                result = executor.run(
-                    request,
-                    _RequestProgress(self.observer, survey_exchange.progress_file(exchange)),
-                )
+            observer = _RequestProgress(self.observer, survey_exchange.progress_file(exchange))
+            try:
+                with on_stop_signal(executor.stop), exported(self.variables):
+                    result = executor.run(request, observer)
+                summary = self._summary(result)
+            finally:
+                if was_held := attendant is not None and attendant.has_begun:
+                    self.forget()  # The application may have logged a password.
             data = exchange.read_bytes()
-        answer = None if data == ordered or result.interrupted else survey_exchange.loads(data)
-        files = [self.reports / each.folder / "summary.json" for each in result.outcomes]
-        summaries = (
-            ScenarioSummary.model_validate_json(e.read_bytes()) for e in files if e.is_file()
-        )
-        reasons = [each.because for each in result.outcomes] or [result.progress.error]
-        found = SessionResult(
-            answer,
-            next(summaries, None),
-            reasons[0] or f"pytest could not run; see {self.reports / LOG}",
-        )
-        if attendant and attendant.has_begun:
-            self.forget()  # The application may have logged a password.
-            attendant.raise_error()
         if result.interrupted:
             raise KeyboardInterrupt
-        return found
+        if attendant and attendant.error:
+            raise attendant.error
+        answer = None if data == ordered else survey_exchange.loads(data)
+        reasons = [*(outcome.because for outcome in result.outcomes), result.progress.error]
+        reason = next(filter(None, reasons), f"pytest could not run; see {self.reports / LOG}")
+        return SessionResult(answer, summary, reason, was_held)
+
+    def _summary(self, result: RunResult) -> ScenarioSummary | None:
+        for outcome in result.outcomes:
+            if (file := self.reports / outcome.folder / "summary.json").is_file():
+                return ScenarioSummary.model_validate_json(file.read_bytes())
+        return None
 
     def forget(self) -> None:
         shutil.rmtree(self.reports, ignore_errors=True)
@@ -202,12 +205,6 @@ def naming_drivers(root: Path, config: Config) -> Iterator[Config]:
         changed = copy.copy(config)
         changed.generated = scratch.relative_to(root).as_posix()
         yield changed
-
-
-def exits_of(summary: ScenarioSummary, stack: Stack) -> Iterator[tuple[str, int | None]]:
-    names = {plan_name(each): each for each in stack.services}
-    services = {each.name: names.get(each.service.rpartition(".")[2]) for each in summary.nodes}
-    yield from ((name, each.status) for each in summary.exits if (name := services.get(each.node)))
 
 
 @contextmanager
