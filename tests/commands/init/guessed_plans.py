@@ -58,7 +58,7 @@ def learned(guesses: Guesses, send: Send, *, has_worker: bool = False) -> StackP
     facts = StackFacts(is_observed=True, entries=guesses.entries, notes=guesses.notes)
     reached: Callable[[], frozenset[str]] = lambda: frozenset({"api"})  # noqa: E731
     if exchanges:
-        learner = Learner(script_of_guesses(Recording("", exchanges)), send, lambda: reached)
+        learner = Learner(script_of_guesses(Recording(exchanges)), send, lambda: reached)
         learner.prepare(SystemStores({}), has_worker=has_worker)
         learner.send(is_held=False)
         learner.conclude()

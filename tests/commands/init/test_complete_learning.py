@@ -112,7 +112,7 @@ def test_the_plan_for_two_users_has_all_of_their_writes(style: str, tmp_path: Pa
 
 def script_for(body: object, answer: Answer):
     request = SentRequest("POST", "/rpc", (), json.dumps(body).encode())
-    return script_of_guesses(Recording("", [Exchange(DOOR, request, answer)]))
+    return script_of_guesses(Recording([Exchange(DOOR, request, answer)]))
 
 
 @pytest.mark.parametrize(
@@ -188,7 +188,7 @@ def test_a_page_is_parsed_once(monkeypatch: pytest.MonkeyPatch) -> None:
     for _ in range(40):
         person.submit("/login", "/login", user="admin")
 
-    script_of_guesses(Recording("", person.exchanges))
+    script_of_guesses(Recording(person.exchanges))
 
     assert len(parsed) == 40
 

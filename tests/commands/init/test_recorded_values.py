@@ -218,7 +218,7 @@ def test_a_sign_up_keeps_only_its_invitation_even_if_a_route_has_its_name(name: 
     person.api("GET", "1/boards/1")
 
     stack = InProcess(ByInvitation())
-    story = tell(Recording("", person.exchanges), stack, stack.save(), {}, print)
+    story = tell(Recording(person.exchanges), stack, stack.save(), {}, print)
     plan = load_of(script_of_story(story), sender(ByInvitation()))
 
     assert [each.step.label for each in plan.facts.writes] == ["POST /api/1/boards"]

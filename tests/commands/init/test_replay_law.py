@@ -91,7 +91,7 @@ def learned(
     exchanges: list[Exchange], seed: int, variables: dict[str, str], *, is_guessed: bool = False
 ) -> StackPlan:
     if is_guessed:
-        script = script_of_guesses(Recording("", exchanges))
+        script = script_of_guesses(Recording(exchanges))
     else:
         with served(ExactServer(seed).serve) as door:
             script = script_of_story(story_of(exchanges, http_to(door.port), variables))

@@ -37,7 +37,7 @@ def bound(*lines: tuple[str, str, str]) -> Script:
         Exchange(DOOR, SentRequest(*start.split(), (), body.encode()), Answer(200, (), text))
         for start, body, text in lines
     ]
-    return script_of_guesses(Recording("", exchanges))
+    return script_of_guesses(Recording(exchanges))
 
 
 def browse(person: Person) -> None:

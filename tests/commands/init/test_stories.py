@@ -87,7 +87,7 @@ class InProcess:
 def replayed(exchanges, application=None, *, restores=True):
     """Return a plan, and its text with its summary. The plan has been compiled."""
     stack = InProcess(application or Shop())
-    story = tell(Recording("", exchanges), stack, stack.save() if restores else None, {}, print)
+    story = tell(Recording(exchanges), stack, stack.save() if restores else None, {}, print)
     plan = StoryPlan(story, load_stack(".", ["compose.yaml"]), [], [], {})
     text = "\n".join([*files_of(plan).texts.values(), *plan.summary()])
     print(text)
@@ -278,7 +278,7 @@ def test_a_kept_recording_is_whole_and_private():
     person("POST", "/notes", "caf\xe9")
     kept = KeptRecording(Path.cwd())
 
-    assert kept.write(Recording("", person.exchanges)) == ""
+    assert kept.write(Recording(person.exchanges)) == ""
 
     assert kept.read().exchanges == person.exchanges
     assert (kept.file.stat().st_mode & 0o077, kept.is_unused) == (0, True)
@@ -351,7 +351,7 @@ def test_only_the_writes_that_a_load_checks_are_left_to_it():
             return Stores()
 
     bearer(person := Person())
-    story = tell(Recording("", person.exchanges), InMemory(Shop()), None, {}, print)
+    story = tell(Recording(person.exchanges), InMemory(Shop()), None, {}, print)
     plan = StoryPlan(story, load_stack(".", ["compose.yaml"]), [], [], {})
 
     untested = plan.leave_to_load([e.step for e in story.writes if e.step.method != "DELETE"])
@@ -383,7 +383,7 @@ def test_without_sql_each_allowance_has_a_table_and_so_accepts_no_refusal():
 
     bearer(person := Person())
     stack = WithDocuments(Shop())
-    story = tell(Recording("", person.exchanges), stack, stack.save(), {}, print)
+    story = tell(Recording(person.exchanges), stack, stack.save(), {}, print)
     plan = StoryPlan(story, load_stack(".", ["compose.yaml"]), [], [], {})
 
     lines = re.findall("allow untested .*", files_of(plan).texts["plans/stack.plan"])

@@ -209,7 +209,7 @@ def observe_project(
         announce("starting the stack in a test network, with fresh data, to guess its requests")
         guesses = _without_tools(sessions, observed, StackObserver.guess)
     exchanges = [each for entry in guesses.entries for each in entry.exchanges]
-    recording = Recording("the guesses", exchanges, guesses.notes, is_guessed=True)
+    recording = Recording(exchanges, guesses.notes, is_guessed=True)
     script = script_of_story(story) if story else script_of_guesses(recording)
     with suppress(NotMerged):
         existing = PlanFiles(sessions.root, project.plan_path).existing()

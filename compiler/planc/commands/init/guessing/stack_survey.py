@@ -121,7 +121,6 @@ class StackSurvey:
 
         address, deadline = self._addresses[entry.service], time.monotonic() + _SECONDS_PER_ENTRY
         with closing(GrpcSender(address, entry.door, deadline)) as sender:
-            entry.source = "gRPC reflection"
             self._try(entry, sender, {}, list(sender.candidates()))
         if not entry.exchanges and not entry.rejected:
             self._notes.append(
@@ -137,21 +136,17 @@ class StackSurvey:
         probe.get(f"{entry.prefix}/")
         self._networks.sample()
         candidates: dict[str, Candidate] = {}
-        sources = []
-        for source, api in self._descriptions(entry, probe):
+        for api in self._descriptions(entry, probe):
             new = [each for each in api.requests if each.label not in candidates]
-            sources += [source] if new else []
             entry.omitted += api.omitted if new else ()
             candidates |= {each.label: described(each, self._hints) for each in new}
         self._has_written |= probe.has_written
         if candidates:
-            entry.source = " and ".join(sources)
             found = list(candidates.values())
             self._try(entry, *self._logged_in(entry, found), found)
         if not entry.exchanges and not entry.is_locked:
             known = [f"{entry.prefix}/", *self._order.health_paths.get(entry.service, ())]
             known += [entry.prefix] if entry.prefix else []
-            entry.source = "the paths that answer"
             found = search_paths(PathProbe(self._sender(entry)), self._hints, known)
             visitor, account = self._logged_in(entry, found)
             if account:
@@ -195,14 +190,14 @@ class StackSurvey:
         others = [e for e in entry.rejected if e[0].is_read or not LOG_IN.search(e[0].path)]
         entry.rejected = others or entry.rejected
 
-    def _descriptions(self, entry: Entry, probe: PathProbe) -> Iterator[tuple[str, Api]]:
-        """Yield the descriptions whose operations an entry point serves, each with its origin."""
+    def _descriptions(self, entry: Entry, probe: PathProbe) -> Iterator[Api]:
+        """Yield the descriptions whose operations an entry point serves."""
         prefixes = [entry.prefix, *self._hints.prefixes]
         may_write = self._may_write(entry)
         if served := served_description(probe, entry.prefix):
             path, document = served
             folder = path.rpartition("/")[0]
-            yield f"its description at {path}", api_through(probe, document, [folder, *prefixes])[0]
+            yield api_through(probe, document, [folder, *prefixes])[0]
         for service in (each for each in self._order.own if each in self._addresses):
             if service == entry.service:
                 continue
@@ -214,13 +209,13 @@ class StackSurvey:
                     names = [f"/{service}", f"/api/{service}", *prefixes]
                     api, is_answered = api_through(probe, found[1], names, may_write=may_write)
                     if is_answered:
-                        yield f"the description of {plan_name(service)}", api
+                        yield api
         for path, service in self._order.documents.items():
             document = load_document(self._order.root, path, set())
             api, is_answered = api_through(probe, document, prefixes, may_write=may_write)
             if is_answered or service == entry.service:
                 self._unused.pop(path, None)
-                yield path, api
+                yield api
 
 
 def _renewed(visitor: Visitor) -> Visitor:

@@ -64,8 +64,6 @@ class Exchange:
 
 @dataclass
 class Recording:
-    source: str
-    """Where it comes from, as a phrase such as "session.har"."""
     exchanges: list[Exchange] = field(default_factory=list)
     """In the order in which they began, without assets, streams and other hosts."""
     notes: list[str] = field(default_factory=list)

@@ -44,8 +44,7 @@ def read_har(paths: Sequence[Path], stack: Stack) -> Recording:
     if all(started for started, _ in found):
         found.sort(key=lambda each: each[0] or datetime.min)
     made_at = (found[0][0] or datetime.now(UTC)).astimezone(UTC)
-    source = ", ".join(path.name for path in paths)
-    return Recording(source, [exchange for _, exchange in found], notes, made_at)
+    return Recording([exchange for _, exchange in found], notes, made_at)
 
 
 def _read_file(path: Path, finder: DoorFinder, notes: list[str]) -> list[_Timed]:

@@ -53,7 +53,7 @@ class KeptRecording:
             if document["version"] == _VERSION:
                 exchanges = [_exchange(*parts) for parts in document["exchanges"]]
                 made_at = datetime.fromisoformat(document["made_at"])
-                return Recording("the kept recording", exchanges, document["notes"], made_at)
+                return Recording(exchanges, document["notes"], made_at)
         return None
 
 

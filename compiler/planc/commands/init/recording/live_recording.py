@@ -143,9 +143,7 @@ class _Recorder:
             doors.setdefault(entrance, entrance.door(seen.origin.host))
         hosts = {seen.origin: doors[entrance].host for entrance, seen in kept}
         exchanges = [exchange_of(seen, doors[entrance], hosts) for entrance, seen in kept]
-        # The program alone may be only an interpreter.
-        source = "the traffic of the `--record` command" if name else _SOURCE
-        return Recording(source, exchanges, notes)
+        return Recording(exchanges, notes)
 
     def record(self, cluster: HeldCluster, upstreams: dict[Entrance, int]) -> None:
         forwardings = [

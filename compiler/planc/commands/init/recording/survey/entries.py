@@ -21,8 +21,6 @@ class Entry:
     prefix: str = ""
     """The path below which a proxy that is left out would send requests here."""
     protocol: str = "http"
-    source: str = ""
-    """Where the operations come from, as a phrase."""
     exchanges: list[Exchange] = field(default_factory=list)
     """One session without the failed attempts, as a person would have recorded it."""
     exercised: set[str] = field(default_factory=set)
