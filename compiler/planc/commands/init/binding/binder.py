@@ -70,8 +70,7 @@ def unfolded_script(
         del usable[_MAX_STEPS:]
     binder = _Binder(usable, credentials)
     for exchange in usable:
-        if not binder.add(exchange):
-            notes.append(f"{label_of(exchange.request)} is left out, because its body is too large")
+        binder.add(exchange)
     return binder.finish()
 
 
@@ -112,11 +111,10 @@ class _Binder:
         self._routing = routing_fields(exchanges)
         self._accounts = AccountFinder(self._script, has_cookies=bool(cookies))
 
-    def add(self, exchange: Exchange) -> bool:
+    def add(self, exchange: Exchange) -> None:
         request, script = exchange.request, self._script
         passwords, _ = self._passwords.pop(0)
-        if (body := decoded(request)) is None:
-            return False
+        body = decoded(request)
         index = len(script.steps)
         target = request.target if request.method == GRPC else request_target(request.target)
         path, has_query, query = target.partition("?")
@@ -146,7 +144,6 @@ class _Binder:
         is_reused = bool(passwords) and self._is_reused(exchange, passwords)
         self._accounts.add(step, _cookies(request), passwords, is_reused=is_reused)
         self._proposals.remember(step)
-        return True
 
     def _is_reused(self, exchange: Exchange, passwords: set[str]) -> bool:
         """A change of the password has a further one, and a second user may choose the same."""
@@ -284,7 +281,7 @@ def _cookies(request: SentRequest) -> list[tuple[str, str]]:
 
 def _operation(exchange: Exchange) -> object:
     """Return the route and the words of a request, by which GraphQL and RPC calls differ."""
-    fields = list(leaves((decoded(exchange.request) or (None, None))[1]))
+    fields = list(leaves(decoded(exchange.request).values))
     names = (str(place[-1]) if place else "query" for place, _ in fields)
     return label_of(exchange.request), [
         (name, value if name == "query" or (CHOICE.fullmatch(name) and name != "next") else None)
@@ -293,14 +290,12 @@ def _operation(exchange: Exchange) -> object:
 
 
 def _passwords(request: SentRequest) -> set[str]:
-    return {value for name, value in _texts(request) if PASSWORD_FIELD.search(name)}
-
-
-def _texts(request: SentRequest) -> list[tuple[str, str]]:
     fields: list[Embedded] = []
-    for place, value in leaves((decoded(request) or (None, None))[1]):
+    for place, value in leaves(decoded(request).values):
         if isinstance(value, str) and value:
             name = str(place[-1]) if place else ""
             pieces = split_document(value, name, is_body=not place)
             fields += [Embedded(name, value), *(e for e in pieces if isinstance(e, Embedded))]
-    return [(name, value) for name, value, _ in fields if isinstance(value, str)]
+    return {
+        text for name, text, _ in fields if isinstance(text, str) and PASSWORD_FIELD.search(name)
+    }

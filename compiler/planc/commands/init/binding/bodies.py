@@ -42,15 +42,18 @@ class Body(NamedTuple):
     """How the plan's body differs from the recorded one, as a clause."""
 
 
-def decoded(request: SentRequest) -> Body | None:
-    """Return the values of a body, such as `{"a": "1"}` for `a=1`, or None if it is too large."""
+_TOO_LARGE = Body(Encoding.NONE, None, "its body is empty, because the recorded one is too large")
+
+
+def decoded(request: SentRequest) -> Body:
+    """Return the values of a body, such as `{"a": "1"}` for `a=1`."""
     kind = media_type(request.headers)
     if not request.body:
         return Body(Encoding.NONE, None)
     if kind == "multipart/form-data":
         return _multipart(request.body, type_parameter(request.headers, "boundary").encode())
     if isinstance(text := _content(request.body), bytes):
-        return Body(Encoding.TEXT, text) if len(text) <= MAX_BINARY else None
+        return Body(Encoding.TEXT, text) if len(text) <= MAX_BINARY else _TOO_LARGE
     # `curl -d` calls any body a form.
     if request.method == GRPC or "json" in kind or text.lstrip().startswith(("{", "[")):
         try:

@@ -53,8 +53,7 @@ def _selects(name: str, firsts: dict[str, int], exchanges: Sequence[Exchange]) -
 def _is_offered(name: str, value: str, earlier: Sequence[Exchange]) -> bool:
     """Return whether a link had a value before anybody typed it, or the title whose slug it is."""
     for each in earlier:
-        body = decoded(each.request)
-        typed = (_letters(str(text)) for _, text in leaves(body.values if body else None))
+        typed = (_letters(str(text)) for _, text in leaves(decoded(each.request).values))
         if _letters(unquote_plus(value)) in typed:
             return False
         if f"{name}={value}" in header(each.answer.headers, "location") + (each.answer.text or ""):

@@ -10,7 +10,6 @@ from itertools import islice
 from urllib.parse import unquote, urlsplit
 
 from planc.commands.init.binding.binder import unfolded_script
-from planc.commands.init.binding.bodies import decoded
 from planc.commands.init.binding.credentials import LONG, Credentials
 from planc.commands.init.binding.nouns import path_noun
 from planc.commands.init.binding.offers import Page
@@ -25,7 +24,7 @@ from planc.commands.init.binding.steps import (
     Step,
     slots_of,
 )
-from planc.commands.init.recording.exchanges import Exchange, Recording, header
+from planc.commands.init.recording.exchanges import Recording, header
 from planc.commands.init.story.dates import relative_date
 from planc.commands.init.story.story import Purpose, Request, Story, words_of
 from planc.commands.init.story.users import users_of
@@ -39,15 +38,13 @@ _FORGERY = re.compile(r"(?i)(?!x-).*([cx]srf|authenticity)")
 def first_draft(recording: Recording, credentials: Credentials) -> Story:
     notes = list(recording.notes)
     originals = {id(exchange.answer): exchange for exchange in recording.exchanges}
-    script = unfolded_script([*map(_sendable, recording.exchanges)], notes, credentials)
+    script = unfolded_script(recording.exchanges, notes, credentials)
     _open_paths(script)
     requests, typed = [], set[str]()
     for step, user in zip(script.steps, users_of(script.steps), strict=True):
         for slot in step.slots:
             _choose_origin(slot, script.steps[: step.index], typed, recording.made_at)
         sent = originals[id(step.answer)].request
-        if decoded(sent) is None:
-            step.differences.append("its body is empty, because the recorded one is too large")
         purpose = Purpose.READ if step.is_read else Purpose.WRITE
         referer, location = header(sent.headers, "referer"), Page(step.answer).location
         leads_back = bool(referer) and urlsplit(referer).path == urlsplit(location).path
@@ -55,12 +52,6 @@ def first_draft(recording: Recording, credentials: Credentials) -> Story:
             Request(step, user, Purpose.LOGIN if _is_logout(step) else purpose, leads_back)
         )
     return Story(script, list(_before_last_logouts(requests, notes)), notes)
-
-
-def _sendable(exchange: Exchange) -> Exchange:
-    if decoded(exchange.request) is not None:
-        return exchange
-    return replace(exchange, request=replace(exchange.request, body=b""))
 
 
 def _is_logout(step: Step) -> bool:
