@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
-from typing import Any, NamedTuple, Protocol
+from typing import Any, NamedTuple
 
 from planc.commands.init.recording.exchanges import Answer, Door, SentRequest
 from planc.commands.init.recording.live_recording import await_answers
@@ -46,27 +46,7 @@ class NotRestored(Exception):
     """The tables cannot be brought back to an earlier state."""
 
 
-class RunningStack(Protocol):
-    def send(self, door: Door, request: SentRequest) -> Answer: ...
-
-    def save(self) -> int:
-        """Return the number of the present state of the tables."""
-
-    def effect(self, before: int, after: int) -> Effect: ...
-
-    def restore(self, state: int) -> None:
-        """Also rewind the counters of ids. Raises NotRestored."""
-
-    def spread_ids(self, first: int, last: int) -> bool:
-        """Let each table that got ids between two states go on far from all others, if any did."""
-
-    def stores(self, cookies: Sequence[str] = ()) -> Stores:
-        """Look for databases. A table that has held one of the cookies is one of sessions."""
-
-
-class HeldStack:
-    """The `RunningStack` of a held cluster."""
-
+class RunningStack:
     def __init__(self, cluster: HeldCluster, stack: Stack) -> None:
         self._cluster, self._stack = cluster, stack
 
@@ -85,6 +65,7 @@ class HeldStack:
         return answer
 
     def save(self) -> int:
+        """Return the number of the present state of the tables."""
         return int(self._cluster.ask("save_tables"))
 
     def effect(self, before: int, after: int) -> Effect:
@@ -92,13 +73,16 @@ class HeldStack:
         return frozenset(Touch(*touch) for touch in touches)
 
     def restore(self, state: int) -> None:
+        """Also rewind the counters of ids. Raises NotRestored."""
         if obstacle := self._cluster.ask("restore_tables", state=state):
             raise NotRestored(obstacle)
 
     def spread_ids(self, first: int, last: int) -> bool:
+        """Let each table that got ids between two states go on far from all others, if any did."""
         return bool(self._cluster.ask("spread_ids", first=first, last=last))
 
     def stores(self, cookies: Sequence[str] = ()) -> Stores:
+        """Look for databases. A table that has held one of the cookies is one of sessions."""
         found: dict[str, Any] = self._cluster.ask("describe_tables", cookies=list(cookies))
         servers = (service_of(self._cluster.on_host(host)) for host in found.pop("servers"))
         return Stores(sql_servers=list(dict.fromkeys(servers)), **found)

@@ -12,7 +12,7 @@ from planc.commands.init.recording.live_recording import await_answers, record
 from planc.commands.init.recording.sources import Source
 from planc.commands.init.starting.held_stack import first_node
 from planc.commands.init.starting.stack_facts import has_containers, long_running
-from planc.commands.init.story.running_stack import HeldStack, NotRestored
+from planc.commands.init.story.running_stack import NotRestored, RunningStack
 from planc.commands.init.story.story import Story
 from planc.commands.init.story.telling import tell
 from planc.execution.live.held_cluster import HeldCluster
@@ -34,7 +34,7 @@ class StorySession:
             show(f"using the last recording; to make a new one, delete {KeptRecording(root).file}")
 
     def attend(self, stack: Stack, cluster: HeldCluster) -> None:
-        upstreams, running = await_answers(cluster, stack), HeldStack(cluster, stack)
+        upstreams, running = await_answers(cluster, stack), RunningStack(cluster, stack)
         stores, first_state = running.stores(), running.save()
         may_restore = self._may_restore and stores.has_tables and not stores.restore_obstacle
         self.recording = self.recording or self._source.existing(stack)
@@ -61,7 +61,7 @@ class StorySession:
             nodes = {service: first_node(cluster, service) for service in long_running(stack)}
             self.jobs = [service for service, node in nodes.items() if node and not node["is_up"]]
 
-    def _tell(self, recording: Recording, running: HeldStack, first_state: int | None) -> None:
+    def _tell(self, recording: Recording, running: RunningStack, first_state: int | None) -> None:
         story = tell(recording, running, first_state, kept_secrets(self._root), self._show)
         if self.story is None or len(story.refused_writes) < len(self.story.refused_writes):
             self.story = story
