@@ -9,14 +9,18 @@ from pathlib import Path
 from planc.commands.init.learning.stack_facts import AssumedApi, StackFacts
 from planc.commands.init.recording.exchanges import Door
 from planc.commands.init.recording.survey.api_discovery import (
-    ServedApi,
-    discover_apis,
+    ApiFile,
+    api_files,
     health_paths,
     is_database,
     published_entries,
 )
 from planc.commands.init.recording.survey.entries import MAX_ENTRIES, MAX_READS, MAX_WRITES
-from planc.commands.init.recording.survey.openapi_requests import operation_name, with_varied_bodies
+from planc.commands.init.recording.survey.openapi_requests import (
+    operation_name,
+    read_api,
+    with_varied_bodies,
+)
 from planc.commands.init.recording.survey.request_templates import HEALTH, Request
 from planc.commands.init.starting.stack_facts import long_running
 from planc_formats.compose.ports import WELL_KNOWN_NAMES
@@ -41,8 +45,14 @@ def file_facts(root: Path, stack: Stack) -> StackFacts:
     services = long_running(stack, facts.jobs)
     facts.links = declared_links(stack, services)
     facts.lasting = {server for _, server in facts.links}
-    apis = [_documented(api) for api in discover_apis(root, stack, services, facts.notes)]
-    apis = [each for each in apis if each.requests] or list(_published(stack, services))
+    documented: dict[str, AssumedApi] = {}
+    for file in api_files(root, stack, services, facts.notes):
+        if not file.service:
+            reason = "the files do not show which port serves it"
+            facts.notes.append(f"{file.path} is not used, because {reason}")
+        elif file.service not in documented and (api := _documented(file, facts.notes)).requests:
+            documented[file.service] = api
+    apis = list(documented.values() or _published(stack, services))
     facts.assumed = apis[:MAX_ENTRIES]
     return facts
 
@@ -56,12 +66,14 @@ def declared_links(stack: Stack, services: Sequence[str]) -> list[tuple[str, str
     ]
 
 
-def _documented(api: ServedApi) -> AssumedApi:
+def _documented(file: ApiFile, notes: list[str]) -> AssumedApi:
+    api = read_api(file.document, file.prefix)
+    notes += (f"{file.path}: left out {operation}" for operation in api.omitted)
     usable = [each for each in api.requests if each.is_harmless and not each.is_removal]
     usable.sort(key=lambda each: (each.guesses_key, bool(HEALTH.search(each.path))))
     writes = [each for each in usable if not each.is_read][:MAX_WRITES]
     kept = writes + [each for each in usable if each.is_read][:MAX_READS]
-    found = AssumedApi(Door(api.service, api.port), api.path, [])
+    found = AssumedApi(Door(file.service, file.port), file.path, [])
     for each in kept:
         # A healthy service may reject any value that planc had to guess.
         is_guess = not each.is_read or each.guesses_key or each.is_secured or "?" in each.path

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from itertools import islice
 from pathlib import Path, PurePath
 
 from planc.commands.init.binding.steps import Script
@@ -12,10 +13,10 @@ from planc.commands.init.learning import session_steps
 from planc.commands.init.learning.session_steps import LearningOrder
 from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.recording.survey.api_discovery import (
+    api_files,
     health_paths,
     is_database,
     published_entries,
-    served_files,
 )
 from planc.commands.init.recording.survey.entries import Guesses
 from planc.commands.init.starting.exiting_services import doubts_about
@@ -26,6 +27,7 @@ from planc.syntax.printer import literal
 from planc.vocabulary.faults import FAULTS
 from planc_formats.compose.stack import Stack, StackService
 
+_MAX_APIS = 8
 _TIMEOUT = "30min"
 """The steps bound their own time."""
 
@@ -118,7 +120,10 @@ def _order(root: Path, stack: Stack, jobs: Sequence[str], notes: list[str]) -> S
         own or names,
         [path for each in folders.values() for path in each] or [root],
         {each.name: health_paths(each) for each in services},
-        served_files(root, stack, names, notes),
+        {
+            file.path: file.service
+            for file in islice(api_files(root, stack, names, notes), _MAX_APIS)
+        },
         may_write=not any(each and each.get("external") for each in volumes),
     )
 

@@ -2,18 +2,16 @@
 
 from __future__ import annotations
 
-import itertools
 import os
 import re
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
 from pathlib import Path
+from typing import NamedTuple
 from urllib.parse import SplitResult
 
 from planc.analysis.schema_file_loader import load_document
 from planc.commands.init.recording.survey.entries import Entry
-from planc.commands.init.recording.survey.openapi_requests import read_api, server_urls
-from planc.commands.init.recording.survey.request_templates import Request
+from planc.commands.init.recording.survey.openapi_requests import server_urls
 from planc_formats.compose.ports import (
     WELL_KNOWN_NAMES,
     declared_ports,
@@ -28,7 +26,7 @@ from planc_vocabulary.products import PRODUCTS
 _SKIPPED = frozenset(
     {"node_modules", "vendor", "venv", "site-packages", "target", "dist", "testdata", "fixtures"}
 )
-_MAX_DEPTH, _MAX_FILES, _MAX_BYTES, _MAX_DOCUMENTS = 12, 20_000, 8 * 2**20, 8
+_MAX_DEPTH, _MAX_FILES, _MAX_BYTES = 12, 20_000, 8 * 2**20
 _VERSION = re.compile(rb"""(?m)(?:^|^\xef\xbb\xbf|["'])(?:openapi|swagger)["']?\s*:\s*["']?[23]""")
 _LOCAL_URL = re.compile(r"(?:localhost|127\.0\.0\.1|0\.0\.0\.0)[\"']?[:,] ?(\d{2,5})\b")
 _CHECKED_PATH = re.compile(r"(?:localhost|127\.0\.0\.1|0\.0\.0\.0)(?::\d+)?(/[\w./-]*)", re.ASCII)
@@ -39,45 +37,32 @@ _DATABASE = re.compile(
 )
 
 
-@dataclass(frozen=True)
-class ServedApi:
+class ApiFile(NamedTuple):
     path: str
-    """The OpenAPI file, relative to the project root."""
-    service: str
-    port: int
-    requests: list[Request]
+    """Relative to the project root."""
+    document: Document
+    service: str = ""
+    """The service that probably serves it, if the files show one."""
+    port: int = 0
+    prefix: str = ""
 
 
-def discover_apis(
+def api_files(
     root: Path, stack: Stack, services: Sequence[str], notes: list[str]
-) -> list[ServedApi]:
-    """Return at most one API for each of `services`. `notes` receives what was left out."""
+) -> Iterator[ApiFile]:
+    """Yield the project's OpenAPI files. `notes` receives those that cannot be read."""
     candidates = [stack.services[name] for name in services]
-    found: dict[str, ServedApi] = {}
-    for path, document in _documents(root, notes):
-        urls = server_urls(document.contents)
-        server = _server(root / path, urls, stack, candidates)
-        if server is None:
-            notes.append(f"{path} is not used, because the files do not show which port serves it")
-        elif server[0] not in found:
-            service, port, prefix = server
-            api = read_api(document, prefix)
-            notes += (f"{path}: left out {each}" for each in api.omitted)
-            if api.requests:
-                found[service] = ServedApi(path, service, port, api.requests)
-    return list(found.values())
-
-
-def served_files(
-    root: Path, stack: Stack, services: Sequence[str], notes: list[str]
-) -> dict[str, str]:
-    """Return the project's OpenAPI files, each with the service that may serve it, or ""."""
-    candidates = [stack.services[name] for name in services]
-    servers = {
-        path: _server(root / path, server_urls(document.contents), stack, candidates)
-        for path, document in itertools.islice(_documents(root, notes), _MAX_DOCUMENTS)
-    }
-    return {path: server[0] if server else "" for path, server in servers.items()}
+    for file in project_files(root):
+        if file.suffix in (".json", ".yaml", ".yml") and _declares_version(file):
+            path = file.relative_to(root).as_posix()
+            try:
+                document = load_document(root, path, set())
+            except BadSchema as error:
+                notes.append(f"{path} is not used, because {error}")
+                continue
+            if isinstance(document.contents, dict) and "paths" in document.contents:
+                server = _server(file, server_urls(document.contents), stack, candidates)
+                yield ApiFile(path, document, *server) if server else ApiFile(path, document)
 
 
 def published_entries(stack: Stack, services: Sequence[str]) -> list[Entry]:
@@ -127,19 +112,6 @@ def project_files(root: Path) -> Iterator[Path]:
             if (seen := seen + 1) > _MAX_FILES:
                 return
             yield Path(folder, name)
-
-
-def _documents(root: Path, notes: list[str]) -> Iterator[tuple[str, Document]]:
-    for file in project_files(root):
-        if file.suffix in (".json", ".yaml", ".yml") and _declares_version(file):
-            path = file.relative_to(root).as_posix()
-            try:
-                document = load_document(root, path, set())
-            except BadSchema as error:
-                notes.append(f"{path} is not used, because {error}")
-                continue
-            if isinstance(document.contents, dict) and "paths" in document.contents:
-                yield path, document
 
 
 def _declares_version(path: Path) -> bool:
