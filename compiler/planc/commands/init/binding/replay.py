@@ -53,7 +53,7 @@ _FORM_ENCODERS = {Encoding.FORM: urlencoded, Encoding.MULTIPART: multipart}
 _NUMBERS = range(7_000_000, 9_000_000)
 """They are as long as those of a run, and far from ids, dates and ports."""
 _QUEUED_SECONDS = 0.9
-RATE_WINDOW = 1.2
+_RATE_WINDOW = 1.2
 """The seconds after which a limit for each second lets requests pass again."""
 _MAX_EXCERPT = 160
 
@@ -185,8 +185,10 @@ class Replayer:
                 other.differences = [each for each in other.differences if each not in accepted]
 
     def _awaited(self, visit: Visit, step: Step) -> Page:
-        """Send a step, and once more if its record may still be in a queue, as a flow waits."""
-        page = self.send(visit, step)
+        """Send a step, and once more after a rate limit or if its record may be in a queue."""
+        if (page := self.send(visit, step)).status == 429:
+            time.sleep(_RATE_WINDOW)  # A plan stays below a limit for each second.
+            page = self.send(visit, step)
         may_wait = not step.is_read and step.index not in self._absent
         if page.status == 404 and may_wait and self.script.subject(step) is not None:
             time.sleep(_QUEUED_SECONDS)

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator, Sequence
 
 from planc.commands.init.binding.credentials import occurs_in
 from planc.commands.init.binding.offers import Page
-from planc.commands.init.binding.replay import RATE_WINDOW, Refusal, Replayer, Visit
+from planc.commands.init.binding.replay import Refusal, Replayer, Visit
 from planc.commands.init.binding.shapes import is_plain
 from planc.commands.init.binding.steps import Script, Step
 from planc.commands.init.learning.fitting import Fitter
@@ -106,7 +106,7 @@ class Learner:
             write.reads = [each for each in write.reads if (write, each) not in crowded]
         for write, visits in results:
             step, subject = write.step, self._script.subject(write.step)
-            visit, refusal = self._replay(step)
+            visit, refusal = self._replayer.repeat(step)
             is_change = subject in writes and not write.listing and not refusal
             if is_change and (created := writes[subject or 0].listing):
                 later = numbers.get(created.number_of, [])
@@ -148,15 +148,6 @@ class Learner:
             if not page.is_ok or str(visit.numbers[read.number_of or 0]) in page.text:
                 yield write, read
 
-    def _replay(self, step: Step) -> tuple[Visit, Refusal | None]:
-        for _ in range(2):
-            visit, refusal = self._replayer.repeat(step)
-            # The load of a plan stays below a limit for each second.
-            if not (refusal and refusal.page and refusal.page.status == 429):
-                break
-            time.sleep(RATE_WINDOW)
-        return visit, refusal
-
     def _fill(
         self, results: Sequence[tuple[Write, list[Visit]]]
     ) -> tuple[dict[int, Refusal], dict[int, list[int]]]:
@@ -172,8 +163,8 @@ class Learner:
             deadline = time.monotonic() + seconds
             numbers = [each.numbers[step.index] for each in visits]
             while len(numbers) < _BURST and time.monotonic() < deadline:
-                visit, refusal = self._replay(step)
-                if refusal and (refusal := self._replay(step)[1]):
+                visit, refusal = self._replayer.repeat(step)
+                if refusal and (refusal := self._replayer.repeat(step)[1]):
                     refusals[step.index] = refusal
                     break
                 numbers += [visit.numbers[step.index]] if step.index in visit.numbers else []
@@ -181,6 +172,6 @@ class Learner:
             # A cached list that only a change refreshes must not pass for a full page.
             for change, _ in results:
                 if self._script.subject(change.step) == step.index:
-                    self._replay(change.step)
+                    self._replayer.repeat(change.step)
             write.listing = find_listing(self._replayer, step, reads, numbers, widens=needs_list)
         return refusals, bursts

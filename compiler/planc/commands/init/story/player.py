@@ -12,7 +12,7 @@ from urllib.parse import urlsplit
 
 from planc.commands.init.binding.acknowledgements import new_texts
 from planc.commands.init.binding.offers import Page
-from planc.commands.init.binding.replay import RATE_WINDOW, Refusal, Replayer, Visit
+from planc.commands.init.binding.replay import Refusal, Replayer, Visit
 from planc.commands.init.binding.steps import Fixed, Given, JarCookie, Slot, TextPart
 from planc.commands.init.recording.exchanges import Door
 from planc.commands.init.recording.plan_client import new_jar
@@ -73,9 +73,6 @@ class Player:
         jar = new_jar() if request.user is None else self._jars[request.user, step.door]
         visit = self.replayer.session = Visit(jar, self._pages)
         refusal = self.replayer.run(visit, [step.index])
-        if refusal and refusal.page and refusal.page.status == 429:
-            time.sleep(RATE_WINDOW)
-            refusal = self.replayer.run(visit, [step.index])
         self.cookies.update(jar.values())
         differs = self._lacks_record if step.is_read else self._says_something_else
         if refusal is None and differs(request):
