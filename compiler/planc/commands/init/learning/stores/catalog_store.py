@@ -13,6 +13,7 @@ from planc_runtime.databases.database import Database
 from planc_runtime.databases.ownership import Ownership
 from planc_runtime.databases.servers import LOGIN_FIX, Unreadable
 
+OpenDatabase = Callable[[catalog.RowPool, Ownership], Database]
 _READ_ONLY = Ownership("", veto="the learner only reads")
 _CURABLE = (catalog.Omission.LARGE, catalog.Omission.FORBIDDEN)
 
@@ -21,7 +22,7 @@ class CatalogStore(Store):
     fix = LOGIN_FIX
     """What probably helps if it cannot be read."""
 
-    def __init__(self, open_database: Callable[[catalog.RowPool, Ownership], Database]) -> None:
+    def __init__(self, open_database: OpenDatabase) -> None:
         self._pool = catalog.RowPool()
         self._database = open_database(self._pool, _READ_ONLY)
         super().__init__(self._database.host.service)

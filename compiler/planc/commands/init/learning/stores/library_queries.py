@@ -8,8 +8,8 @@ from typing import Any
 from planc.commands.init.binding.template_nodes import numbered_text
 from planc.commands.init.learning.stores.footprints import Query, Reader
 from planc.commands.init.learning.stores.selections import Selection
-from planc.commands.init.learning.stores.tables import Place, Table
-from planc.commands.init.recording.survey.request_templates import NUMBER
+from planc.commands.init.learning.stores.tables import Table
+from planc.commands.init.recording.survey.request_templates import NUMBER, Place
 from planc.syntax.printer import literal, printed
 
 

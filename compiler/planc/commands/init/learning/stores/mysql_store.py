@@ -4,14 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 from functools import partial
-from typing import Any
 
 from planc.commands.init.learning.stores.doubts import Doubt
-from planc.commands.init.learning.stores.footprints import Reader
-from planc.commands.init.learning.stores.sql_queries import (
-    MysqlQueries,
-    connect_setting,
-)
+from planc.commands.init.learning.stores.sql_queries import MysqlQueries, server_reader
 from planc.commands.init.learning.stores.sql_store import SqlStore
 from planc.commands.init.learning.stores.store import Store
 from planc.commands.init.learning.stores.tables import Table
@@ -35,15 +30,9 @@ class MysqlStore(SqlStore):
     order by ordinal_position"""
 
     def __init__(self, server: Server, login: Login, database: str) -> None:
-        setting = connect_setting(server, login, "database", database)
-        reader = Reader(
-            server.service, "tables", f'sql "pymysql" on port {server.port}', (setting,)
-        )
-        self._target = server, login, database
-        super().__init__(partial(mysql.MysqlDatabase, *self._target), reader)
-
-    def _connect(self) -> Any:
-        return mysql.connect(*self._target)
+        target = server, login, database
+        connect, reader = partial(mysql.connect, *target), server_reader(*target, "database")
+        super().__init__(partial(mysql.MysqlDatabase, *target), connect, reader)
 
     def _describe(self, tables: Collection[catalog.Table]) -> Mapping[catalog.Table, Table]:
         passing = {name: Doubt.VOLATILE for (name,) in self._fetch(_IN_MEMORY)}

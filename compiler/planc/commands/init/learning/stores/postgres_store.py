@@ -8,11 +8,7 @@ from functools import partial
 from typing import Any
 
 from planc.commands.init.learning.stores.doubts import Doubt
-from planc.commands.init.learning.stores.footprints import Reader
-from planc.commands.init.learning.stores.sql_queries import (
-    PostgresQueries,
-    connect_setting,
-)
+from planc.commands.init.learning.stores.sql_queries import PostgresQueries, server_reader
 from planc.commands.init.learning.stores.sql_store import SqlStore
 from planc.commands.init.learning.stores.store import Store
 from planc.commands.init.learning.stores.tables import Column, Kind, Opaque, Table
@@ -44,15 +40,9 @@ class PostgresStore(SqlStore):
     join pg_attribute pc on pc.attrelid = p.oid and pc.attnum = target order by k.oid, own"""
 
     def __init__(self, server: Server, login: Login, database: str) -> None:
-        setting = connect_setting(server, login, "dbname", database)
-        reader = Reader(
-            server.service, "tables", f'sql "psycopg" on port {server.port}', (setting,)
-        )
-        self._target = server, login, database
-        super().__init__(partial(postgres.PostgresDatabase, *self._target), reader)
-
-    def _connect(self) -> Any:
-        return postgres.connect(*self._target)
+        target = server, login, database
+        connect, reader = partial(postgres.connect, *target), server_reader(*target, "dbname")
+        super().__init__(partial(postgres.PostgresDatabase, *target), connect, reader)
 
     def _describe(self, tables: Collection[catalog.Table]) -> Mapping[catalog.Table, Table]:
         passing = {name: Doubt.VOLATILE for (name,) in self._fetch(_UNLOGGED)}

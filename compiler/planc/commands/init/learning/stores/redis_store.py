@@ -119,9 +119,7 @@ class RedisStore(Store):
         has_id, is_one = "*" in pattern, isinstance(key.content, str) or key.type == "hash"
         # `order:17:payment` belongs to `order:17`.
         parent = pattern[: pattern.rfind("*") + 1]
-        links = (
-            (ForeignKey(("id",), schema, parent, ("id",)),) if parent not in ("", pattern) else ()
-        )
+        links = (ForeignKey(schema, parent, {"id": "id"}),) if parent not in ("", pattern) else ()
         if key.type == "hash" and not has_id:
             identity: tuple[str, ...] = ("field",)
         else:

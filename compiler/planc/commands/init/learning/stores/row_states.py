@@ -10,7 +10,8 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 
 from planc.commands.init.learning.stores.selections import Condition
-from planc.commands.init.learning.stores.tables import Place, Row, name_of, words_of
+from planc.commands.init.learning.stores.tables import Row, name_of, words_of
+from planc.commands.init.recording.survey.request_templates import Place
 
 _STATUS = {"status", "state", "stage", "phase"}
 _BOOKKEEPING = {

@@ -8,8 +8,8 @@ from typing import Any
 
 from planc.commands.init.binding.nouns import singular
 from planc.commands.init.learning.stores.snapshots import Link, Snapshot
-from planc.commands.init.learning.stores.tables import Place, Row, Table, name_of, words_of
-from planc.commands.init.recording.survey.request_templates import NUMBER
+from planc.commands.init.learning.stores.tables import Row, Table, name_of, words_of
+from planc.commands.init.recording.survey.request_templates import NUMBER, Place
 from planc_libraries.record_queries import text_of
 
 

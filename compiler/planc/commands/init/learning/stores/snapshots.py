@@ -12,7 +12,8 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
 
-from planc.commands.init.learning.stores.tables import Place, Row, Table, name_of, words_of
+from planc.commands.init.learning.stores.tables import Row, Table, name_of, words_of
+from planc.commands.init.recording.survey.request_templates import Place
 
 MAX_HOPS = 3
 _LONG_ID = re.compile(r"(?=.*\d)(?!\d{4}-\d\d-\d\d)[\w-]{15,64}")
@@ -116,7 +117,7 @@ class Snapshot:
         for table in self.tables:
             for key in table.foreign_keys:
                 if parent := by_name.get((table.store, key.schema, key.table)):
-                    pairs = zip(key.columns, key.targets, strict=False)
+                    pairs = key.targets.items()
                     yield Link(table, parent, tuple(((a,), (b,)) for a, b in pairs), True)
 
     def _named_links(self) -> Iterator[Link]:
@@ -127,7 +128,7 @@ class Snapshot:
             for start in range(len(words)):
                 parents[table.store, "".join(words[start:]) + "id"].append(table)
         for table, rows in self.tables.items():
-            declared = {(column,) for key in table.foreign_keys for column in key.columns}
+            declared = {(column,) for key in table.foreign_keys for column in key.targets}
             for place in rows[-1].cells:
                 if place not in declared and isinstance(name := place[-1], str):
                     for parent in parents.get((table.store, "".join(words_of(name))), ()):

@@ -10,14 +10,8 @@ from dataclasses import dataclass
 from planc.commands.init.binding.template_nodes import numbered_text
 from planc.commands.init.learning.stores.footprints import Query, Reader
 from planc.commands.init.learning.stores.selections import Condition, Selection
-from planc.commands.init.learning.stores.tables import (
-    Kind,
-    Place,
-    Table,
-    name_of,
-    words_of,
-)
-from planc.commands.init.recording.survey.request_templates import NUMBER
+from planc.commands.init.learning.stores.tables import Kind, Table, name_of, words_of
+from planc.commands.init.recording.survey.request_templates import NUMBER, Place
 from planc.syntax.printer import literal, printed
 from planc.syntax.printer.generated_nodes import call, member
 from planc.syntax.printer.generated_nodes import name as name_node
@@ -177,8 +171,8 @@ class SqliteQueries(SqlQueries):
         return super()._json_constant(value) if isinstance(value, str) else str(int(value))
 
 
-def connect_setting(server: Server, login: Login, keyword: str, database: str) -> str:
-    """Return the line with which a plan's client logs in, without spelling out a password."""
+def server_reader(server: Server, login: Login, database: str, keyword: str) -> Reader:
+    """Return the client of a plan, which logs in without spelling out a password."""
     own, origin = server.own, login.origin
     if origin is not None:
         user = "node.user" if login.user == own.user else literal(login.user)
@@ -189,7 +183,9 @@ def connect_setting(server: Server, login: Login, keyword: str, database: str) -
     else:
         account = f"user {literal(login.user)}"
     name = "node.database" if database == own.database else literal(database)
-    return f"connect host node.ip, port node.port, {account}, {keyword} {name}"
+    setting = f"connect host node.ip, port node.port, {account}, {keyword} {name}"
+    protocol = f'sql "{server.product.driver}" on port {server.port}'
+    return Reader(server.service, "tables", protocol, (setting,))
 
 
 def _json_path(place: Place) -> str:

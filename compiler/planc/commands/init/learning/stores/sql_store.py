@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import re
-from abc import abstractmethod
 from collections import defaultdict
 from collections.abc import Callable, Collection, Mapping
 from contextlib import closing, suppress
 from functools import cache
 from typing import Any
 
-from planc.commands.init.learning.stores.catalog_store import CatalogStore
+from planc.commands.init.learning.stores.catalog_store import CatalogStore, OpenDatabase
 from planc.commands.init.learning.stores.doubts import Doubt
 from planc.commands.init.learning.stores.footprints import Query, Reader
 from planc.commands.init.learning.stores.selections import Selection
@@ -21,8 +20,6 @@ from planc.commands.init.learning.stores.tables import Column, ForeignKey, Kind,
 from planc_libraries.record_queries import decoded
 from planc_runtime.databases import contents
 from planc_runtime.databases import tables as catalog
-from planc_runtime.databases.database import Database
-from planc_runtime.databases.ownership import Ownership
 
 _KINDS = {
     Kind.INTEGER: r"(tiny|small|medium|big)?int(eger)?\b[^\[]*",
@@ -39,13 +36,10 @@ class SqlStore(CatalogStore):
     """The query for each column of a key: schema, table, key, column, and what it refers to."""
 
     def __init__(
-        self, open_database: Callable[[catalog.RowPool, Ownership], Database], reader: Reader
+        self, open_database: OpenDatabase, connect: Callable[[], Any], reader: Reader
     ) -> None:
         super().__init__(open_database)
-        self._printer = self.dialect(reader, cache(self._spelled))
-
-    @abstractmethod
-    def _connect(self) -> Any: ...
+        self._connect, self._printer = connect, self.dialect(reader, cache(self._spelled))
 
     def queries(self, selection: Selection) -> tuple[Query, Query] | None:
         return self._printer.queries(selection, is_large=selection.anchor.table in self._large)
@@ -59,26 +53,16 @@ class SqlStore(CatalogStore):
         self, tables: Collection[catalog.Table], passing: Mapping[str, Doubt], own_schema: str = ""
     ) -> dict[catalog.Table, Table]:
         """A table of `own_schema` gets none, because a query need not name it."""
-        pairs = defaultdict[tuple[str, str], dict[tuple[object, str, str], dict[str, str]]](dict)
-        for schema, name, key, column, parent_schema, parent, target in self._fetch(
-            self.foreign_keys
-        ):
-            pairs[schema, name].setdefault((key, parent_schema, parent), {})[column] = target
+        keys = defaultdict[tuple[str, str], dict[object, ForeignKey]](dict)
+        for schema, name, key, column, home, parent, target in self._fetch(self.foreign_keys):
+            empty = ForeignKey("" if home == own_schema else home, parent, {})
+            keys[schema, name].setdefault(key, empty).targets[column] = target
         found = {}
         for table in tables:
-            keys = tuple(
-                ForeignKey(
-                    (*targets,),
-                    "" if schema == own_schema else schema,
-                    parent,
-                    (*targets.values(),),
-                )
-                for (_, schema, parent), targets in pairs[table.schema, table.name].items()
-            )
             schema = "" if table.schema == own_schema else table.schema
             columns = {column.name: column_of(column.type) for column in table.columns}
-            doubt = passing.get(table.name)
-            found[table] = Table(self.serial, schema, table.name, doubt, columns, table.key, keys)
+            doubt, links = passing.get(table.name), tuple(keys[table.schema, table.name].values())
+            found[table] = Table(self.serial, schema, table.name, doubt, columns, table.key, links)
         return found
 
     def _row(self, table: Table, cells: contents.Row) -> Row:

@@ -8,7 +8,6 @@ from collections.abc import Collection, Mapping
 from dataclasses import replace
 from functools import partial
 from pathlib import PurePosixPath
-from typing import Any
 
 from planc.commands.init.learning.stores.doubts import Doubt
 from planc.commands.init.learning.stores.footprints import Reader
@@ -42,11 +41,9 @@ class SqliteStore(SqlStore):
     def __init__(self, host: Host, path: str) -> None:
         setting = f"connect files node.files, database {_portable(host, path)}"
         reader = Reader(host.service, "tables", f'sql "{sqlite_copy.__name__}"', (setting,))
-        super().__init__(partial(SqliteDatabase, host, path), reader)
+        connect = partial(sqlite_copy.Connection, host.inspector, path)
+        super().__init__(partial(SqliteDatabase, host, path), connect, reader)
         self.path = path
-
-    def _connect(self) -> Any:
-        return sqlite_copy.Connection(self._database.host.inspector, self.path)
 
     def _describe(self, tables: Collection[catalog.Table]) -> Mapping[catalog.Table, Table]:
         columns = defaultdict[str, dict[str, Column]](dict)

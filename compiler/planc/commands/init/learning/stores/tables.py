@@ -11,10 +11,8 @@ from typing import Any
 
 from planc.commands.init.binding.nouns import singular
 from planc.commands.init.learning.stores.doubts import Doubt
-from planc.commands.init.recording.survey.request_templates import leaves
+from planc.commands.init.recording.survey.request_templates import Place, leaves
 
-Place = tuple[str | int, ...]
-"""A column, followed by the keys and indexes that lead to a part of its JSON value."""
 SMALL = 100
 """The rows of a table that is searched whole. Of a larger one, only the changed rows are."""
 LARGE = 10_000
@@ -37,10 +35,10 @@ class Column:
 
 @dataclass(frozen=True)
 class ForeignKey:
-    columns: tuple[str, ...]
     schema: str
     table: str
-    targets: tuple[str, ...]
+    targets: dict[str, str]
+    """The column of that table to which each column of the key refers."""
 
 
 @dataclass(frozen=True)
