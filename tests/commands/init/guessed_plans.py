@@ -40,9 +40,9 @@ def guessed(port: int, documents: Mapping[str, str] | None = None) -> Guesses:
     root = Path.cwd()
     entries = [Entry("api", port)]
     order = SurveyOrder(root, ["api"], entries, ["api"], [root], {}, dict(documents or {}), True)
-    with closing(NodeNetworks(nodes := [RunningNode("api", (LOOPBACK,), None)])) as networks:
+    with closing(NodeNetworks([RunningNode("api", (LOOPBACK,), None)])) as networks:
         networks.ports = lambda service: [port]  # type: ignore[method-assign]
-        return StackSurvey(order, nodes, networks).guesses()
+        return StackSurvey(order, networks).guesses()
 
 
 def http_to(port: int) -> Send:

@@ -26,11 +26,7 @@ from planc.commands.init.guessing.plain_words import PlainWords
 from planc.commands.init.guessing.source_hints import read_source_hints
 from planc.commands.init.guessing.visitor import Sender, Visitor
 from planc.commands.init.recording.survey.entries import MAX_ENTRIES, NEEDS_LOGIN, Entry, Guesses
-from planc.commands.init.recording.survey.node_networks import (
-    NodeNetworks,
-    RunningNode,
-    running_nodes,
-)
+from planc.commands.init.recording.survey.node_networks import NodeNetworks, running_nodes
 from planc.commands.init.recording.survey.open_doors import STARTS_WITHIN, open_ports, responding
 from planc.commands.init.recording.survey.openapi_requests import Api
 from planc_formats.compose.stack import plan_name
@@ -64,19 +60,16 @@ class SurveyOrder:
 def survey(order_file: str, *groups: Any) -> bool:
     """Survey the stack, and replace the pickled order with the pickled `Guesses`."""
     order: SurveyOrder = pickle.loads(Path(order_file).read_bytes())
-    nodes = running_nodes(order.services, groups)
-    with closing(NodeNetworks(nodes)) as networks:
-        guesses = StackSurvey(order, nodes, networks).guesses()
+    with closing(NodeNetworks(running_nodes(order.services, groups))) as networks:
+        guesses = StackSurvey(order, networks).guesses()
     Path(order_file).write_bytes(pickle.dumps(guesses))
     return True
 
 
 class StackSurvey:
-    def __init__(
-        self, order: SurveyOrder, nodes: Sequence[RunningNode], networks: NodeNetworks
-    ) -> None:
+    def __init__(self, order: SurveyOrder, networks: NodeNetworks) -> None:
         self._order = order
-        self._addresses = {each.service: each.addresses[0] for each in reversed(nodes)}
+        self._addresses = networks.addresses
         self._networks = networks
         self._hints = read_source_hints(order.sources)
         self._notes: list[str] = []
@@ -104,7 +97,7 @@ class StackSurvey:
         return Guesses(kept[:MAX_ENTRIES], self._notes)
 
     def _explored(self, wanted: Sequence[Entry], seconds: float) -> list[Entry]:
-        entries = responding(wanted, self._addresses, self._networks, seconds)
+        entries = responding(wanted, self._networks, seconds)
         for entry in entries[:_MAX_SURVEYED]:
             (self._explore_grpc if entry.protocol == "grpc" else self._explore_http)(entry)
         return entries

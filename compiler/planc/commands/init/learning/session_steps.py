@@ -47,13 +47,12 @@ class _Learning:
         self._progress = progress
         self._order, self._closing = order, ExitStack()
         nodes = running_nodes(order.services, groups)
-        self._addresses = {each.service: each.addresses[0] for each in reversed(nodes)}
         self._networks = networks = self._closing.enter_context(closing(NodeNetworks(nodes)))
         self._grpc: dict[Door, Callable[[SentRequest], Answer]] = {}
         self.facts = facts = StackFacts(is_observed=True, published=order.published)
         doors = dict.fromkeys(step.door for step in order.script.steps)
         entries = [Entry(each.service, each.port, each.host) for each in doors]
-        responding(entries, self._addresses, networks, STARTS_WITHIN)
+        responding(entries, networks, STARTS_WITHIN)
         facts.start_seconds, facts.start_work = networks.ages(), networks.cpu_seconds()
         by_service = dict(zip(order.services, groups, strict=True))
         self._stores = self._closing.enter_context(closing(SystemStores(by_service)))
@@ -65,7 +64,7 @@ class _Learning:
 
     def _send(self, door: Door, request: SentRequest) -> Answer:
         self._progress.write_text(label_of(request), "utf-8")
-        if (address := self._addresses.get(door.service)) is None:
+        if (address := self._networks.addresses.get(door.service)) is None:
             return Answer(0)
         if request.method == GRPC:
             from planc.commands.init.guessing.grpc_methods import GrpcSender

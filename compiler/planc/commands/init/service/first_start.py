@@ -58,12 +58,11 @@ def observe(order_file: str, *groups: Any) -> bool:
     Return whether a port is usable. Only a scenario that fails summarizes the logged errors.
     """
     services = pickle.loads(Path(order_file).read_bytes())
-    nodes = running_nodes(services, groups)
-    addresses = {each.service: each.addresses[0] for each in nodes}
     deadline = time.monotonic() + OPENS_WITHIN
     answers: dict[Door, OpenPort] = {}
     settled: set[Door] = set()
-    with closing(NodeNetworks(nodes)) as networks:
+    with closing(NodeNetworks(running_nodes(services, groups))) as networks:
+        addresses = networks.addresses
         while time.monotonic() < deadline:
             networks.sample()
             doors = {Door(name, e) for name in addresses for e in _likely(networks.ports(name))}

@@ -53,6 +53,7 @@ class NodeNetworks:
 
     def __init__(self, nodes: Sequence[RunningNode]) -> None:
         self._nodes = nodes
+        self.addresses = {node.service: node.addresses[0] for node in reversed(nodes)}
         self._services = {address: e.service for e in reversed(nodes) for address in e.addresses}
         self._listening: dict[str, set[int]] = {each.service: set() for each in nodes}
         self.links: dict[tuple[str, str], None] = {}

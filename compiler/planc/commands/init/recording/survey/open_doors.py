@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 
 from planc.commands.init.recording.exchanges import SentRequest
 from planc.commands.init.recording.plan_client import send_to
@@ -18,12 +18,10 @@ STARTING = (502, 503, 504)
 """The statuses of a server whose application may not be up yet."""
 
 
-def responding(
-    entries: Sequence[Entry], addresses: Mapping[str, str], networks: NodeNetworks, seconds: float
-) -> list[Entry]:
+def responding(entries: Sequence[Entry], networks: NodeNetworks, seconds: float) -> list[Entry]:
     """Return a new entry for each open port, with its protocol. Port 0 stands for any port."""
     deadline = time.monotonic() + seconds
-    entries = [each for each in entries if each.service in addresses]
+    entries = [each for each in entries if each.service in networks.addresses]
     networks.sample()
     # A service without a healthcheck may count as ready before it listens.
     services = {each.service for each in entries}
@@ -36,7 +34,7 @@ def responding(
         Entry(e.service, n, e.host, e.prefix) for e in entries for n in open_ports(e, networks)
     ]
     for entry in found:
-        address, home = addresses[entry.service], SentRequest("GET", f"{entry.prefix}/", (), b"")
+        address, home = networks.addresses[entry.service], SentRequest("GET", f"{entry.prefix}/")
         while (status := send_to(address, entry.door, home).status) in STARTING:
             if time.monotonic() > deadline:
                 break
