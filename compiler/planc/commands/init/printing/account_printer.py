@@ -9,7 +9,7 @@ from planc.commands.init.printing.draft import Client
 from planc.commands.init.printing.flow_values import FlowValues
 from planc.commands.init.recording.exchanges import GRPC
 from planc.commands.init.starting.stack_names import StackNames
-from planc.syntax.printer import literal, printed
+from planc.syntax.printer import printed
 
 _TIMEOUT = "10s"
 """A password hash is slow."""
@@ -17,14 +17,10 @@ _TIMEOUT = "10s"
 
 def new_client(values: FlowValues, name: str, steps: Sequence[Step], names: StackNames) -> Client:
     """Add the client for some steps that go to one port."""
-    door, is_grpc = steps[-1].door, steps[-1].method == GRPC
-    protocol = f"{'grpc' if is_grpc else 'http'} on port {door.port}"
-    client = Client(name, protocol, names.group(door.service))
-    client.settings += [] if is_grpc else [f"header Host {literal(door.host)}"]
+    client = Client.at(steps[-1].door, name, names, is_grpc=steps[-1].method == GRPC)
     writes = (values.writes[each.index] for each in steps if each.index in values.writes)
     statuses = {e.answer.status for e in steps} | {e.acknowledgement.redirect for e in writes}
-    if redirects := sorted(statuses & {301, 302, 303}):
-        client.settings.append(f"ok on {', '.join(map(str, redirects))}")
+    client.accept_redirects(statuses)
     values.draft.clients.append(client)
     return client
 
@@ -39,7 +35,7 @@ def add_account(values: FlowValues, names: StackNames) -> str:
         set_up, login = script.closure(script.account), []
     door = script.steps[max(login or set_up)].door
     steps = [each for each in values.once if each.door == door]
-    client = new_client(values, names.unique("account"), steps, names)
+    client = new_client(values, "account", steps, names)
     if has_cookies:
         client.settings.append("cookies")
     client.settings.append(f"timeout {_TIMEOUT}")

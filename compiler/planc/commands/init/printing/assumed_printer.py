@@ -8,16 +8,14 @@ from planc.commands.init.printing.draft import Client, Draft, Probe, Workload
 from planc.commands.init.printing.lesson_printer import THINK_SECONDS
 from planc.commands.init.starting.stack_names import StackNames
 from planc.syntax import nodes as n
-from planc.syntax.printer import literal
 from planc.syntax.printer.generated_nodes import GENERATED, text, value_node
 from planc_formats.compose.stack import plan_name
 
 
 def add_assumed_api(draft: Draft, api: AssumedApi, names: StackNames) -> None:
-    door, service = api.door, plan_name(api.door.service)
-    settings = [f"header Host {literal(door.host)}", "timeout 2s"]
-    group = names.group(door.service)
-    client = Client(names.unique(f"{service}_client"), f"http on port {door.port}", group, settings)
+    service = plan_name(api.door.service)
+    client = Client.at(api.door, f"{service}_client", names)
+    client.settings.append("timeout 2s")
     for request, limit in api.requests:
         path = numbered_text(request.path)
         headers = tuple((text(key), numbered_text(each)) for key, each in request.headers.items())

@@ -9,8 +9,10 @@ from enum import Enum, auto
 from typing import Any
 
 from planc.commands.init.learning.lessons import Lesson, Write
+from planc.commands.init.recording.exchanges import Door
+from planc.commands.init.starting.stack_names import StackNames
 from planc.syntax import nodes as n
-from planc.syntax.printer import printed
+from planc.syntax.printer import literal, printed
 from planc.syntax.printer.generated_nodes import GENERATED
 from planc.syntax.printer.generated_nodes import name as name_node
 
@@ -32,6 +34,16 @@ class Client:
     settings: list[str] = field(default_factory=list)
     texts: dict[str, str] = field(default_factory=dict)
     """The text of each operation after its name, by name."""
+
+    @classmethod
+    def at(cls, door: Door, name: str, names: StackNames, *, is_grpc: bool = False) -> Client:
+        protocol = f"{'grpc' if is_grpc else 'http'} on port {door.port}"
+        settings = [] if is_grpc else [f"header Host {literal(door.host)}"]
+        return cls(names.unique(name), protocol, names.group(door.service), settings)
+
+    def accept_redirects(self, statuses: set[int]) -> None:
+        if redirects := sorted(statuses & {301, 302, 303}):
+            self.settings.append(f"ok on {', '.join(map(str, redirects))}")
 
     def declare(self, proposal: str, text: str, qualifiers: Sequence[str] = ()) -> str:
         """Return the name that the operation got."""

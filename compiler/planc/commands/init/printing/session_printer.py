@@ -38,7 +38,7 @@ class SessionPrinter(FlowValues):
     def client(self, door: Door) -> Client:
         if door not in self._clients:
             names, steps = self._stack_names, [e for e in self.repeated if e.door == door]
-            name = names.unique(f"{plan_name(door.service)}_client")
+            name = f"{plan_name(door.service)}_client"
             self._clients[door] = client = new_client(self, name, steps, names)
             timeout = min(max(_MIN_TIMEOUT, math.ceil(4 * self.lesson.slowest)), _MAX_TIMEOUT)
             if self._login or self.lesson.has_cookies:

@@ -141,31 +141,23 @@ class CallPrinter:
     def _client(self, request: Request) -> Client:
         user, door = request.user, request.step.door
         if (user, door) not in self.clients:
-            client = Client(
-                self._client_name(request),
-                f"http on port {door.port}",
-                self._names.group(door.service),
-            )
-            client.settings.append(f"header Host {literal(door.host)}")
+            client = Client.at(door, self._client_name(request), self._names)
             for header, value in self._shared_headers(request).items():
                 client.settings.append(f"header {literal(header.title())} {value}")
             if user is not None:
                 client.settings.append("cookies")
             statuses = {other.step.answer.status for other in self._of_same_client(request)}
-            if redirects := sorted(statuses & {301, 302, 303}):
-                client.settings.append(f"ok on {', '.join(map(str, redirects))}")
+            client.accept_redirects(statuses)
             self.clients[user, door] = client
         return self.clients[user, door]
 
     def _client_name(self, request: Request) -> str:
         user, users = request.user, {other.user for other in self._story.requests}
         if user is None and len(users) > 1:
-            proposal = "visitor"
-        elif user is None or users <= {0, None}:
-            proposal = f"{plan_name(request.step.door.service)}_client"
-        else:
-            proposal = f"{_ORDINALS[user]}_user" if user < len(_ORDINALS) else f"user_{user + 1}"
-        return self._names.unique(proposal)
+            return "visitor"
+        if user is None or users <= {0, None}:
+            return f"{plan_name(request.step.door.service)}_client"
+        return f"{_ORDINALS[user]}_user" if user < len(_ORDINALS) else f"user_{user + 1}"
 
     def _shared_headers(self, request: Request) -> dict[str, str]:
         """Return the constant headers that all requests of a client have."""
