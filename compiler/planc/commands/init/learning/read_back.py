@@ -143,16 +143,12 @@ class ReadTrial:
 
     def _changed_states(self, after: Sequence[Page]) -> tuple[State, ...]:
         """Return what the write changes in each record. A read that lacks it may be stale."""
-        olds = [_states(each) for each in self.before]
+        olds, news = [_states(page) for page in self.before], [_states(page) for page in after]
         return tuple(
             state
-            for state in _changes(self.before, after[:1])
-            if all(each.get(state.place) == olds[0].get(state.place) for each in olds)
-            and all(
-                _states(each).get(state.place)
-                in (olds[0].get(state.place), _states(after[0])[state.place])
-                for each in after
-            )
+            for state in _changes(olds[0], news[0])
+            if len(was := {old.get(state.place) for old in olds}) == 1
+            and all(new.get(state.place) in (*was, news[0][state.place]) for new in news)
         )
 
     def _replaces(self) -> bool:
@@ -180,7 +176,8 @@ class ReadTrial:
         pairs = [*zip(self.early, after[1:], strict=False), *zip(answers, after, strict=False)]
         for early, settled in pairs:
             first = _states(early)
-            for state in _changes([early], [settled], known_only=True):
+            last = {place: value for place, value in _states(settled).items() if place in first}
+            for state in _changes(first, last):
                 was = first[state.place]
                 state = State(state.place, None) if was is None else state
                 is_number = type(state.value) is int and state.value != 1
@@ -220,17 +217,11 @@ def _states(page: Page) -> dict[Place, Any]:
     return {at: state(e) for at, e in fields if 0 < len(at) < 4 and int not in map(type, at)}
 
 
-def _changes(
-    before: Sequence[Page], after: Sequence[Page], *, known_only: bool = False
-) -> tuple[State, ...]:
+def _changes(old: dict[Place, Any], new: dict[Place, Any]) -> list[State]:
     """Return the fields that differ before and after. Words and flags come first."""
-    olds, news = [_states(each) for each in before], [_states(each) for each in after]
     found = [
         State(place, None if value is _ANY else value)
-        for place, value in news[0].items()
-        if value is not None
-        and all(each.get(place) == value for each in news)
-        and all(each.get(place) != value and (place in each or not known_only) for each in olds)
-        and (value is not _ANY or all(each.get(place) is None for each in olds))
+        for place, value in new.items()
+        if value not in (None, old.get(place)) and (value is not _ANY or old.get(place) is None)
     ]
-    return tuple(sorted(found, key=lambda each: (each.value is None, type(each.value) is int)))
+    return sorted(found, key=lambda each: (each.value is None, type(each.value) is int))
