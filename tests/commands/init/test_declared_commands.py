@@ -163,7 +163,7 @@ def test_a_front_end_or_a_tool_does_not_hide_the_services_below(repository, star
     files = {f"{e}/{name}": text for e in (*"abcd", ".old", "docs") for name, text in GO.items()}
     root = repository(files | package(start))
     assert declared(root) is None
-    assert list(declared_below(root)) == ["a", "b", "c"]
+    assert list(dict(declared_below(root))) == ["a", "b", "c", "d"]
 
 
 def test_source_code_shows_a_service_without_a_command(repository):

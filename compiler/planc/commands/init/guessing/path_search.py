@@ -17,7 +17,7 @@ from planc.commands.init.guessing.html_pages import HtmlPage
 from planc.commands.init.guessing.source_hints import SourceHints
 from planc.commands.init.guessing.visitor import Response, Visitor
 from planc.commands.init.recording.exchanges import header
-from planc.commands.init.recording.survey.openapi_requests import operation_name, with_varied_bodies
+from planc.commands.init.recording.survey.openapi_requests import with_varied_bodies
 from planc.commands.init.recording.survey.request_templates import (
     DISRUPTIVE,
     FIRST_NUMBER,
@@ -133,14 +133,12 @@ def usual_steps(create: Request) -> Iterator[Candidate]:
     yield Candidate([_request("GET", path)], is_documented=False)
     body = replace(create, path=path, route=path, page="")
     for method in ("PUT", "PATCH"):
-        update = replace(body, method=method, name=_request(method, path).name)
-        yield Candidate([update], is_documented=False)
+        yield Candidate([replace(body, method=method)], is_documented=False)
     yield Candidate([_request("DELETE", path)], is_documented=False)
 
 
 def _request(method: str, path: str) -> Request:
-    name = operation_name("", method.lower(), path.replace(KEY, "by_id"))
-    return Request(name, method, path, route=path if KEY in path else "")
+    return Request("", method, path, route=path if KEY in path else "")
 
 
 def _combined(hints: SourceHints) -> Iterator[tuple[str, set[str]]]:

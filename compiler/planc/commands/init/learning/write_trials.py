@@ -15,7 +15,8 @@ from planc.commands.init.binding.steps import Step
 from planc.commands.init.learning.lessons import Write
 from planc.commands.init.learning.read_back import ReadTrial, keyed_reads
 from planc.commands.init.learning.stores.footprints import Replays
-from planc.commands.init.learning.stores.system_stores import Snapshot, SystemStores
+from planc.commands.init.learning.stores.snapshots import Snapshot
+from planc.commands.init.learning.stores.system_stores import SystemStores
 
 _REPLAYS, _ENOUGH = 4, 3
 _POLL_SECONDS, _QUIET_SECONDS, _WORKER_SECONDS, _PENDING_SECONDS = 0.25, 2.0, 5.0, 15.0

@@ -5,7 +5,6 @@ They are only a proposal, and a wrong one costs the user a flag, so the rules st
 
 from __future__ import annotations
 
-import itertools
 import os
 import posixpath
 import re
@@ -36,7 +35,7 @@ from planc_formats.compose.stack import StackService
 from planc_formats.compose.values import split_command
 
 WEB = "web"
-_MAX_FOLDERS, _MAX_NAMED_FOLDERS = 100, 3
+_MAX_FOLDERS = 100
 
 _PACKAGE_MANAGERS = {
     "package-lock.json": ("npm", "npm ci"),
@@ -90,10 +89,9 @@ def declared(root: Path) -> Declared | None:
     return found and _completed(root, found)
 
 
-def declared_below(root: Path) -> dict[str, Declared]:
-    """Return the first subfolders that declare a service, by name."""
-    found = _services_below(root, lambda each: _trusted(each) or _start_script(each))
-    return dict(itertools.islice(found, _MAX_NAMED_FOLDERS))
+def declared_below(root: Path) -> Iterator[tuple[str, Declared]]:
+    """Yield the subfolders that declare a service, by name."""
+    return _services_below(root, lambda each: _trusted(each) or _start_script(each))
 
 
 def looks_like_service(root: Path) -> bool:

@@ -32,10 +32,10 @@ class StartLibrary:
     def text(self) -> str:
         databases = self.wiring.databases
         lines = ['library "How the service starts"', ""]
-        lines += (f"use {literal(each.library)} as {each.name}_library" for each in databases)
+        lines += (f"use {literal(each.library)} as {each.service}_library" for each in databases)
         lines += (line for each in databases for line in _database(each))
         for name, command in zip(self.names, self.options.commands, strict=True):
-            needed = [each.name for each in databases]
+            needed = [each.service for each in databases]
             if name != self.names[0]:
                 needed.append(self.names[0])
             lines += ["", f"service {name}_process {{", *self._service(name, command), "}"]
@@ -59,8 +59,8 @@ class StartLibrary:
 
 
 def _database(database: Database) -> Iterator[str]:
-    name = database.name
-    yield from ("", f"cluster {name} {{", f"nodes 1 of {name}_library.{database.service} as {name}")
+    name = database.service
+    yield from ("", f"cluster {name} {{", f"nodes 1 of {name}_library.{name} as {name}")
     yield f"alias {literal(database.host)}"
     yield from (f"set {key} = {literal(value)}" for key, value in database.parameters.items())
     yield "}"

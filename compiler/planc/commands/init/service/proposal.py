@@ -21,7 +21,7 @@ class Proposal:
 
 def proposal_for(root: Path) -> Proposal | None:
     found = declared(root)
-    folder, found = ("", found) if found else next(iter(declared_below(root).items()), ("", None))
+    folder, found = ("", found) if found else next(declared_below(root), ("", None))
     if found is None:
         return None
     commands = list(found.commands.values())[:MAX_COMMANDS]

@@ -21,12 +21,10 @@ from planc_vocabulary.products import EMBEDDED, PRODUCTS, BundledServer, Product
 
 @dataclass(frozen=True)
 class Database:
-    name: str
-    """The name of its cluster."""
     library: str
     service: str
+    """Its cluster has this name too."""
     host: str
-    port: int
     parameters: dict[str, str]
 
 
@@ -55,9 +53,7 @@ def wire(root: Path, names: Sequence[str]) -> Wiring:
         own = DatabaseVariables(project, product, wanted, f"{server.name}.test")
         name, host = server.name, own.host
         parameters = _parameters(product, own.login)
-        wiring.databases.append(
-            Database(name, _library(server), name, host, product.port, parameters)
-        )
+        wiring.databases.append(Database(_library(server), name, host, parameters))
         # Two servers may both fall back on DATABASE_URL.
         wiring.variables |= {k: v for k, v in own.variables().items() if k not in wiring.variables}
         variables = ", ".join(own.variables())

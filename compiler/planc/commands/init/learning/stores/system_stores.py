@@ -25,8 +25,6 @@ from planc_runtime.databases.servers import (
     Unreadable,
 )
 
-__all__ = ["Snapshot", "SystemStores"]
-
 _SEARCH_SECONDS, _SEARCH_SHARE = 2.0, 0.1
 """The time for finding a database that the first write creates: a grant, and then a share."""
 
