@@ -174,10 +174,15 @@ def _compare(
             change.shared.update(facts)
     if added := list(came.values()):
         change.added[table] = added
-        change.facts[Place(Aspect.ADDED, table)] = len(added)
-        for column in dict.fromkeys(column for row in added for column in row):
-            values = sorted(str(without_ids(row.get(column))) for row in added)
-            change.facts[Place(Aspect.VALUES, table, "", column)] = tuple(values)
+        change.facts.update(facts_of_new_rows(table, added))
+
+
+def facts_of_new_rows(table: str, rows: Sequence[Row]) -> Iterator[tuple[Place, Hashable]]:
+    if rows:
+        yield Place(Aspect.ADDED, table), len(rows)
+    for column in dict.fromkeys(column for row in rows for column in row):
+        values = sorted(str(without_ids(row.get(column))) for row in rows)
+        yield Place(Aspect.VALUES, table, "", column), tuple(values)
 
 
 def _cells(row: Row, table: TableRows) -> Row:

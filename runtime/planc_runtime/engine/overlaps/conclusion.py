@@ -271,6 +271,8 @@ class Conclusion:
             yield f"not compared, because they also arrive without a call: {_listed(periodic)}"
         if timed := sorted(map(_timed_text, observer.relevance.timed)):
             yield f"not tested: what a timer or a job of over {WINDOW} s does to {_listed(timed)}"
+        if shared := sorted(observer.relevance.timer_rows):
+            yield f"not compared: the rows that a timer adds to {_listed(shared)}"
         if early := [each.call.name for each in session.before_jobs]:
             yield f"refused after the last write's job, so sent without it: {_listed(early)}"
         if broken := [each.call.name for each in session.broken_in_order]:
@@ -293,7 +295,7 @@ def _symptom(alarm: Alarm) -> str:
 
 def _timed_text(place: Place) -> str:
     if place.aspect is not Aspect.CELL:
-        return f"the rows of {place.table}"
+        return f"the {'new' if place.aspect is Aspect.ADDED else 'deleted'} rows of {place.table}"
     column = f"{place.table}.{place.column}"
     return f"{column} where {place.row}" if place.row else column
 

@@ -9,10 +9,17 @@ from dataclasses import replace
 
 from planc_runtime.engine.overlaps.answers import is_broken, is_throttled
 from planc_runtime.engine.overlaps.broken_reads import BrokenReads
+from planc_runtime.engine.overlaps.changes import tables_at
 from planc_runtime.engine.overlaps.invariants import Violation, violation_in
 from planc_runtime.engine.overlaps.limits import is_stored_refusal
 from planc_runtime.engine.overlaps.observer import TICK
-from planc_runtime.engine.overlaps.oracle import Difference, Serial, judge_effects, judge_overlap
+from planc_runtime.engine.overlaps.oracle import (
+    Difference,
+    Serial,
+    differing,
+    judge_effects,
+    judge_overlap,
+)
 from planc_runtime.engine.overlaps.points import Distance, Tier, holds
 from planc_runtime.engine.overlaps.runs import Run, Runner
 from planc_runtime.engine.overlaps.services import Services
@@ -128,7 +135,9 @@ class Pair:
                 turn = self._distance + turns[tier]
                 rank = Rank(Round.SECOND if is_needed else Round.FURTHER, tier, turn)
                 is_late = bool(self._serial) and point.statement.time > self._serial[first].answered
-                trials.append(Trial(Method.HOLD, rank, point, first, is_late=is_late))
+                is_of_worker = is_late and point.statement.sender in self._services.workers
+                held = point.of_job(traces[first]) if is_of_worker else point
+                trials.append(Trial(Method.HOLD, rank, held, first, is_late=is_late))
                 turns[tier] += 1
         trials.sort(key=lambda each: each.rank)
         if not all(traces):
@@ -270,7 +279,7 @@ class Pair:
         runner = self._runner
         outcome, serial = runner.outcome(run), Serial(*map(runner.outcome, self._serial))
         if runner.is_patient and not any(map(outcome.is_like, (serial.ab, serial.ba))):
-            run = await runner.later(run)
+            run = await self._after_delayed_jobs(await runner.later(run))
             if run.sent - (serial.ab.sent | serial.ba.sent):
                 await self._observer.learn_periodic_requests()
             outcome, serial = runner.outcome(run), Serial(*map(runner.outcome, self._serial))
@@ -291,6 +300,19 @@ class Pair:
         if not alarms and (has_met_limiter or not any(outcome.acknowledged)):
             raise Void
         return alarms
+
+    async def _after_delayed_jobs(self, run: Run) -> Run:
+        """A worker that was held may miss a notification, and take that job at its next poll."""
+        if self._has_wrong_late_work(run):
+            async for _ in self._observer.while_repairable(run.change.tables):
+                if not self._has_wrong_late_work(run := await self._runner.reread(run)):
+                    break
+        return run
+
+    def _has_wrong_late_work(self, run: Run) -> bool:
+        late = {table for entry in self.entries for table in entry.late.tables}
+        now, *orders = (self._runner.outcome(each).facts for each in (run, *self._serial[2:]))
+        return all(late & tables_at(differing(now, facts)) for facts in orders)
 
     async def _judge_tables(self, alarm: Alarm, difference: Difference | None) -> list[Alarm]:
         run = alarm.run

@@ -20,15 +20,28 @@ class Point(NamedTuple):
     occurrence: int
     other_senders: frozenset[str]
     """A worker may send the same statement. Another replica may take the sender's place."""
+    follows_commit: bool = False
+    """Whether it is counted from the first commit of another sender."""
+
+    def of_job(self, trace: Sequence[SqlStatement]) -> Point:
+        """Leave out the polls of a worker before its job is stored, because their number varies."""
+        own = self.statement
+        commits = (each for each in trace if each.commits and each.sender != own.sender)
+        if (commit := next(commits, None)) is None or commit.time >= own.time:
+            return self
+        alike = (each for each in trace if (each.sender, each.label) == (own.sender, own.label))
+        polls = sum(each.time < commit.time for each in alike)
+        return self._replace(occurrence=self.occurrence - polls, follows_commit=True)
 
     def matcher(self) -> Callable[[SqlStatement], bool]:
-        seen = 0
+        seen, is_counting = 0, not self.follows_commit
 
         def is_wanted(statement: SqlStatement) -> bool:
-            nonlocal seen
+            nonlocal seen, is_counting
             if statement.sender in self.other_senders:
+                is_counting |= statement.commits
                 return False
-            seen += statement.label == self.statement.label
+            seen += is_counting and statement.label == self.statement.label
             return seen == self.occurrence
 
         return is_wanted

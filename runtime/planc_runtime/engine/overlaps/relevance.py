@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Hashable, Sequence
+from collections.abc import Hashable, Mapping, Sequence
 from itertools import accumulate, pairwise
 from typing import NamedTuple
 
+from planc_runtime.databases.contents import Row
 from planc_runtime.engine.overlaps.bookkeeping import Bookkeeping
-from planc_runtime.engine.overlaps.changes import Aspect, Change, Facts, Place
+from planc_runtime.engine.overlaps.cell_values import masked
+from planc_runtime.engine.overlaps.changes import Aspect, Change, Facts, Place, facts_of_new_rows
 from planc_runtime.engine.overlaps.oracle import is_counter
 
 CHANGED = "<changed>"
@@ -21,6 +23,15 @@ class _Field(NamedTuple):
     """A column, or a path into its document, such as `acl.ann`."""
 
 
+class RowMarks(NamedTuple):
+    """The values by which the rows of a timer are recognised, such as the name of its task."""
+
+    values: Mapping[str, set[str]]
+
+    def match(self, row: Row) -> bool:
+        return all(masked(row.get(column)) in own for column, own in self.values.items())
+
+
 class Relevance:
     def __init__(self) -> None:
         self.bookkeeping = Bookkeeping()
@@ -30,6 +41,8 @@ class Relevance:
         self._repeated: set[_Field] = set()
         self.timed: set[Place] = set()
         """The cells and parts that change while time passes, and thus more in a longer run."""
+        self.timer_rows: dict[str, RowMarks] = {}
+        """The tables to which both a timer and a write add rows."""
         self.omitted: set[str] = set()
         """The tables and columns that have changed, and count as bookkeeping."""
 
@@ -55,7 +68,7 @@ class Relevance:
     def with_bookkeeping(self, change: Change) -> Facts:
         facts: dict[Place, Hashable] = {}
         counts = Counter[Place]()
-        for place, fact in change.facts.items():
+        for place, fact in self._without_timer_rows(change).items():
             if self.timed and place.is_within(self.timed):
                 continue
             if name := self._object_with_random_key(place):
@@ -66,6 +79,15 @@ class Relevance:
             elif place.aspect is Aspect.CELL:
                 facts[place] = CHANGED
         return {**facts, **counts}
+
+    def _without_timer_rows(self, change: Change) -> Facts:
+        facts = change.facts
+        for table, marks in self.timer_rows.items():
+            part = Place(Aspect.ADDED, table)
+            rows = [row for row in change.added.get(table, ()) if not marks.match(row)]
+            facts = {place: fact for place, fact in facts.items() if place.part != part}
+            facts.update(facts_of_new_rows(table, rows))
+        return facts
 
     def learn_repetition(self, first: Change, second: Change) -> None:
         """Take for random what has different values after two equal runs."""

@@ -216,6 +216,8 @@ class Search:
             alarms = [each for each in alarms if subject.differs(each.run)]
             with suppress(Void):
                 alarms = await self._attempt(subject, trial) or alarms
+        # Ticks would use up the repetitions, and the confirmation may show those of another timer.
+        alarms = await self._without_ticks(subject, alarms)
         if failures := [alarm for alarm in alarms if alarm.fails]:
             alarms = await self._without_ticks(subject, await self._confirmed(subject, failures))
         for alarm in alarms:
@@ -224,21 +226,28 @@ class Search:
                 self._harmed.add(subject)
 
     async def _without_ticks(self, subject: Subject, alarms: list[Alarm]) -> list[Alarm]:
-        """Watch the harmed places that no write changes at once, and ignore those that tick."""
-        observer, writes = self.runner.observer, self.runner.session.writes
-        failures = [alarm for alarm in alarms if alarm.fails]
-        harmed = parts_of(place for alarm in failures for place in alarm.places)
-        parts = possibly_timed(observer, harmed, writes) - self._watched
-        self._watched |= parts
-        if not (timed := parts & (await watch_ticks(observer, parts, LONGEST_PERIOD)).parts):
+        """Watch the harmed places that a timer may change, and ignore its ticks."""
+        observer, session = self.runner.observer, self.runner.session
+        if not (failures := [alarm for alarm in alarms if alarm.fails]):
             return alarms
-        ignore_ticks(observer, timed, writes)
-        # The ticks may have hidden a harm in another place.
+        harmed = parts_of(place for alarm in failures for place in alarm.places)
+        parts = possibly_timed(observer, harmed, session.writes, session.slow_work.places)
+        parts -= self._watched
+        self._watched |= parts
+        ticks = await watch_ticks(observer, parts, LONGEST_PERIOD)
+        if not (ticking := parts & ticks.parts):
+            return alarms
+        for part in ticking:
+            if marks := ticks.marks_of(part, session.writes):
+                observer.relevance.timer_rows[part.table] = marks
+                continue
+            ignore_ticks(observer, [part], session.writes)
+            if any(part in parts_of(write.places) for write in session.writes):
+                # A write changes that place too, so the harm is neither proven nor refuted.
+                self.tally.unconfirmed += (e for e in failures if part in parts_of(e.places))
+        # The ticks may have hidden another harm.
         subject.pending.append(failures[0].trial)
-        if any(timed & parts_of(write.change.facts) for write in writes):
-            # A job may change that place too, so the harm is neither proven nor refuted.
-            self.tally.unconfirmed += (each for each in failures if timed & parts_of(each.places))
-        return [alarm for alarm in alarms if timed.isdisjoint(parts_of(alarm.places))]
+        return [alarm for alarm in alarms if ticking.isdisjoint(parts_of(alarm.places))]
 
     def _report(self, alarm: Alarm) -> None:
         if self._is_known(alarm):

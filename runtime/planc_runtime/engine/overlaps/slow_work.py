@@ -56,6 +56,11 @@ class SlowWork:
     _early: dict[Entry, Entry] = field(default_factory=dict)
     """Each write that late changes have followed, as it was seen before them."""
 
+    @property
+    def places(self) -> set[Place]:
+        """All that has changed while no call was running."""
+        return {place for each in self._sightings for place in each.pause.places}
+
     async def follows(self, entry: Entry, stage: Stage, contents: Contents, quiet: float) -> bool:
         """Add any further changes to a write, whose `contents` have lasted for `quiet` seconds."""
         if not self.is_sought:
@@ -86,20 +91,16 @@ class SlowWork:
     ) -> list[Entry]:
         """Return the writes with only their own work, and ignore what timers change."""
         observer, began = self.observer, self.observer.now()
-        late = {place for each in self._sightings for place in each.pause.places}
+        late = self.places
         ticks = await watch_ticks(observer, late, _IDLE_WINDOW)
         jobs = {write: await self._job_of(write, repeat, ticks.places) for write in writes}
         of_jobs = {table for job in jobs.values() for table in job.tables}
         others = parts_of(
             e for e in late if e.table not in of_jobs and not e.is_within(ticks.places)
         )
-        self._note_jobs_beside(ticks)
-        await self._note_slower_jobs(jobs, calls, ticks)
+        slow_ticks = await self._note_slower_jobs(jobs, calls, ticks)
         # One request to a mock does not show that its route is periodic.
         timed = ticks.places | {part for part in others if part.aspect is not Aspect.SENT}
-        # The rows that one timer adds are often deleted by a slower one.
-        growing = tables_at(part for part in timed if part.aspect is Aspect.ADDED) - of_jobs
-        timed |= {Place(Aspect.REMOVED, table) for table in growing}
         confirmed = []
         for write, job in jobs.items():
             early = self._early.get(write, write)
@@ -108,17 +109,40 @@ class SlowWork:
                 early.late.places | job.places, max(early.late.seconds, job.seconds)
             )
             confirmed.append(write if job.places else early)
+        # The rows that one timer adds are often deleted by a slower one.
+        growing = tables_at(part for part in timed if part.aspect is Aspect.ADDED)
+        of_writes = parts_of(place for write in confirmed for place in write.change.facts)
+        timed |= {Place(Aspect.REMOVED, table) for table in growing} - of_writes
         ignore_ticks(observer, timed, confirmed)
+        for each in (ticks, slow_ticks):
+            self._note_jobs_beside(each, parts_of(timed))
+        for write in confirmed:
+            if self.is_sought and write.late.places and write not in self._early:
+                await self._measure_delay(write, repeat)
         self.seconds += observer.now() - began
         return confirmed
 
-    def _note_jobs_beside(self, ticks: Ticks) -> None:
+    async def _measure_delay(self, write: Entry, repeat: Repeat) -> None:
+        """A job may have come just before a poll. One that follows a poll waits the longest."""
+        observer, places = self.observer, write.late.places
+        for _ in range(2):
+            if await repeat(write, Start(write.home, is_fresh=False)) is None:
+                return
+            _, late = await observer.settle(await observer.read(), 0.0, LateWork(places, WINDOW))
+            write.late = LateWork(places, max(write.late.seconds, late.seconds))
+
+    def _note_jobs_beside(self, ticks: Ticks, ignored: set[Place]) -> None:
+        """A log that both fill would not be compared without the timer either."""
+        bookkeeping = self.observer.relevance.bookkeeping
         for entry, pause in self._sightings:
-            self.beside_timer |= dict.fromkeys(tables_at(ticks.shared_with_job(pause)), entry)
+            for part in ticks.shared_with_job(pause) & ignored:
+                if not bookkeeping.covers(part, entry.change):
+                    self.beside_timer[part.table] = entry
 
     async def _note_slower_jobs(
         self, jobs: Mapping[Entry, LateWork], calls: Collection[Entry], ticks: Ticks
-    ) -> None:
+    ) -> Ticks:
+        """Return the slower ticks, for which the system is watched if a change is in doubt."""
         tested = {write.position: parts_of(job.places) for write, job in jobs.items()}
         early = [self._early.get(call, call) for call in calls]
         suspects: list[tuple[Place, _Sighting]] = []
@@ -131,10 +155,10 @@ class SlowWork:
                     suspects.append((samples[part], seen))
         places = [place for place, _ in suspects]
         slow_ticks = await watch_ticks(self.observer, places, LONGEST_PERIOD)
-        self._note_jobs_beside(slow_ticks)
         for place, (entry, pause) in suspects:
             if not slow_ticks.explain(place, pause):
                 self.too_slow.setdefault(place.table, entry)
+        return slow_ticks
 
     async def _job_of(self, entry: Entry, repeat: Repeat, timed: Collection[Place]) -> LateWork:
         if entry not in self._early:

@@ -19,6 +19,7 @@ from planc_runtime.engine.overlaps.changes import (
     tables_at,
 )
 from planc_runtime.engine.overlaps.observer import LateWork, Observer
+from planc_runtime.engine.overlaps.relevance import RowMarks
 from planc_runtime.engine.overlaps.sql_traces import mentions, without_literals
 from planc_runtime.engine.overlaps.stages import Entry
 from planc_runtime.interfaces.sql_statements import SqlStatement
@@ -83,9 +84,21 @@ class Ticks:
                 places.add(part)
         return places
 
+    def marks_of(self, part: Place, writes: Iterable[Entry]) -> RowMarks | None:
+        """Return what tells the new rows of the ticks from those of the writes, if anything."""
+        first, second = self.first.traits_of(part), self.second.traits_of(part)
+        places = self.first.places | self.second.places
+        updated = {each.column for each in places if each.row and each.table == part.table}
+        steady = (name for name in first.keys() - updated if first[name] == second[name])
+        marks = RowMarks({name: first[name] for name in steady})
+        rows = (row for write in writes for row in write.change.added.get(part.table, ()))
+        differs = not all(map(marks.match, rows))
+        return marks if part.aspect is Aspect.ADDED and differs else None
+
     def explain(self, place: Place, pause: Pause) -> bool:
         """A timer that keeps a summary stores the same values again while the system is idle."""
-        if place.is_within(self.places):
+        # The later states of the rows that a timer adds may be too brief to show in each pause.
+        if place.is_within(self.places) or Place(Aspect.ADDED, place.table) in self.parts:
             return True
         if writes := pause.writes_of(place.part):
             return writes <= self.first.writes_of(place.part) & self.second.writes_of(place.part)
@@ -135,16 +148,19 @@ async def watch_pause(observer: Observer, contents: Contents, seconds: float) ->
     return pause
 
 
-def possibly_timed(observer: Observer, parts: set[Place], writes: Iterable[Entry]) -> set[Place]:
-    """Return those that no write changes at once. Without late work, that goes by whole tables."""
+def possibly_timed(
+    observer: Observer, parts: set[Place], writes: Iterable[Entry], late: Iterable[Place]
+) -> set[Place]:
+    """Return those that have changed `late`, or that no write changes at once."""
     parts = {part for part in parts if part.aspect is not Aspect.SENT}
+    restless = parts & parts_of(late)
     for write in writes:
         prompt_tables = (
             write.change.tables - write.late.tables - tables_at(observer.relevance.timed)
         )
         prompt_parts = parts_of(write.change.facts) - parts_of(write.late.places)
         parts = {part for part in parts - prompt_parts if part.table not in prompt_tables}
-    return parts
+    return parts | restless
 
 
 def ignore_ticks(observer: Observer, timed: Collection[Place], entries: Iterable[Entry]) -> None:

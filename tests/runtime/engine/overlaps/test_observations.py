@@ -11,7 +11,7 @@ from planc_runtime.engine.overlaps.changes import Aspect, Place
 from planc_runtime.engine.overlaps.mock_effects import MockEffects
 from planc_runtime.engine.overlaps.observer import LateWork, Observer
 from planc_runtime.engine.overlaps.pair_trials import Pair
-from planc_runtime.engine.overlaps.points import Distance
+from planc_runtime.engine.overlaps.points import Distance, points_of
 from planc_runtime.engine.overlaps.search import Search
 from planc_runtime.engine.overlaps.sender import Call
 from planc_runtime.engine.overlaps.session import RestoreFailed
@@ -149,3 +149,19 @@ def test_an_interrupt_keeps_the_findings_so_far(monkeypatch):
         asyncio.run(exploration.explore(Mock(), Mock(), search.block, search))
 
     conclusion().record_findings.assert_called_once()
+
+
+@pytest.mark.parametrize(("polls_in_study", "polls_in_trial"), [(0, 1), (2, 0)])
+def test_a_worker_is_held_at_the_poll_that_finds_the_job(polls_in_study, polls_in_trial):
+    def trace(polls):
+        senders = [*["worker"] * polls, "web", "worker"]
+        return [
+            Mock(sender=sender, label=sender, commits=sender == "web", time=time)
+            for time, sender in enumerate(senders)
+        ]
+
+    *_, point = points_of(study := trace(polls_in_study))
+    *earlier, last = map(point.of_job(study).matcher(), trace(polls_in_trial))
+
+    assert last
+    assert not any(earlier)

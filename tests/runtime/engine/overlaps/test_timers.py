@@ -9,11 +9,14 @@ from unittest.mock import AsyncMock, Mock
 import pytest
 
 from planc_runtime.databases.contents import TableRows
-from planc_runtime.engine.overlaps.changes import Aspect, Place
-from planc_runtime.engine.overlaps.observer import Observer
+from planc_runtime.engine.overlaps.changes import Aspect, Change, Place, facts_of_new_rows
+from planc_runtime.engine.overlaps.observer import LateWork, Observer
+from planc_runtime.engine.overlaps.pair_trials import Pair
+from planc_runtime.engine.overlaps.points import Distance
 from planc_runtime.engine.overlaps.relevance import Relevance
+from planc_runtime.engine.overlaps.search import Search
 from planc_runtime.engine.overlaps.slow_work import SlowWork
-from planc_runtime.engine.overlaps.stages import Entry, Stage
+from planc_runtime.engine.overlaps.stages import Entry, Stage, Write
 from planc_runtime.engine.overlaps.timers import watch_ticks
 from planc_runtime.engine.overlaps.views import Views
 
@@ -64,6 +67,7 @@ class Service:
             return stage
 
         entry, stage = Entry(0, None, Mock(), None, 0, 0), await order()
+        _, entry.late = await self.observer.settle(await self.read(), 0.1)
         entry.note_effects(stage, await self.read(), self.observer)
         await self.slow_work.follows(entry, stage, await self.read(), 0.1)
         await self.slow_work.watch_end()
@@ -227,3 +231,49 @@ def test_a_read_is_compared_except_for_what_a_timer_changes(service, sold, path)
     found = asyncio.run(Views(runner).telltale(view, None, [()]))
 
     assert (found and found.path) == path
+
+
+def test_a_job_that_comes_just_before_a_poll_is_awaited_for_a_whole_period(service):
+    def poll(_):
+        service.tables["totals"][0]["sold"] = len(service.tables["orders"])
+
+    service.every(2, poll)
+    service.time = 1.95
+
+    assert asyncio.run(service.study(None)).late.seconds == pytest.approx(2, abs=0.1)
+
+
+@pytest.mark.parametrize(("delay", "sold"), [(4, 1), (60, 0)])
+def test_an_update_is_lost_only_if_the_next_poll_does_not_make_it(service, delay, sold):
+    def run_with(number):
+        return Mock(facts={SOLD: number}, change=Mock(tables={"totals"}))
+
+    service.after(delay, count("totals", "sold"))
+    runner = Mock(observer=service.observer, outcome=lambda run: run)
+    runner.reread = AsyncMock(side_effect=lambda _: run_with(service.tables["totals"][0]["sold"]))
+    write = Write(Mock(trace=(), late=LateWork(frozenset([SOLD]))))
+    pair = Pair(runner, None, None, [(write, write, None)], Distance.SAME_ROWS, 1)
+    pair._serial = [run_with(1)] * 4
+
+    assert asyncio.run(pair._after_delayed_jobs(run_with(0))).facts == {SOLD: sold}
+
+
+@pytest.mark.parametrize(
+    ("item", "compared", "is_in_doubt"), [("air", 2, False), ("tea", None, True)]
+)
+def test_the_rows_of_a_timer_are_no_copies_of_a_write(service, item, compared, is_in_doubt):
+    service.every(5, insert("orders", item=item))
+    entry, part = asyncio.run(service.study(None)), Place(Aspect.ADDED, "orders")
+    entry.places = [part]
+    runner = Mock(observer=service.observer)
+    runner.session = Mock(writes=[entry], slow_work=service.slow_work)
+    search, alarm = Search(runner, None, (), None, None), Mock(places=[part])
+    subject = Mock(pending=[])
+
+    assert asyncio.run(search._without_ticks(subject, [alarm])) == []
+
+    rows = [{"item": "tea"}, {"item": "tea"}, {"item": item}]
+    change = Change(dict(facts_of_new_rows("orders", rows)), added={"orders": rows})
+    assert service.observer.relevance.of(change).get(part) == compared
+    assert bool(search.tally.unconfirmed) == is_in_doubt
+    assert subject.pending == [alarm.trial]
