@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
@@ -144,3 +145,33 @@ def test_a_cluster_that_is_up_refuses_it(tmp_path: Path) -> None:
     compiler.compile("call shop.show(1)")
     with pytest.raises(CompileError, match="already up"):
         compiler.compile(BLOCK)
+
+
+WORKERS = """
+service consumer { command "python3 worker.py" }
+""" + "".join(
+    f"cluster {name} {{\n nodes 1 of {service} as {name}\n depends on {needed}\n}}\n"
+    for name, service, needed in [
+        ("mailer", "consumer", "app"),
+        ("indexer", "consumer", "app"),
+        ("front", "web", "app"),
+        ("crawler", "consumer", "front"),
+    ]
+)
+
+
+@pytest.mark.parametrize(
+    ("steps", "clusters"),
+    [
+        (BLOCK, {"app", "mailer", "indexer"}),
+        (f"expect ready(mailer)\n{BLOCK}", {"app", "mailer"}),
+        ("", {"app"}),
+    ],
+)
+def test_a_block_starts_the_workers_of_its_service(project, planc, steps, clusters):
+    (project / "plans/small.plan").write_text(PLAN.replace(BLOCK, steps) + WORKERS)
+
+    assert planc("compile").status == 0
+
+    module = (project / "generated/test_small.py").read_text()
+    assert set(re.search(r"clusters=\[(.*?)\]", module)[1].split(", ")) == clusters

@@ -10,7 +10,7 @@ from planc.analysis.alias_resolver import check_moving_names
 from planc.analysis.cross_service_resolver import check_selections
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.image_resolver import has_configured_image
-from planc.analysis.scenario_dependencies import dependencies_of
+from planc.analysis.scenario_dependencies import dependencies_of, workers_of
 from planc.analysis.settings_reader import SettingsBlock
 from planc.analysis.symbol_tables import FileSymbols
 from planc.diagnostics import Severity
@@ -66,6 +66,8 @@ class _ScenarioChecker:
                 "empty-scenario", self.node.title.span, "the scenario has no steps"
             )
         clusters = self.with_stacks(self.clusters())
+        if any(isinstance(each, m.ExploreTogether) for each in self.items):
+            clusters += workers_of(clusters, self.file, self.resolver.names.registry)
         if not self.has_syntax_errors:
             self.check_programs(clusters)
             self.check_catches(clusters)

@@ -4,6 +4,7 @@ import json
 import os
 import secrets
 import sqlite3
+import sys
 import threading
 from contextlib import closing, suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -136,6 +137,8 @@ class Handler(BaseHTTPRequestHandler):
             case "POST", "/recalls":
                 recall = "delete from entries where id not in (select entry from notices)"
                 return (200 if sql(f"{recall} returning 1") else 409), {}
+            case "POST", "/nudges":
+                return 201, sql("update inbox set unread = unread + 5")
             case "POST", "/bills":
                 return open_bill(body["title"])
             case "POST", "/refunds":
@@ -147,7 +150,18 @@ class Handler(BaseHTTPRequestHandler):
         return 404, {}
 
 
-if __name__ == "__main__":
+def work():
+    """Be a worker, which takes a new amount at its next poll. It may overwrite a newer one."""
+    with suppress(Exception):  # The server may not have made its tables yet.
+        for (unread,) in sql("select unread from inbox where unread > 0"):
+            sql("update inbox set ticks = ticks + ?, unread = 0", unread)
+    threading.Timer(0.9, work).start()
+
+
+if sys.argv[1:] == ["worker"]:
+    work()
+    threading.Event().wait()
+elif __name__ == "__main__":
     unlogged, key = "unlogged" * ("unlogged" in MODE), "serial primary key"
     if not URL:
         key = "integer primary key autoincrement"

@@ -210,3 +210,16 @@ def test_a_quota_of_unique_names_and_a_check_behind_a_cache_are_tested(tmp_path)
     ]
     replay = run(tmp_path, "--calls", "web_client.create_bill,web_client.create_bill")
     assert findings(replay) == ['duplicate by web_client.create_bill in "bills"']
+
+
+@pytest.mark.usefixtures("on_postgres")
+def test_the_worker_of_a_second_command_runs_and_needs_no_load_without_checks(tmp_path):
+    use = USE.partition('send("/entries"')[0] + 'send("/nudges", urgent=True)'
+    worker = f"{sys.executable} ledger.py worker"
+    record(tmp_path, "--with", "postgres", "--command", worker, use=use)
+
+    summary = run(tmp_path, "--calls", "web_client.create_nudge,web_client.create_nudge")
+
+    assert findings(summary) == ['lost-update by web_client.create_nudge in "inbox"']
+    assert not (tmp_path / "plans/service_load.plan").exists()
+    assert "restart postgres" in (tmp_path / "plans/service.plan").read_text()

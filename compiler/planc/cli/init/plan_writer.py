@@ -13,6 +13,7 @@ from planc.cli.init.secret_notices import keep_secrets
 from planc.commands.init.printable_text import printable
 from planc.commands.init.printing.merging.plan_items import NotMerged
 from planc.commands.init.printing.plan_files import PlanFiles
+from planc.commands.init.printing.verdict_gaps import NO_WRITE
 from planc.commands.init.project_files import StackProject, complete_story, observe_project
 from planc.commands.init.recording.exchanges import GRPC, Recording
 from planc.commands.init.recording.kept_recording import KeptRecording
@@ -20,7 +21,6 @@ from planc.commands.init.recording.sources import Source
 from planc.commands.init.recording_again import record_again
 from planc.commands.init.service.service_project import ServiceProject
 from planc.commands.init.starting.stack_session import NotObserved, StackSessions
-from planc.commands.init.story.story import Story
 from planc.commands.init.story.story_plan import StoryPlan
 from planc.commands.init.story.story_session import StorySession
 from planc.commands.init.story_files import StoryFiles, load_path
@@ -75,7 +75,7 @@ class PlanWriter:
             announce(
                 printable(f"learning a load for {path}, because {plan.blind_spot or 'it has one'}")
             )
-            self._save_load(plan.story)
+            self._save_load(plan)
             self._accept_loaded_writes(plan, files)
         KeptRecording(self._root).mark_used()
         return True
@@ -115,7 +115,8 @@ class PlanWriter:
         project.plan_path, text = self._main, plan.text(project.use)
         files = StoryFiles(self._root, project, text, may_take_main=may_take_main)
         project.files.pop(self._main, None)
-        project.plan_path, project.replaced = files.path, files.texts
+        # Saving takes the new files out of this, and `_accept_loaded_writes` still needs them.
+        project.plan_path, project.replaced = files.path, dict(files.texts)
         project.recorded_secrets |= story.secrets
         self._save(is_guessed=False)
         for line in plan.summary():
@@ -143,13 +144,21 @@ class PlanWriter:
             ]
         )
 
-    def _save_load(self, story: Story | None) -> Recording:
-        project = self._project
+    def _save_load(self, beside: StoryPlan | None) -> Recording:
+        project, story = self._project, beside.story if beside else None
         project.plan_path = path = load_path(self._root, self._main)
         guesses = observe_project(self._sessions, project, self._missing, story, announce)
+        assert project.plan is not None
         if self._main_must_stay if path == self._main else (self._root / path).exists():
             record_again(self._sessions, project, announce)
-        assert project.plan is not None
+        elif beside and beside.can_stand_alone and project.plan.gaps == [NO_WRITE]:
+            beside.has_load = False
+            note = (
+                f"{path} is not written, because a load could check none of these writes; "
+                "only the incidents in the first plan are tested"
+            )
+            print_notes([note, *project.plan.facts.warnings])
+            return guesses
         self._save(is_guessed=story is None or not project.plan.checks)
         describe(self._folder, project)
         self._conclude()

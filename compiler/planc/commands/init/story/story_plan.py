@@ -57,17 +57,21 @@ class StoryPlan:
         self._printer = CallPrinter(story, self._names)
         self.variables = self._printer.variables
         self._doors = list(dict.fromkeys(plan_name(e.step.door.service) for e in story.requests))
+        judged = (*self._doors, *story.stores.sql_servers)
+        self._others = [
+            name for name in map(plan_name, long_running(stack, jobs)) if name not in judged
+        ]
         self.blind_spot = self._find_blind_spot()
         """Why the trials cannot judge the whole stack, so that it needs a load. It may be empty."""
+        self.has_load = bool(self.blind_spot)
         self._exemptions = self._find_exemptions()
 
     def _find_blind_spot(self) -> str:
         stores = self.story.stores
-        services = map(plan_name, long_running(self._stack, self._jobs))
         if not stores.has_tables:
             return "planc found no table to compare"
-        if others := [each for each in services if each not in (*self._doors, *stores.sql_servers)]:
-            return f"the trials cannot judge {', '.join(others)}"
+        if self._others:
+            return f"the trials cannot judge {', '.join(self._others)}"
         if self._is_guessed:
             return "its requests are guessed"
         if stores.restore_obstacle:
@@ -114,6 +118,14 @@ class StoryPlan:
                 tested.add(call)
         return {call: exemption for call, exemption in found.items() if call not in tested}
 
+    @property
+    def can_stand_alone(self) -> bool:
+        """Whether some write can meet the incidents of its database without a load."""
+        has_effect = any(
+            each.purpose is Purpose.WRITE and each.effect for each in self.story.writes
+        )
+        return has_effect and self.story.stores.has_sql and not self.story.stores.restore_obstacle
+
     def leave_to_load(self, checked: Sequence[Step]) -> list[str]:
         """Accept the writes that only a load can test. Return those that no plan tests."""
         stores, untested = self.story.stores, []
@@ -134,7 +146,7 @@ class StoryPlan:
         if not stores.has_tables or stores.restore_obstacle or self._is_guessed:
             return
         yield from (f"crash {group(service)}" for service in self._doors)
-        if self.blind_spot:
+        if self.has_load:
             return  # A worker may take minutes to repeat a job, for which the load's checks wait.
         writes = sum(request.purpose is Purpose.WRITE for request in self.story.writes)
         seconds = min(max(_ALL_STALLS // max(writes, 1), _SHORTEST_STALL), _LONGEST_STALL)
@@ -171,6 +183,9 @@ class StoryPlan:
         yield f'scenario "{title}" {{'
         if self._is_guessed:
             yield 'allow idle-faults "the requests are guessed, and another plan has a load"'
+        if not has_containers(self._stack):
+            for service in map(self._names.group, self._others):
+                yield f"expect ready({service})  # A scenario starts the services that it names."
         yield "explore together {" if has_tables else "explore together for 0s {"
         yield from self._printer.lines
         if incidents := list(self._incidents()):
