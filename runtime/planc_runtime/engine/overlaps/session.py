@@ -74,7 +74,7 @@ class Session:
         self._observer = observer
         self._databases = observer.databases
         self.quiet = _WORKER_QUIET if has_worker else _QUIET
-        self.slow_work = SlowWork(observer)
+        self.slow_work = SlowWork(observer, self.quiet)
         self._states: dict[int, State] = {}
         self._before_slow_work: State | None = None
         """The state that the last write has left at first, if a slow job has changed it since."""
@@ -136,7 +136,7 @@ class Session:
             await self._find_home(entry)
         writes = [each for each in self._possible_writes() if each.call.name not in self.skipped]
         calls = [each for each in self.entries.values() if each.call.name not in self.skipped]
-        for entry in await self.slow_work.confirm(writes, calls, self._send_again, self.quiet):
+        for entry in await self.slow_work.confirm(writes, calls, self._send_again):
             self.entries[entry.position] = entry
         failed = [entry for entry in self.entries.values() if not is_served(entry.reply)]
         self.refused += (self.entries.pop(entry.position) for entry in failed)

@@ -45,6 +45,8 @@ class _Sighting(NamedTuple):
 @dataclass(slots=True)
 class SlowWork:
     observer: Observer
+    quiet: float
+    """The seconds without a change after which the prompt work of a write has ended."""
     is_sought: bool = True
     seconds: float = 0.0
     """The time spent on this search, which a block's `for` does not count."""
@@ -87,7 +89,7 @@ class SlowWork:
         return pause
 
     async def confirm(
-        self, writes: Sequence[Entry], calls: Collection[Entry], repeat: Repeat, quiet: float
+        self, writes: Sequence[Entry], calls: Collection[Entry], repeat: Repeat
     ) -> list[Entry]:
         """Return the writes with only their own work, and ignore what timers change."""
         observer, began = self.observer, self.observer.now()
@@ -104,7 +106,7 @@ class SlowWork:
         confirmed = []
         for write, job in jobs.items():
             early = self._early.get(write, write)
-            timed -= await self._always_changed(early, job, repeat, timed, quiet)
+            timed -= await self._always_changed(early, job, repeat, timed, ticks)
             write.late = LateWork(
                 early.late.places | job.places, max(early.late.seconds, job.seconds)
             )
@@ -118,18 +120,33 @@ class SlowWork:
             self._note_jobs_beside(each, parts_of(timed))
         for write in confirmed:
             if self.is_sought and write.late.places and write not in self._early:
-                await self._measure_delay(write, repeat)
+                write.late = await self._with_longest_delay(write, repeat)
         self.seconds += observer.now() - began
         return confirmed
 
-    async def _measure_delay(self, write: Entry, repeat: Repeat) -> None:
-        """A job may have come just before a poll. One that follows a poll waits the longest."""
-        observer, places = self.observer, write.late.places
+    async def _with_longest_delay(self, write: Entry, repeat: Repeat) -> LateWork:
+        """A job may have come just before a poll, or beside the tick of a slow timer."""
+        late = await self._measured(write, repeat, write.late)
+        if late.seconds <= WINDOW:
+            return late
+        ticks = await watch_ticks(self.observer, late.places, LONGEST_PERIOD)
+        own = frozenset(place for place in late.places if not place.is_within(ticks.places))
+        if own == late.places:
+            return late
+        return await self._measured(write, repeat, LateWork(own, write.late.seconds))
+
+    async def _measured(self, write: Entry, repeat: Repeat, late: LateWork) -> LateWork:
+        """The second repetition follows a poll, and so waits the longest."""
+        observer, seconds = self.observer, late.seconds
+        awaited = LateWork(late.places, WINDOW + _LAST_WINDOW)
         for _ in range(2):
             if await repeat(write, Start(write.home, is_fresh=False)) is None:
-                return
-            _, late = await observer.settle(await observer.read(), 0.0, LateWork(places, WINDOW))
-            write.late = LateWork(places, max(write.late.seconds, late.seconds))
+                break
+            _, seen = await observer.settle(await observer.read(), 0.0, awaited)
+            if not awaited.tables <= seen.tables:
+                break
+            seconds = max(seconds, seen.seconds)
+        return LateWork(late.places, seconds)
 
     def _note_jobs_beside(self, ticks: Ticks, ignored: set[Place]) -> None:
         """A log that both fill would not be compared without the timer either."""
@@ -202,20 +219,25 @@ class SlowWork:
         }
 
     async def _always_changed(
-        self, early: Entry, job: LateWork, repeat: Repeat, timed: set[Place], quiet: float
+        self, early: Entry, job: LateWork, repeat: Repeat, timed: set[Place], ticks: Ticks
     ) -> set[Place]:
         """Return the timed places that a write changes itself, and not a tick beside it."""
         observer, start = self.observer, Start(early.home, is_fresh=False)
         first = {*early.change.facts, *early.sent}
         own = timed & (first | parts_of(first))
+        # A fast timer fires in each wait for a worker, so its parts must change without a wait.
+        like_ticks = {part for part in ticks.parts if part.aspect is not Aspect.SENT}
+        like_ticks -= ticks.shared_with_job(Pause({}, first, [early.change], early.statements))
         for _ in range(3):
             if not own or (stage := await repeat(early, start)) is None:
                 break
-            contents, _ = await observer.settle(await observer.read(), quiet)
+            contents = await observer.read()
             changed = observer.changed(stage.contents, contents, stage.sent)
+            contents, late = await observer.settle(contents, self.quiet, ignored=like_ticks)
+            changed |= late.places
             # A repetition without any effect, as behind a cache, shows nothing.
             if tables_at(changed) & tables_at(first):
                 own &= changed | parts_of(changed)
             if job.places:
-                await observer.settle(contents, quiet, job.with_margin(), timed)
+                await observer.settle(contents, self.quiet, job.with_margin(), timed)
         return own

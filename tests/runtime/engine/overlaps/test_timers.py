@@ -9,7 +9,7 @@ from unittest.mock import AsyncMock, Mock
 import pytest
 
 from planc_runtime.databases.contents import TableRows
-from planc_runtime.engine.overlaps.changes import Aspect, Change, Place, facts_of_new_rows
+from planc_runtime.engine.overlaps.changes import Aspect, Change, Place, facts_of_new_rows, parts_of
 from planc_runtime.engine.overlaps.observer import LateWork, Observer
 from planc_runtime.engine.overlaps.pair_trials import Pair
 from planc_runtime.engine.overlaps.points import Distance
@@ -36,7 +36,7 @@ class Service:
         self.tables, self.sent, self.statements = deepcopy(FIRST_TABLES), Counter(), []
         effects = SimpleNamespace(count=self.sent.copy, periodic=set())
         self.observer = Observer(self, self, Relevance(), effects, lambda: self.time)
-        self.slow_work = SlowWork(self.observer)
+        self.slow_work = SlowWork(self.observer, 0.1)
 
     async def sleep(self, seconds):
         self.time += seconds
@@ -67,11 +67,11 @@ class Service:
             return stage
 
         entry, stage = Entry(0, None, Mock(), None, 0, 0), await order()
-        _, entry.late = await self.observer.settle(await self.read(), 0.1)
+        _, entry.late = await self.observer.settle(await self.read(), self.slow_work.quiet)
         entry.note_effects(stage, await self.read(), self.observer)
-        await self.slow_work.follows(entry, stage, await self.read(), 0.1)
+        await self.slow_work.follows(entry, stage, await self.read(), self.slow_work.quiet)
         await self.slow_work.watch_end()
-        (entry,) = await self.slow_work.confirm([entry], [entry], order, 0.1)
+        (entry,) = await self.slow_work.confirm([entry], [entry], order)
         return entry
 
 
@@ -233,14 +233,15 @@ def test_a_read_is_compared_except_for_what_a_timer_changes(service, sold, path)
     assert (found and found.path) == path
 
 
-def test_a_job_that_comes_just_before_a_poll_is_awaited_for_a_whole_period(service):
+@pytest.mark.parametrize("period", [2, 5])
+def test_a_job_that_comes_just_before_a_poll_is_awaited_for_a_whole_period(service, period):
     def poll(_):
         service.tables["totals"][0]["sold"] = len(service.tables["orders"])
 
-    service.every(2, poll)
-    service.time = 1.95
+    service.every(period, poll)
+    service.time = period - 0.05
 
-    assert asyncio.run(service.study(None)).late.seconds == pytest.approx(2, abs=0.1)
+    assert asyncio.run(service.study(None)).late.seconds == pytest.approx(period, abs=0.1)
 
 
 @pytest.mark.parametrize(("delay", "sold"), [(4, 1), (60, 0)])
@@ -277,3 +278,15 @@ def test_the_rows_of_a_timer_are_no_copies_of_a_write(service, item, compared, i
     assert service.observer.relevance.of(change).get(part) == compared
     assert bool(search.tally.unconfirmed) == is_in_doubt
     assert subject.pending == [alarm.trial]
+
+
+@pytest.mark.parametrize("period", [0.4, 1.0, 2.0, 5.0])
+def test_a_worker_is_awaited_for_its_job_and_not_for_its_timer(service, period):
+    service.slow_work.quiet = 1.2
+    service.every(period, count("totals", "age"))
+    service.time = period - 0.3
+
+    entry = asyncio.run(service.study(count("totals", "sold"), delay=0.2))
+
+    assert parts_of(entry.late.places) == {SOLD}
+    assert not service.slow_work.too_slow | service.slow_work.beside_timer
