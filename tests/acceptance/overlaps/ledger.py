@@ -139,6 +139,9 @@ class Handler(BaseHTTPRequestHandler):
                 return (200 if sql(f"{recall} returning 1") else 409), {}
             case "POST", "/nudges":
                 return 201, sql("update inbox set unread = unread + 5")
+            case "POST", "/seats":
+                is_full = len(sql("select 1 from entries where text = 'seated'")) >= 3
+                return 202, book("waiting" if is_full else "seated")
             case "POST", "/bills":
                 return open_bill(body["title"])
             case "POST", "/refunds":

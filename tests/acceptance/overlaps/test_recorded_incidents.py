@@ -223,3 +223,12 @@ def test_the_worker_of_a_second_command_runs_and_needs_no_load_without_checks(tm
     assert findings(summary) == ['lost-update by web_client.create_nudge in "inbox"']
     assert not (tmp_path / "plans/service_load.plan").exists()
     assert "restart postgres" in (tmp_path / "plans/service.plan").read_text()
+
+
+def test_a_limit_that_only_the_rows_show_is_tested(on_postgres, tmp_path):
+    project = shutil.copytree(on_postgres, tmp_path / "ledger")
+    edit(project / "plans/service_requests.plan", 'POST "/entries"', 'POST "/seats"')
+
+    summary = run(project, "--calls", "web_client.create_entry,web_client.create_entry")
+
+    assert findings(summary) == ['not-serial by web_client.create_entry in "entries"']

@@ -7,6 +7,7 @@ from math import ceil
 
 from planc_runtime.engine.overlaps.answers import is_broken, is_throttled
 from planc_runtime.engine.overlaps.changes import Aspect, Change, Facts, Place, change_between
+from planc_runtime.engine.overlaps.points import tables_of
 from planc_runtime.engine.overlaps.runs import Run, Runner
 from planc_runtime.engine.overlaps.stages import Entry, Start, Write
 from planc_runtime.engine.overlaps.trials import Tally
@@ -55,10 +56,31 @@ async def last_accepting_start(runner: Runner, entry: Entry, tally: Tally) -> St
             return None
     await observer.drain(entry.late.seconds)
     stage.start = start._replace(repeated=(entry,) * done)
-    await runner.check_in_series(await runner.conclude(stage, [Write(entry)], [reply]))
+    walk = await runner.conclude(stage, [Write(entry)], [reply])
+    await runner.check_in_series(walk)
+    if limit := await _before_other_rows(runner, start, entry, walk.change, done + 1):
+        return limit
     tally.without_limit.update(dict.fromkeys(falling, entry))
     if not falling:
         tally.unreached_limits[entry] = f"{done + 1} calls reached none"
+    return None
+
+
+async def _before_other_rows(
+    runner: Runner, start: Start, entry: Entry, walk: Change, calls: int
+) -> Start | None:
+    """Find a limit that no response shows, after which a booking is waitlisted or gets no seat."""
+    for table in sorted(tables_of(entry) & entry.change.added.keys()):
+        for column, value in entry.change.added[table][0].items():
+            values = [row.get(column) for row in walk.added.get(table, ())]
+            if len(set(values)) > 2 or not 1 < values.count(value) < calls:
+                continue
+            # The jobs of the repetitions may have overlapped, and exceeded the limit already.
+            for accepted in range(values.count(value), 1, -1):
+                limit = start._replace(repeated=(entry,) * (accepted - 1))
+                rows = (await runner.alone(limit, Write(entry))).change.added.get(table, ())
+                if any(row.get(column) == value for row in rows):
+                    return limit
     return None
 
 
