@@ -85,14 +85,14 @@ class Ticks:
         return places
 
     def marks_of(self, part: Place, writes: Iterable[Entry]) -> RowMarks | None:
-        """Return what tells the new rows of the ticks from those of the writes, if anything."""
+        """Return what tells the new rows of the ticks from those of each write, if anything."""
         first, second = self.first.traits_of(part), self.second.traits_of(part)
         places = self.first.places | self.second.places
         updated = {each.column for each in places if each.row and each.table == part.table}
         steady = (name for name in first.keys() - updated if first[name] == second[name])
         marks = RowMarks({name: first[name] for name in steady})
-        rows = (row for write in writes for row in write.change.added.get(part.table, ()))
-        differs = not all(map(marks.match, rows))
+        of_writes = list(filter(None, (write.change.added.get(part.table) for write in writes)))
+        differs = of_writes and not any(all(map(marks.match, rows)) for rows in of_writes)
         return marks if part.aspect is Aspect.ADDED and differs else None
 
     def explain(self, place: Place, pause: Pause) -> bool:

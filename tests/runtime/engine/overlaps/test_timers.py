@@ -290,3 +290,12 @@ def test_a_worker_is_awaited_for_its_job_and_not_for_its_timer(service, period):
 
     assert parts_of(entry.late.places) == {SOLD}
     assert not service.slow_work.too_slow | service.slow_work.beside_timer
+
+
+def test_the_marks_of_a_timer_hide_the_rows_of_no_write(service):
+    service.every(1, insert("events", kind="beat"))
+    ticks = asyncio.run(watch_ticks(service.observer, [EVENTS], 4.0))
+    sale, beat = (Mock(change=Change(added={"events": [{"kind": e}]})) for e in ("sale", "beat"))
+
+    assert ticks.marks_of(EVENTS, [sale])
+    assert ticks.marks_of(EVENTS, [sale, beat]) is None
