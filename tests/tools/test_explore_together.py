@@ -175,3 +175,54 @@ def test_a_block_starts_the_workers_of_its_service(project, planc, steps, cluste
 
     module = (project / "generated/test_small.py").read_text()
     assert set(re.search(r"clusters=\[(.*?)\]", module)[1].split(", ")) == clusters
+
+
+def library_with(clusters):
+    text = """library "Start"
+service store { command "store"\n ports sql 5432 }
+service site { sandbox\n command "site"\n ports http 8000 }
+service consumer { command "consumer" }
+"""
+    for name, (service, *needed) in ({"db": ["store"], "web": ["site", "db"]} | clusters).items():
+        depends = f"depends on {', '.join(needed)}\n" if needed else ""
+        text += f"cluster {name} {{\n nodes 1 of {service} as {name}\n{depends}}}\n"
+    return text
+
+
+@pytest.mark.parametrize("alias", ["", "start"])
+@pytest.mark.parametrize(
+    ("clusters", "are_started"),
+    [
+        pytest.param({"jobs": ["consumer", "db"]}, True, id="plain"),
+        pytest.param({"jobs": ["site", "db", "web"]}, True, id="with a port"),
+        pytest.param({"index": ["store"], "jobs": ["consumer", "db", "index"]}, True, id="index"),
+        pytest.param({"jobs": ["consumer", "db"], "beat": ["consumer", "jobs"]}, True, id="chain"),
+        pytest.param({"web2": ["site", "db"], "jobs": ["consumer", "web2"]}, False, id="variant"),
+        pytest.param({"web2": ["site", "db"]}, False, id="second version"),
+        pytest.param({"db2": ["store"], "jobs": ["consumer", "db2"]}, False, id="unrelated"),
+    ],
+)
+def test_a_block_starts_the_workers_of_a_library(project, planc, clusters, are_started, alias):
+    use, web = (f" as {alias}", f"{alias}.web") if alias else ("", "web")
+    (project / "plans/start.plan").write_text(library_with(clusters))
+    (project / "plans/small.plan").write_text(
+        f'plan "Small"\nuse "start.plan"{use}\n'
+        'client shop over http on port http { buy() POST "/orders" }\n'
+        f'scenario "s" {{\n explore together {{\n call shop.buy() on {web}\n}}\n}}\n'
+    )
+
+    assert planc("compile").status == 0
+
+    module = (project / "generated/test_small.py").read_text()
+    started = re.search(r"clusters=\[(.*?)\]", module, re.DOTALL)[1].split(",")
+    names = {each.strip().rpartition(".")[2] for each in started} - {""}
+    assert names == {"db", "web", *(clusters if are_started else ())}
+
+
+def test_a_worker_starts_although_an_unused_service_needs_it(project, planc):
+    admin = "cluster admin {\n nodes 1 of web as admin\n depends on mailer\n}\n"
+    (project / "plans/small.plan").write_text(PLAN + WORKERS + admin)
+
+    assert planc("compile").status == 0
+
+    assert "clusters=[app, mailer, indexer]" in (project / "generated/test_small.py").read_text()

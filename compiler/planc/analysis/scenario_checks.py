@@ -4,13 +4,16 @@ uses are valid.
 
 from __future__ import annotations
 
+from functools import partial
+
 from planc import model as m
 from planc.analysis import constant_folding
 from planc.analysis.alias_resolver import check_moving_names
 from planc.analysis.cross_service_resolver import check_selections
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.image_resolver import has_configured_image
-from planc.analysis.scenario_dependencies import dependencies_of, workers_of
+from planc.analysis.scenario_dependencies import dependencies_of
+from planc.analysis.scenario_workers import ScenarioWorkers
 from planc.analysis.settings_reader import SettingsBlock
 from planc.analysis.symbol_tables import FileSymbols
 from planc.diagnostics import Severity
@@ -67,7 +70,9 @@ class _ScenarioChecker:
             )
         clusters = self.with_stacks(self.clusters())
         if any(isinstance(each, m.ExploreTogether) for each in self.items):
-            clusters += workers_of(clusters, self.file, self.resolver.names.registry)
+            registry = self.resolver.names.registry
+            workers = ScenarioWorkers(clusters, self.file, registry, self.may_get_requests)
+            clusters = self.with_stacks(clusters + workers.clusters())
         if not self.has_syntax_errors:
             self.check_programs(clusters)
             self.check_catches(clusters)
@@ -137,11 +142,7 @@ class _ScenarioChecker:
         if call.on is not None or not isinstance(client, m.Client) or client.port is None:
             return []
         port = client.port
-
-        def has_port(cluster: m.Cluster) -> bool:
-            services = (names.model(member.service.key) for member in cluster.members)
-            return any(isinstance(e, m.Service) and e.accepts_port(port) for e in services)
-
+        has_port = partial(self.has_port, port)
         # Any node may listen on a number that it does not declare.
         if any(map(has_port, self.with_stacks(used))) or (used and port.isdecimal()):
             return []
@@ -149,6 +150,18 @@ class _ScenarioChecker:
         fitting = [each.key for each in declared if isinstance(each, m.Cluster) and has_port(each)]
         started = dependencies_of(fitting, names.registry) if len(fitting) == 1 else []
         return [each for each in started if isinstance(each, m.Cluster)]
+
+    def has_port(self, port: str, cluster: m.Cluster) -> bool:
+        services = (self.resolver.names.model(member.service.key) for member in cluster.members)
+        return any(isinstance(each, m.Service) and each.accepts_port(port) for each in services)
+
+    def may_get_requests(self, cluster: m.Cluster) -> bool:
+        keys = (call.client.key for call in self.calls() if call.on is None)
+        return any(
+            client.port is None or self.has_port(client.port, cluster)
+            for client in map(self.resolver.names.model, keys)
+            if isinstance(client, m.Client)
+        )
 
     def with_stacks(self, clusters: list[m.Cluster]) -> list[m.Cluster]:
         """Return the newest version of each cluster, and all other clusters of their stacks."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping
 
 from planc import model as m
 from planc.analysis.symbol_tables import FileSymbols, Symbol
@@ -33,31 +33,6 @@ def mentioned_clusters(node: n.Node, file: FileSymbols) -> list[str]:
     replaced = {old.key: each.key for each in file.groups.values() for old in each.versions()}
     stacks = [each.key for each in file.clusters if each.stack]
     return list(dict.fromkeys((*(replaced.get(key, key) for key in found), *stacks)))
-
-
-def workers_of(
-    started: Sequence[m.Cluster], file: FileSymbols, registry: Mapping[str, Symbol]
-) -> list[m.Cluster]:
-    """Return the further clusters that do the jobs of some clusters. No call can name them.
-
-    A scenario that names a worker has chosen among them, and gets no others.
-    """
-
-    def is_worker(cluster: m.Cluster) -> bool:
-        services = [registry[member.service.key].model for member in cluster.members]
-        is_portless = all(isinstance(e, m.Service) and not (e.ports or e.job) for e in services)
-        return bool(cluster.depends) and is_portless
-
-    if any(map(is_worker, started)):
-        return []
-    names = {cluster.name for cluster in started}
-    declared = (symbol.model for symbol in file.clusters)
-    return [
-        cluster
-        for cluster in declared
-        if isinstance(cluster, m.Cluster) and is_worker(cluster) and cluster.name not in names
-        if all(registry[need.cluster.key].name in names for need in cluster.depends)
-    ]
 
 
 def has_sides(fault: n.Fault) -> bool:
