@@ -2,17 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 from typing import NamedTuple
 
 from planc_runtime.clients.exchange_text import exchange_of
 from planc_runtime.engine.overlaps.finding_text import target_text
+from planc_runtime.engine.overlaps.job_repetitions import WINDOW
 from planc_runtime.engine.overlaps.search import Search
-from planc_runtime.engine.overlaps.slow_work import WINDOW
 from planc_runtime.engine.overlaps.sql_traces import named_in
 from planc_runtime.engine.overlaps.stages import Entry
 from planc_runtime.plan.excerpts import excerpt
 from planc_runtime.plan.location import SourceLocation
+from planc_runtime.plan.overlaps import CallRule
+from planc_vocabulary.overlaps import UNTESTED
 
 
 class Gap(NamedTuple):
@@ -22,12 +24,20 @@ class Gap(NamedTuple):
     """Whether `allow idle-faults` accepts it, because the service lets no run try it."""
     tables: Collection[str] = ()
     """An `allow untested` line for one of these accepts it, as does one without a table."""
-    is_of_job: bool = False
-    """Whether a line for its table may name any call, because the next run may blame another."""
+    job_of: Collection[str] = ()
+    """For a job, the calls that may have started it. The next run may blame another one."""
 
     @property
     def target(self) -> str:
-        return target_text(self.call, sorted(self.tables) if self.is_of_job else ())
+        return target_text(self.call, sorted(self.tables) if self.job_of else ())
+
+    def is_accepted_by(self, rules: Iterable[CallRule]) -> bool:
+        rules = [each for each in rules if each.subject == UNTESTED]
+        whole = {each.call for each in rules if each.table is None}
+        in_table = {each.call for each in rules if each.table in self.tables}
+        if self.job_of:
+            return bool(in_table) or whole.issuperset(self.job_of)
+        return self.call in whole | in_table
 
 
 def calls_without_a_run(search: Search, line_of: Callable[[SourceLocation], str]) -> Iterator[Gap]:
@@ -64,16 +74,23 @@ def gaps_of(search: Search) -> Iterator[Gap]:
 
 
 def _untested_jobs(search: Search) -> Iterator[Gap]:
-    slow_work = search.runner.session.slow_work
+    session = search.runner.session
+
+    def gap(entry: Entry, reason: str, table: str) -> Gap:
+        earlier = (each.call.name for each in session.writes if each.position < entry.position)
+        calls = {entry.call.name, *earlier}
+        return Gap(entry.call.name, reason, is_idle=True, tables=[table], job_of=calls)
+
+    slow_work = session.slow_work
     for table, entry in sorted(slow_work.too_slow.items()):
         reason = (
             f"the job of this or an earlier call does not always change {table} within {WINDOW} s: "
             "shorten the delay or the poll interval of the queue"
         )
-        yield Gap(entry.call.name, reason, is_idle=True, tables=[table], is_of_job=True)
+        yield gap(entry, reason, table)
     for table, entry in sorted(slow_work.beside_timer.items()):
         reason = f"its job and a timer change the same part of {table}: turn the timer off"
-        yield Gap(entry.call.name, reason, is_idle=True, tables=[table], is_of_job=True)
+        yield gap(entry, reason, table)
 
 
 def _unread_data(search: Search, entry: Entry) -> Iterator[Gap]:

@@ -18,8 +18,8 @@ from planc_runtime.engine.overlaps.accounting import (
 from planc_runtime.engine.overlaps.answers import is_refusal
 from planc_runtime.engine.overlaps.changes import Aspect, Place
 from planc_runtime.engine.overlaps.invariants import Violation
+from planc_runtime.engine.overlaps.job_repetitions import WINDOW
 from planc_runtime.engine.overlaps.search import Search
-from planc_runtime.engine.overlaps.slow_work import WINDOW
 from planc_runtime.engine.overlaps.trials import Advisory, Alarm, Method, findings_among
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.recorder import Recorder
@@ -176,12 +176,7 @@ class Conclusion:
     def _is_accepted(self, gap: Gap) -> bool:
         if gap.is_idle and self.config.declaration.idle_faults:
             return True
-        own = (
-            each
-            for each in self.block.rules
-            if each.call == gap.call or (gap.is_of_job and each.table)
-        )
-        return any(each.subject == UNTESTED and each.table in (None, *gap.tables) for each in own)
+        return gap.is_accepted_by(self.block.rules)
 
     def _record_invariants(self) -> None:
         invariants = self.search.runner.invariants

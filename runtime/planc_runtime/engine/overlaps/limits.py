@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from decimal import Decimal
 from math import ceil
+from typing import NamedTuple
 
 from planc_runtime.engine.overlaps.answers import is_broken, is_throttled
 from planc_runtime.engine.overlaps.changes import Aspect, Change, Facts, Place, change_between
@@ -15,6 +16,8 @@ from planc_runtime.engine.overlaps.trials import Tally
 _BLIND_STEPS = 26
 """The repetitions if the tables do not tell where the limit is. They reach a quota of 25."""
 _MAX_STEPS = 300
+_STEPS_PAST_LIMIT = 8
+"""A value that comes back in these calls is chosen in turn or at random, and shows no limit."""
 _PROBES = (True, True, False, False, True, False)
 """Whether each probe of a refusal should work. A limiter's clock follows no such uneven rhythm."""
 
@@ -75,12 +78,37 @@ async def _before_other_rows(
             values = [row.get(column) for row in walk.added.get(table, ())]
             if len(set(values)) > 2 or not 1 < values.count(value) < calls:
                 continue
-            # The jobs of the repetitions may have overlapped, and exceeded the limit already.
-            for accepted in range(values.count(value), 1, -1):
-                limit = start._replace(repeated=(entry,) * (accepted - 1))
-                rows = (await runner.alone(limit, Write(entry))).change.added.get(table, ())
-                if any(row.get(column) == value for row in rows):
-                    return limit
+            first_rows = _Rows(table, column, value)
+            if limit := await _before_last_of(
+                runner, start, entry, first_rows, values.count(value)
+            ):
+                return limit
+    return None
+
+
+class _Rows(NamedTuple):
+    table: str
+    column: str
+    value: object
+
+    def added_by(self, run: Run) -> int:
+        rows = run.change.added.get(self.table, ())
+        return sum(row.get(self.column) == self.value for row in rows)
+
+
+async def _before_last_of(
+    runner: Runner, start: Start, entry: Entry, rows: _Rows, most: int
+) -> Start | None:
+    """The jobs of the repetitions may have overlapped, so that `most` exceeds the limit."""
+    for accepted in range(most, 1, -1):
+        limit = start._replace(repeated=(entry,) * (accepted - 1))
+        run = await runner.alone(limit, Write(entry))
+        if count := rows.added_by(run):
+            for _ in range(_STEPS_PAST_LIMIT):
+                run = await runner.extended(run, Write(entry))
+                if rows.added_by(run) > count:
+                    return None
+            return limit
     return None
 
 

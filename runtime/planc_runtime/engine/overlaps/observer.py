@@ -8,7 +8,7 @@ from collections.abc import AsyncIterator, Callable, Collection, Sequence
 from dataclasses import dataclass
 
 from planc_runtime.databases.contents import Contents, Databases
-from planc_runtime.engine.overlaps.changes import Place, change_between, tables_at
+from planc_runtime.engine.overlaps.changes import Change, Place, change_between, tables_at
 from planc_runtime.engine.overlaps.mock_effects import MockEffects
 from planc_runtime.engine.overlaps.relevance import Relevance
 from planc_runtime.engine.overlaps.sql_traces import named_in
@@ -60,9 +60,9 @@ class Observer:
         await self.await_commits(ended)
         return await self.databases.read()
 
-    def changed(self, before: Contents, after: Contents, sent: Counter[Place]) -> frozenset[Place]:
+    def changed(self, change: Change, sent: Counter[Place]) -> frozenset[Place]:
         """Return the places that differ, and the routes of mocks that have got more than `sent`."""
-        facts = self.relevance.with_bookkeeping(change_between(before, after))
+        facts = self.relevance.with_bookkeeping(change)
         return frozenset(facts).union(self.effects.count() - sent)
 
     async def await_commits(self, ended: Collection[str] = ()) -> None:
@@ -92,7 +92,7 @@ class Observer:
             sent = self.effects.count()
             await asyncio.sleep(_POLL)
             earlier, contents = contents, await self.databases.read()
-            found = self.changed(earlier, contents, sent)
+            found = self.changed(change_between(earlier, contents), sent)
             if places := {place for place in found if not place.is_within(ignored)}:
                 changed |= places
                 last = self.now()
@@ -111,12 +111,6 @@ class Observer:
             if named_in(self.statements[count:], tables):
                 limit = _SWEEPER_WAIT
             yield
-
-    async def learn_periodic_requests(self) -> None:
-        """Find what the mocks get without any call, such as metrics. A longer trial has more."""
-        before = self.effects.count()
-        await asyncio.sleep(_REPAIR_WAIT)
-        self.effects.periodic.update(self.effects.count() - before)
 
     def _open_transactions(self) -> set[str]:
         connections: set[str] = set()

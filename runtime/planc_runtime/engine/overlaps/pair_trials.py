@@ -24,6 +24,7 @@ from planc_runtime.engine.overlaps.points import Distance, Tier, holds
 from planc_runtime.engine.overlaps.runs import Run, Runner
 from planc_runtime.engine.overlaps.services import Services
 from planc_runtime.engine.overlaps.stages import Entry, Stage, Start, Write
+from planc_runtime.engine.overlaps.timers import ignore_periodic_requests
 from planc_runtime.engine.overlaps.trials import (
     Advisory,
     Alarm,
@@ -280,8 +281,8 @@ class Pair:
         outcome, serial = runner.outcome(run), Serial(*map(runner.outcome, self._serial))
         if runner.is_patient and not any(map(outcome.is_like, (serial.ab, serial.ba))):
             run = await self._after_delayed_jobs(await runner.later(run))
-            if run.sent - (serial.ab.sent | serial.ba.sent):
-                await self._observer.learn_periodic_requests()
+            extra = runner.outcome(run).sent - (serial.ab.sent | serial.ba.sent)
+            await ignore_periodic_requests(self._observer, extra)
             outcome, serial = runner.outcome(run), Serial(*map(runner.outcome, self._serial))
         notes = self._observer.relevance.bookkeeping.notes_in(run.change)
         difference = judge_overlap(outcome, serial, notes)

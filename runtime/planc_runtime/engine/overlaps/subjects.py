@@ -21,7 +21,7 @@ from planc_runtime.engine.overlaps.services import Services
 from planc_runtime.engine.overlaps.session import NoFreshRecords
 from planc_runtime.engine.overlaps.stages import Entry, Start, Write
 from planc_runtime.engine.overlaps.trials import Subject, Tally
-from planc_runtime.engine.overlaps.views import Views, telltale_among
+from planc_runtime.engine.overlaps.views import Views
 
 _ROUNDS, _REPLAY_ROUNDS = 12, 120
 """The trials of a pair in which no call can be held, so that only chance makes them overlap."""
@@ -50,11 +50,9 @@ class Subjects:
         stage = runner.session.last_stage()
         for entry in runner.session.reads:
             # Repeating a login or a logout would change the session of the other calls.
-            if entry.change.only_updates and entry.call.may_write:
-                before = [await views.read(stage, only_declared=True) for _ in range(2)]
-                await runner.session.repeat_write(stage, entry)
-                if telltale_among(await views.read(stage, only_declared=True), before):
-                    self.tally.outside_tables.add(entry)
+            is_in_doubt = entry.change.only_updates and entry.call.may_write
+            if is_in_doubt and await views.show_effect_of(entry, stage):
+                self.tally.outside_tables.add(entry)
 
     async def of(self, runs: dict[Entry, Run]) -> list[Subject]:
         session = self.runner.session

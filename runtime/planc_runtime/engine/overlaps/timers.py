@@ -86,28 +86,54 @@ class Ticks:
 
     def marks_of(self, part: Place, writes: Iterable[Entry]) -> RowMarks | None:
         """Return what tells the new rows of the ticks from those of each write, if anything."""
-        first, second = self.first.traits_of(part), self.second.traits_of(part)
-        places = self.first.places | self.second.places
-        updated = {each.column for each in places if each.row and each.table == part.table}
-        steady = (name for name in first.keys() - updated if first[name] == second[name])
-        marks = RowMarks({name: first[name] for name in steady})
+        marks = self._marks(part)
         of_writes = list(filter(None, (write.change.added.get(part.table) for write in writes)))
         differs = of_writes and not any(all(map(marks.match, rows)) for rows in of_writes)
         return marks if part.aspect is Aspect.ADDED and differs else None
 
-    def explain(self, place: Place, pause: Pause) -> bool:
-        """A timer that keeps a summary stores the same values again while the system is idle."""
-        # The later states of the rows that a timer adds may be too brief to show in each pause.
-        if place.is_within(self.places) or Place(Aspect.ADDED, place.table) in self.parts:
-            return True
-        if writes := pause.writes_of(place.part):
-            return writes <= self.first.writes_of(place.part) & self.second.writes_of(place.part)
-        return any(
-            (other.table, other.row) == (place.table, place.row) and other.is_within(self.places)
+    def _marks(self, part: Place) -> RowMarks:
+        first, second = self.first.traits_of(part), self.second.traits_of(part)
+        places = self.first.places | self.second.places
+        updated = {each.column for each in places if each.row and each.table == part.table}
+        steady = (name for name in first.keys() - updated if first[name] == second[name])
+        return RowMarks({name: first[name] for name in steady})
+
+    def unexplained(self, places: Iterable[Place], pause: Pause) -> set[Place]:
+        """Return those of some places that no tick can have changed in another pause."""
+        own_rows, beside_ticks = self._own_rows(pause), self._beside_ticks(pause)
+        places = [
+            place
+            for place in places
+            if not place.is_within(self.places) and (place.table, place.row) not in own_rows
+        ]
+        found: set[Place] = set()
+        for part in parts_of(places):
+            # A timer that keeps a summary stores the same values again while the system is idle.
+            if not (writes := pause.writes_of(part)):
+                found |= _in_part(places, part) - beside_ticks
+            elif not writes <= self.first.writes_of(part) & self.second.writes_of(part):
+                found |= _in_part(places, part)
+        return found
+
+    def _own_rows(self, pause: Pause) -> set[tuple[str, str]]:
+        """The later states of the rows that a timer adds may be too brief to show in each pause."""
+        marks = {
+            part.table: self._marks(part) for part in self.parts if part.aspect is Aspect.ADDED
+        }
+        return {
+            (table, name)
             for change in pause.changes
-            if place in change.facts
-            for other in change.facts
-        )
+            for (table, name), states in change.rows.items()
+            if table in marks and any(map(marks[table].match, filter(None, states)))
+        }
+
+    def _beside_ticks(self, pause: Pause) -> set[Place]:
+        """Return the places that have changed at the same time as a timed cell of their row."""
+        places: set[Place] = set()
+        for change in pause.changes:
+            rows = {(each.table, each.row) for each in change.facts if each.is_within(self.places)}
+            places.update(each for each in change.facts if (each.table, each.row) in rows)
+        return places
 
     def shared_with_job(self, pause: Pause) -> set[Place]:
         """Return the timed parts that another pause has changed in a way that no tick does."""
@@ -142,10 +168,16 @@ async def watch_pause(observer: Observer, contents: Contents, seconds: float) ->
     while (left := end - observer.now()) > 0:
         await asyncio.sleep(min(_POLL, left))
         earlier, pause.contents = pause.contents, await observer.read()
-        pause.places |= observer.changed(earlier, pause.contents, sent)
-        pause.changes.append(change_between(earlier, pause.contents))
+        pause.changes.append(change := change_between(earlier, pause.contents))
+        pause.places |= observer.changed(change, sent)
     pause.statements = observer.statements[count:]
     return pause
+
+
+async def ignore_periodic_requests(observer: Observer, routes: Collection[Place]) -> None:
+    """Stop comparing those routes of mocks that get requests without a call, such as metrics."""
+    ticks = await watch_ticks(observer, routes, LONGEST_PERIOD)
+    observer.effects.periodic.update(ticks.parts.intersection(routes))
 
 
 def possibly_timed(

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from planc_runtime.engine.overlaps.bookkeeping import Bookkeeping
 from planc_runtime.engine.overlaps.cell_values import NOW
-from planc_runtime.engine.overlaps.changes import Aspect, Place, tables_at
+from planc_runtime.engine.overlaps.changes import Aspect, Change, Place, tables_at
 from planc_runtime.engine.overlaps.sql_traces import mentions
 from planc_runtime.engine.overlaps.stages import Entry
 from planc_runtime.engine.overlaps.timers import Pause
@@ -24,11 +24,18 @@ def traces_of_jobs(
     }
     for change in pause.changes:
         for place in change.facts:
-            is_stamp = (place.table, place.column) in change.stamped
             # A job's new rows look like a log, because no call reads them.
             is_upkeep = place.aspect is not Aspect.ADDED and bookkeeping.covers(place, change)
-            if place.table in linked and not (is_stamp or is_upkeep):
+            if place.table in linked and not (is_upkeep or _renews_time(place, change)):
                 yield place
+
+
+def _renews_time(place: Place, change: Change) -> bool:
+    """A time in an empty cell, such as `shipped_at`, gives its record another state."""
+    if not place.row or (place.table, place.column) not in change.stamped:
+        return False
+    before, _ = change.rows[place.table, place.row]
+    return bool(before.get(place.column))
 
 
 def _is_used(table: str, calls: Sequence[Entry]) -> bool:

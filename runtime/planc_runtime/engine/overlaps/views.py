@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from planc_runtime.engine.overlaps.answers import Path, leaves_of
@@ -64,6 +64,20 @@ class Views:
                 return None
         return found
 
+    async def show_effect_of(self, entry: Entry, stage: Stage) -> bool:
+        """Send a call again, and return whether a value changes that is steady without it."""
+        now = self._runner.observer.now
+        before = [await self.read(stage, only_declared=True) for _ in range(2)]
+        await self._runner.session.repeat_write(stage, entry)
+        view = await self.read(stage, only_declared=True)
+        changed, end = list(_telltales(view, before)), now() + LONGEST_PERIOD
+        while changed and all(self._may_show_ticks(each.read) for each in changed) and now() < end:
+            await asyncio.sleep(_POLL)
+            later = await self.read(stage, only_declared=True)
+            restless = {(each.read, each.path) for each in _telltales(later, [view])}
+            changed = [each for each in changed if (each.read, each.path) not in restless]
+        return bool(changed)
+
     def _may_show_ticks(self, read: Entry) -> bool:
         timed = tables_at(self._runner.observer.relevance.timed)
         # The queries of a read are unknown on SQLite, and behind a view.
@@ -86,12 +100,15 @@ class Views:
 
 def telltale_among(view: View, equal_runs: Sequence[View]) -> Telltale | None:
     """Return a read that differs in a value on which some equal runs agree."""
+    return next(_telltales(view, equal_runs), None)
+
+
+def _telltales(view: View, equal_runs: Sequence[View]) -> Iterator[Telltale]:
     for read, reply in view.items():
         stable, leaves = _stable_leaves(each[read] for each in equal_runs), _shown_by(reply)
         for path, values in stable.items():
             if leaves and leaves.get(path) != values:
-                return Telltale(read, reply, path, leaves.get(path, []), values)
-    return None
+                yield Telltale(read, reply, path, leaves.get(path, []), values)
 
 
 def _shown_by(reply: Reply) -> dict[Path, list[str]]:

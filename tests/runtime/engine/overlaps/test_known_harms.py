@@ -45,8 +45,15 @@ def test_a_known_harm_excuses_no_unconfirmed_one_of_another_kind(monkeypatch):
 @pytest.mark.parametrize(("table", "accepts"), [("votes", True), ("polls", False), (None, False)])
 def test_a_line_for_the_table_of_an_untested_job_may_name_another_call(table, accepts):
     line = SimpleNamespace(subject=UNTESTED, call="api.open", table=table)
-    conclusion = Conclusion(None, None, SimpleNamespace(rules=[line]), None)
     gap = Gap("api.vote", "", tables=["votes"])
 
-    assert conclusion._is_accepted(gap._replace(is_of_job=True)) == accepts
-    assert not conclusion._is_accepted(gap)
+    assert gap._replace(job_of=["api.vote"]).is_accepted_by([line]) == accepts
+    assert not gap.is_accepted_by([line])
+
+
+@pytest.mark.parametrize(("calls", "accepts"), [(["find"], False), (["vote", "find"], True)])
+def test_a_line_for_a_later_call_accepts_no_job_of_an_earlier_one(calls, accepts):
+    lines = [SimpleNamespace(subject=UNTESTED, call=call, table=None) for call in calls]
+    gap = Gap("find", "", tables=["votes"], job_of=["vote", "find"])
+
+    assert gap.is_accepted_by(lines) == accepts

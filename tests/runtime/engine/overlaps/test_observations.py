@@ -9,7 +9,7 @@ import pytest
 from planc_runtime.engine.overlaps import exploration
 from planc_runtime.engine.overlaps.changes import Aspect, Place
 from planc_runtime.engine.overlaps.mock_effects import MockEffects
-from planc_runtime.engine.overlaps.observer import LateWork, Observer
+from planc_runtime.engine.overlaps.observer import LateWork
 from planc_runtime.engine.overlaps.pair_trials import Pair
 from planc_runtime.engine.overlaps.points import Distance, points_of
 from planc_runtime.engine.overlaps.search import Search
@@ -59,15 +59,15 @@ def post(server, path, status=200):
     )
 
 
-def test_refused_and_periodic_requests_are_no_effects(monkeypatch):
+def test_refused_and_periodic_requests_are_no_effects():
     server = Mock(MockServer, requests=[], route_of=lambda request: request["path"])
     server.has_refused = lambda request: request["status"] >= 400
     effects = MockEffects([server])
     post(server, "/charges", 503)
     post(server, "/charges")
-    monkeypatch.setattr(asyncio, "sleep", AsyncMock(side_effect=lambda _: post(server, "/metrics")))
+    post(server, "/metrics")
 
-    asyncio.run(Observer(None, None, None, effects, None).learn_periodic_requests())
+    effects.periodic.update(place for place in effects.count() if place.column == "/metrics")
 
     assert {place.column: count for place, count in effects.count().items()} == {"/charges": 1}
 

@@ -3,6 +3,7 @@
 import asyncio
 from collections import Counter
 from copy import deepcopy
+from datetime import UTC, datetime
 from types import SimpleNamespace
 from unittest.mock import AsyncMock, Mock
 
@@ -17,7 +18,7 @@ from planc_runtime.engine.overlaps.relevance import Relevance
 from planc_runtime.engine.overlaps.search import Search
 from planc_runtime.engine.overlaps.slow_work import SlowWork
 from planc_runtime.engine.overlaps.stages import Entry, Stage, Write
-from planc_runtime.engine.overlaps.timers import watch_ticks
+from planc_runtime.engine.overlaps.timers import ignore_periodic_requests, watch_ticks
 from planc_runtime.engine.overlaps.views import Views
 
 FIRST_TABLES = {
@@ -215,17 +216,23 @@ def test_upkeep_without_a_link_to_the_calls_is_only_ignored(service, upkeep):
     assert not service.slow_work.too_slow
 
 
-@pytest.mark.parametrize(("sold", "path"), [(0, None), (7, ("sold",))])
-def test_a_read_is_compared_except_for_what_a_timer_changes(service, sold, path):
-    def reply(row):
-        return Mock(fields={"status": 200, "json": dict(row)}, succeeded=True, last_step=None)
+def reply(row):
+    return Mock(fields={"status": 200, "json": dict(row)}, succeeded=True, last_step=None)
 
+
+def runner_with_ticking_read(service):
     service.every(3, count("totals", "age"))
     service.observer.relevance.timed.add(Place(Aspect.CELL, "totals", column="age"))
-    read = Mock(trace=[statement("SELECT * from totals")])
+    read = Mock(trace=[statement("SELECT * from totals")], call=Mock(may_write=False))
     runner = Mock(observer=service.observer, is_patient=False, session=Mock(reads=[read]))
     runner.in_order = AsyncMock(return_value=Mock())
     runner.sender.send = AsyncMock(side_effect=lambda _: reply(service.tables["totals"][0]))
+    return runner, read
+
+
+@pytest.mark.parametrize(("sold", "path"), [(0, None), (7, ("sold",))])
+def test_a_read_is_compared_except_for_what_a_timer_changes(service, sold, path):
+    runner, read = runner_with_ticking_read(service)
     view = {read: reply({"id": 1, "age": 9, "sold": sold})}
 
     found = asyncio.run(Views(runner).telltale(view, None, [()]))
@@ -299,3 +306,51 @@ def test_the_marks_of_a_timer_hide_the_rows_of_no_write(service):
 
     assert ticks.marks_of(EVENTS, [sale])
     assert ticks.marks_of(EVENTS, [sale, beat]) is None
+
+
+def update(table, row, **cells):
+    return lambda service: service.tables[table][row].update(cells)
+
+
+@pytest.mark.parametrize(("earlier", "tables"), [(None, ["totals"]), ("2001-02-03 04:05:06", [])])
+def test_a_slow_job_is_named_if_it_sets_a_first_time(service, monkeypatch, earlier, tables):
+    monkeypatch.setitem(FIRST_TABLES["totals"][0], "closed_at", earlier)
+    job = update("totals", 0, closed_at=datetime.now(UTC).isoformat())
+
+    asyncio.run(service.study(job, delay=5.0))
+
+    assert list(service.slow_work.too_slow) == tables
+
+
+@pytest.mark.parametrize(("rows", "tables"), [([0], ["orders"]), ([0, 1], ["orders"]), ([1], [])])
+def test_a_timer_explains_only_the_changes_of_its_own_rows(service, rows, tables):
+    def ship(_):
+        for row in rows:
+            update("orders", row, state="shipped")(service)
+
+    service.every(0.7, insert("orders", item="probe"))
+
+    asyncio.run(service.study(ship, delay=5.0))
+
+    assert list(service.slow_work.too_slow) == tables
+
+
+def test_one_late_request_makes_no_route_periodic(service):
+    service.every(8, post(METRICS))
+    service.after(2, post(MAIL))
+
+    asyncio.run(ignore_periodic_requests(service.observer, [MAIL, METRICS]))
+
+    assert service.observer.effects.periodic == {METRICS}
+
+
+@pytest.mark.parametrize("sales", [0, 1])
+def test_a_tick_during_a_search_is_not_its_effect(service, sales):
+    async def call(*_):
+        service.tables["totals"][0]["sold"] += sales
+        await service.sleep(3)
+
+    runner, _ = runner_with_ticking_read(service)
+    runner.session.repeat_write = call
+
+    assert asyncio.run(Views(runner).show_effect_of(None, Mock())) == bool(sales)

@@ -1,0 +1,126 @@
+"""The repetitions of a write, which show what its own job changes and how long that takes."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Collection
+from dataclasses import dataclass
+
+from planc_runtime.databases.contents import Contents
+from planc_runtime.engine.overlaps.changes import Aspect, Place, change_between, parts_of, tables_at
+from planc_runtime.engine.overlaps.observer import LateWork, Observer
+from planc_runtime.engine.overlaps.oracle import differing
+from planc_runtime.engine.overlaps.stages import Entry, Stage, Start
+from planc_runtime.engine.overlaps.timers import (
+    LONGEST_PERIOD,
+    Pause,
+    Ticks,
+    watch_ticks,
+)
+
+WINDOW = 2.5
+"""Seconds after a response. The polls of an idle queue may back off to two seconds."""
+LAST_WINDOW = 3.0
+"""Further seconds after the last write, which show the job of a queue that polls every 5 s."""
+_REPEATED_WINDOW, IDLE_WINDOW = 3.0, 4.0
+"""A timer that can fire after two repetitions in a row also fires in each idle window."""
+
+Repeat = Callable[[Entry, Start], Awaitable[Stage | None]]
+"""Sends a write again, and returns the state before it unless that fails."""
+
+
+@dataclass(frozen=True, slots=True)
+class Repetitions:
+    observer: Observer
+    quiet: float
+    repeat: Repeat
+    write: Entry
+    early: Entry
+    """The same write, as it was seen before any late changes."""
+
+    async def job(self, pause: Pause, timed: Collection[Place]) -> LateWork:
+        """Return those changes of the pause after the write that follow each repetition."""
+        job = await self._recurring(pause, timed, is_fresh=False)
+        # A queue may drop a job that it has done before.
+        return job if job.places else await self._recurring(pause, timed, is_fresh=True)
+
+    async def _recurring(
+        self, pause: Pause, timed: Collection[Place], *, is_fresh: bool
+    ) -> LateWork:
+        observer = self.observer
+        places = frozenset(each for each in pause.places if not each.is_within(timed))
+        # A run waits for twice this time, and a few samples may lack the longest delay.
+        seconds = WINDOW / 2
+        for _ in range(2):
+            if not places or (stage := await self._send(is_fresh=is_fresh)) is None:
+                return LateWork()
+            awaited = LateWork(places, _REPEATED_WINDOW)
+            contents, late = await observer.settle(await observer.read(), 0.0, awaited, timed)
+            # This time, the job may have ended before the first read.
+            done = self._beyond_early_work(stage, contents)
+            tables = late.tables | tables_at(each for each in done if not each.is_within(timed))
+            places = frozenset(each for each in places if each.table in tables)
+            seconds = max(seconds, late.seconds)
+        return LateWork(places, seconds) if places else LateWork()
+
+    def _beyond_early_work(self, stage: Stage, contents: Contents) -> set[Place]:
+        """Return what a repetition has done, and the first run had not done at once."""
+        early, facts = self.early, change_between(stage.contents, contents).facts
+        early_parts, whole = parts_of(early.change.facts), self.write.change.facts
+        return {
+            *(each for each in facts if each.part not in early_parts),
+            *(
+                each
+                for each in differing(whole, early.change.facts)
+                if facts.get(each) == whole.get(each)
+            ),
+            *(self.observer.effects.count() - stage.sent - early.sent),
+        }
+
+    async def always_changed(self, job: LateWork, timed: set[Place], ticks: Ticks) -> set[Place]:
+        """Return the timed places that a write changes itself, and not a tick beside it."""
+        observer, early = self.observer, self.early
+        first = {*early.change.facts, *early.sent}
+        own = timed & (first | parts_of(first))
+        # A fast timer fires in each wait for a worker, so its parts must change without a wait.
+        like_ticks = {part for part in ticks.parts if part.aspect is not Aspect.SENT}
+        like_ticks -= ticks.shared_with_job(Pause({}, first, [early.change], early.statements))
+        for _ in range(3):
+            if not own or (stage := await self._send()) is None:
+                break
+            contents = await observer.read()
+            changed = observer.changed(change_between(stage.contents, contents), stage.sent)
+            contents, late = await observer.settle(contents, self.quiet, ignored=like_ticks)
+            changed |= late.places
+            # A repetition without any effect, as behind a cache, shows nothing.
+            if tables_at(changed) & tables_at(first):
+                own &= changed | parts_of(changed)
+            if job.places:
+                await observer.settle(contents, self.quiet, job.with_margin(), timed)
+        return own
+
+    async def with_longest_delay(self) -> LateWork:
+        """A job may have come just before a poll, or beside the tick of a slow timer."""
+        late = await self._measured(self.write.late)
+        if late.seconds <= WINDOW:
+            return late
+        ticks = await watch_ticks(self.observer, late.places, LONGEST_PERIOD)
+        own = frozenset(place for place in late.places if not place.is_within(ticks.places))
+        if own == late.places:
+            return late
+        return await self._measured(LateWork(own, self.write.late.seconds))
+
+    async def _measured(self, late: LateWork) -> LateWork:
+        """The second repetition follows a poll, and so waits the longest."""
+        observer, seconds = self.observer, late.seconds
+        awaited = LateWork(late.places, WINDOW + LAST_WINDOW)
+        for _ in range(2):
+            if await self._send() is None:
+                break
+            _, seen = await observer.settle(await observer.read(), 0.0, awaited)
+            if not awaited.tables <= seen.tables:
+                break
+            seconds = max(seconds, seen.seconds)
+        return LateWork(late.places, seconds)
+
+    async def _send(self, *, is_fresh: bool = False) -> Stage | None:
+        return await self.repeat(self.write, Start(self.write.home, is_fresh))
