@@ -141,6 +141,13 @@ def test_json_that_no_record_can_hold_is_sent_as_text(
     assert value.decode() in plan.text('use "compose.yaml"')
 
 
+def test_a_login_that_deletes_an_older_cookie_stays_with_its_user() -> None:
+    with served(ExactServer(0).serve) as door:
+        story = story_of(recorded(0), http_to(door.port), {})
+
+    assert {(each.user, each.refusal or None) for each in story.requests} == {(0, None)}
+
+
 def test_a_recorded_file_is_a_secret_if_the_application_needs_it() -> None:
     plan = learned(recorded(0), 0, {})
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 import re
+import time
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
@@ -27,6 +28,7 @@ from planc.commands.init.binding.steps import (
 )
 from planc.commands.init.recording.exchanges import Answer, header
 from planc.commands.init.recording.survey.request_templates import NUMBER, Place, leaves, part_at
+from planc_runtime.clients.http_cookies import CookieJar
 from planc_runtime.plan.html_forms import field_value, unescaped, with_crlf
 
 SCHEMES = ("Bearer ", "Token ", "")
@@ -118,8 +120,15 @@ class Page:
     @cached_property
     def cookies(self) -> dict[str, str]:
         lines = (value for name, value in self.headers if name == "set-cookie")
-        pairs = (each.partition(";")[0].partition("=") for each in lines)
+        # A login may also delete the cookie of the same name for another domain or path.
+        deletions_first = sorted(lines, key=self._sets_cookie)
+        pairs = (each.partition(";")[0].partition("=") for each in deletions_first)
         return {name.strip(): value.strip() for name, _, value in pairs}
+
+    def _sets_cookie(self, line: str) -> bool:
+        jar = CookieJar(time.monotonic)
+        jar.store({**dict(self.headers), "set-cookie": line}, "/")
+        return bool(jar)
 
     @cached_property
     def _places(self) -> dict[str, list[tuple[Place, Any]]]:
