@@ -221,6 +221,7 @@ def test_the_worker_of_a_second_command_runs_and_needs_no_load_without_checks(tm
     summary = run(tmp_path, "--calls", "web_client.create_nudge,web_client.create_nudge")
 
     assert findings(summary) == ['lost-update by web_client.create_nudge in "inbox"']
+    assert "(on worker) update inbox" in repr(summary)
     assert not (tmp_path / "plans/service_load.plan").exists()
     assert "restart postgres" in (tmp_path / "plans/service.plan").read_text()
 

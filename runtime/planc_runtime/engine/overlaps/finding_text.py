@@ -153,10 +153,14 @@ def side_by_side(alarm: Alarm, *, is_whole: bool) -> list[Line]:
     exchanges = [exchange_of(each) for each in alarm.run.replies]
     letters = ("A: ", "B: ") if len(exchanges) > 1 else ("",)
     lines = [tuple(a + b.request for a, b in zip(letters, exchanges, strict=True))]
+    senders = {statement.sender for _, statement in alarm.order}
+    called = {node.machine for write in alarm.run.writes for node in write.entry.call.nodes}
     for index, statement in alarm.order[:_STORED_STATEMENTS] if is_whole else _telling(alarm):
         texts = [_sql(statement, is_whole=is_whole)]
         if statement.is_embedded:
             texts = ["(a write transaction of SQLite)"] if statement.commits else []
+        if len(senders) > 1 and statement.sender not in called:
+            texts = [f"(on {statement.sender}) {text}" for text in texts]
         if statement is alarm.held:
             texts.append(_EVENTS[alarm.trial.method])
         lines += [tuple(e if at == index else "" for at in range(len(letters))) for e in texts]
