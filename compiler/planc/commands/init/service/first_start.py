@@ -14,7 +14,7 @@ from collections.abc import Mapping, Sequence
 from contextlib import closing
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from planc.commands.init.guessing.path_search import PathProbe
 from planc.commands.init.guessing.visitor import Visitor
@@ -30,6 +30,8 @@ FIRST_RANDOM_PORT = 32768
 _SETTLES_WITHIN = 5.0
 """The seconds for which a port that gives no success may be followed by a better one."""
 _DAEMON_OPENS_WITHIN = 2.0
+_IDLE_WITHIN, _IDLE_CPU = 10.0, 0.2
+"""A command is idle if the first number of seconds costs it less CPU time than the second."""
 _DEBUGGER_PORTS = (5005, 5678, 9229)
 _POLL_SECONDS = 0.25
 _MAX_PORTS = 3
@@ -52,17 +54,36 @@ class OpenPort:
         return 200 <= self.status < 300
 
 
+class Order(NamedTuple):
+    services: Sequence[str]
+    is_last_attempt: bool
+
+
+class _Activity:
+    """A build tool listens on a random port of localhost too, but it is busy."""
+
+    def __init__(self, networks: NodeNetworks) -> None:
+        self._networks = networks
+        self._since, self._cpu = time.monotonic(), 0.0
+
+    def only_listens(self) -> bool:
+        cpu = sum(self._networks.cpu_seconds().values())
+        if abs(cpu - self._cpu) > _IDLE_CPU or not self._networks.has_listener():
+            self._since, self._cpu = time.monotonic(), cpu
+        return time.monotonic() > self._since + _IDLE_WITHIN
+
+
 def observe(order_file: str, *groups: Any) -> bool:
-    """Replace the pickled names of the services with the ports of each, the likeliest first.
+    """Replace a pickled `Order` with the ports of each service, the likeliest first.
 
     Return whether a port is usable. Only a scenario that fails summarizes the logged errors.
     """
-    services = pickle.loads(Path(order_file).read_bytes())
+    services, is_last_attempt = pickle.loads(Path(order_file).read_bytes())
     deadline = time.monotonic() + OPENS_WITHIN
     answers: dict[Door, OpenPort] = {}
     settled: set[Door] = set()
     with closing(NodeNetworks(running_nodes(services, groups))) as networks:
-        addresses = networks.addresses
+        addresses, activity = networks.addresses, _Activity(networks)
         while time.monotonic() < deadline:
             networks.sample()
             doors = {Door(name, e) for name in addresses for e in _likely(networks.ports(name))}
@@ -76,6 +97,8 @@ def observe(order_file: str, *groups: Any) -> bool:
             if any(each.path or each.number < FIRST_RANDOM_PORT for each in answers.values()):
                 seconds = _SETTLES_WITHIN * (1 if doors <= settled else 4)
                 deadline = min(deadline, time.monotonic() + seconds)
+            if not (doors or is_last_attempt) and activity.only_listens():
+                break
             if not doors and len(networks.ages()) < len(services):
                 # The scenario reports the exit, unless the command has left a daemon behind.
                 deadline = min(deadline, time.monotonic() + _DAEMON_OPENS_WITHIN)

@@ -71,7 +71,7 @@ class StoryPlan:
         if not stores.has_tables:
             return "planc found no table to compare"
         if self._others:
-            return f"the trials cannot judge {', '.join(self._others)}"
+            return f"no incident of the trials hits {', '.join(self._others)}"
         if self._is_guessed:
             return "its requests are guessed"
         if stores.restore_obstacle:

@@ -73,6 +73,10 @@ class NodeNetworks:
         """Return the ports on which other hosts could connect to a service, as last sampled."""
         return sorted(self._listening.get(service, ()))
 
+    def has_listener(self) -> bool:
+        """Return whether any port is open, even if only on localhost."""
+        return any(each.state == _LISTENING for node in self._nodes for each in self._sockets(node))
+
     def sample(self) -> set[tuple[str, int, str]]:
         """Return the open connections, each as its client, the client's port and its server."""
         sockets = [(node.service, each) for node in self._nodes for each in self._sockets(node)]

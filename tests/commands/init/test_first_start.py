@@ -1,0 +1,35 @@
+"""The wait for the port of a command that listens only on a random port of localhost."""
+
+import pickle
+from types import SimpleNamespace
+from unittest.mock import Mock
+
+import pytest
+
+from planc.commands.init.service import first_start
+
+
+@pytest.mark.parametrize(
+    ("has_listener", "cpu_share", "is_last_attempt", "ends_early"),
+    [
+        (True, 0, False, True),
+        (False, 0, False, False),
+        (True, 1, False, False),
+        (True, 0, True, False),
+    ],
+)
+def test_only_an_idle_listener_ends_the_first_attempt_early(
+    tmp_path, monkeypatch, has_listener, cpu_share, is_last_attempt, ends_early
+):
+    pauses = []
+    clock = SimpleNamespace(monotonic=lambda: sum(pauses), sleep=pauses.append)
+    networks = Mock(addresses={}, ages=lambda: {"web": 1}, has_listener=lambda: has_listener)
+    networks.cpu_seconds = lambda: {"web": cpu_share * sum(pauses)}
+    monkeypatch.setattr(first_start, "time", clock)
+    monkeypatch.setattr(first_start, "NodeNetworks", lambda _: networks)
+    file = tmp_path / "order"
+    file.write_bytes(pickle.dumps(first_start.Order(["web"], is_last_attempt)))
+
+    assert not first_start.observe(str(file), [])
+
+    assert (sum(pauses) < first_start.OPENS_WITHIN) == ends_early
