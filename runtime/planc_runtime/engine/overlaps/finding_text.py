@@ -237,6 +237,8 @@ def _remedy(alarm: Alarm, harm: Harm) -> str:
         remedy = "add a foreign key, or read the record {lock} before the write"
     elif harm is Harm.LOST_UPDATE and alarm.places[0].aspect is Aspect.SENT:
         remedy = "hand the job to its worker only after the commit"
+    elif harm is Harm.DUPLICATE and alarm.places[0].aspect is Aspect.CELL:
+        remedy = _REMEDIES[Harm.BOTH_SUCCEED]
     is_sqlite = any(each.is_embedded for each in alarm.culprit.statements)
     return remedy.format(lock="after BEGIN IMMEDIATE" if is_sqlite else "with FOR UPDATE")
 

@@ -100,27 +100,49 @@ class Repetitions:
 
     async def with_longest_delay(self) -> LateWork:
         """A job may have come just before a poll, or beside the tick of a slow timer."""
-        late = await self._measured(self.write.late)
-        if late.seconds <= WINDOW:
-            return late
-        ticks = await watch_ticks(self.observer, late.places, LONGEST_PERIOD)
-        own = frozenset(place for place in late.places if not place.is_within(ticks.places))
-        if own == late.places:
-            return late
-        return await self._measured(LateWork(own, self.write.late.seconds))
+        first = self.write.late
+        seconds, absent = await self._measured(first)
+        if seconds <= WINDOW and not absent:
+            return LateWork(first.places, seconds)
+        ticks = await watch_ticks(self.observer, first.places, LONGEST_PERIOD)
+        # The later states of a timer's rows may be too brief to show in each pause.
+        growing = tables_at(part for part in ticks.parts if part.aspect is Aspect.ADDED)
+        own = frozenset(
+            place
+            for place in first.places
+            if not place.is_within(ticks.places)
+            and not (place.table in growing and self._may_be_of_timer(place, ticks))
+        )
+        if not own:
+            return LateWork()
+        # A change in a table that the timer shares may be its next tick.
+        telling = frozenset(place for place in own if place.table not in growing) or own
+        if telling != first.places:
+            seconds, _ = await self._measured(LateWork(telling, first.seconds))
+        return LateWork(own, seconds)
 
-    async def _measured(self, late: LateWork) -> LateWork:
-        """The second repetition follows a poll, and so waits the longest."""
+    def _may_be_of_timer(self, place: Place, ticks: Ticks) -> bool:
+        """Return whether the write has no rows of its own in a table to which a timer adds some."""
+        new_rows, change = Place(Aspect.ADDED, place.table), self.write.change
+        is_earlier_row = (place.table, place.row) in change.rows
+        return not (is_earlier_row or ticks.marks_of(new_rows, [self.write]))
+
+    async def _measured(self, late: LateWork) -> tuple[float, frozenset[str]]:
+        """Return the longest delay, and the tables that a repetition has not changed at all.
+
+        The second repetition follows a poll, and so waits the longest.
+        """
         observer, seconds = self.observer, late.seconds
         awaited = LateWork(late.places, WINDOW + LAST_WINDOW)
         for _ in range(2):
-            if await self._send() is None:
+            if (stage := await self._send()) is None:
                 break
-            _, seen = await observer.settle(await observer.read(), 0.0, awaited)
-            if not awaited.tables <= seen.tables:
-                break
+            contents, seen = await observer.settle(await observer.read(), 0.0, awaited)
+            if missing := awaited.tables - seen.tables:
+                changed = observer.changed(change_between(stage.contents, contents), stage.sent)
+                return seconds, missing - tables_at(changed)
             seconds = max(seconds, seen.seconds)
-        return LateWork(late.places, seconds)
+        return seconds, frozenset()
 
     async def _send(self, *, is_fresh: bool = False) -> Stage | None:
         return await self.repeat(self.write, Start(self.write.home, is_fresh))

@@ -130,16 +130,20 @@ class Pair:
         trials = []
         for first in self._directions():
             own, other = self._writes[first].entry, self._writes[1 - first].entry
-            turns = Counter[Tier]()
+            turns, by_sender = Counter[Tier](), Counter[str]()
             for tier, point in holds(traces[first], own, other):
-                is_needed = turns.total() < _SURE_HOLDS[self._distance]
+                # The many holds of a request must not displace the best ones of its job.
+                sender = point.statement.sender
+                earlier = by_sender[sender] if tier is Tier.AFTER_READ else turns.total()
+                is_needed = earlier < _SURE_HOLDS[self._distance]
                 turn = self._distance + turns[tier]
                 rank = Rank(Round.SECOND if is_needed else Round.FURTHER, tier, turn)
                 is_late = bool(self._serial) and point.statement.time > self._serial[first].answered
-                is_of_worker = is_late and point.statement.sender in self._services.workers
+                is_of_worker = is_late and sender in self._services.workers
                 held = point.of_job(traces[first]) if is_of_worker else point
                 trials.append(Trial(Method.HOLD, rank, held, first, is_late=is_late))
                 turns[tier] += 1
+                by_sender[sender] += 1
         trials.sort(key=lambda each: each.rank)
         if not all(traces):
             trials += self._without_hold(self._rounds)

@@ -11,7 +11,7 @@ from itertools import groupby
 from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.databases.contents import Contents
 from planc_runtime.engine.overlaps.answers import is_served, values_in
-from planc_runtime.engine.overlaps.changes import Change, Place, change_between
+from planc_runtime.engine.overlaps.changes import Aspect, Change, Place, change_between, parts_of
 from planc_runtime.engine.overlaps.invariants import Invariants, Violation
 from planc_runtime.engine.overlaps.observer import LATE_WAIT, LateWork, Observer
 from planc_runtime.engine.overlaps.oracle import Outcome
@@ -21,6 +21,9 @@ from planc_runtime.engine.overlaps.sql_traces import interpreted
 from planc_runtime.engine.overlaps.stages import Stage, Start, State, Write
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.sql_statements import SqlStatement
+
+_QUICK = 0.1
+"""Seconds."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -121,7 +124,9 @@ class Runner:
         began = observer.now()
         reply = await self.send(stage, write)
         answered = observer.now()
-        contents = await self._settled([write] if is_served(reply) else [], ())
+        contents = await self._settled(
+            earlier.end.contents, [write] if is_served(reply) else [], ()
+        )
         run = self._run(stage, (*earlier.writes, write), (*earlier.replies, reply), contents)
         if observer.relevance.of(run.change) != observer.relevance.of(earlier.change):
             write.entry.acknowledgement.learn(reply)
@@ -145,7 +150,7 @@ class Runner:
         ended: Collection[str] = (),
     ) -> Run:
         """Read what a trial has left. `ended` has the connections that it has broken."""
-        return self._run(stage, writes, replies, await self._settled(writes, ended))
+        return self._run(stage, writes, replies, await self._settled(stage.contents, writes, ended))
 
     async def later(self, run: Run) -> Run:
         """Read the tables of the latest run again, when a worker has had time to repair them."""
@@ -172,7 +177,9 @@ class Runner:
             answered=observer.now(),
         )
 
-    async def _settled(self, writes: Sequence[Write], ended: Collection[str]) -> Contents:
+    async def _settled(
+        self, before: Contents, writes: Sequence[Write], ended: Collection[str]
+    ) -> Contents:
         observer = self.observer
         contents = await observer.read(ended)
         if not (late := [each.entry.late for each in writes if each.entry.late.tables]):
@@ -180,6 +187,22 @@ class Runner:
         seconds = max(each.seconds for each in late)
         limit = max(LATE_WAIT, 2 * seconds)
         # A worker that is quick may have finished before the first read.
-        places = frozenset().union(*(each.places for each in late if each.seconds > 0.1))
+        change = change_between(before, contents)
+        places = frozenset(
+            place
+            for entry in (each.entry for each in writes)
+            for place in entry.late.places
+            if entry.late.seconds > _QUICK or _is_outstanding(place, entry.change, change)
+        )
         quiet = min(limit, 3 * seconds + 0.3) if self.is_patient else min(seconds, 0.2) + 0.05
         return (await observer.settle(contents, quiet, LateWork(places, limit)))[0]
+
+
+def _is_outstanding(place: Place, whole: Change, so_far: Change) -> bool:
+    """Return whether a job has yet to change a table, or to fill in a column of the new rows."""
+    if place.table not in so_far.tables:
+        return place.table in whole.tables
+    if place.aspect is not Aspect.CELL or (place.table, place.row) in whole.rows:
+        return place.part in parts_of(whole.facts) - parts_of(so_far.facts)
+    final = {row.get(place.column) for row in whole.added.get(place.table, ())}
+    return any(row.get(place.column) not in final for row in so_far.added.get(place.table, ()))

@@ -15,10 +15,12 @@ from planc_runtime.engine.overlaps.observer import LateWork, Observer
 from planc_runtime.engine.overlaps.pair_trials import Pair
 from planc_runtime.engine.overlaps.points import Distance
 from planc_runtime.engine.overlaps.relevance import Relevance
+from planc_runtime.engine.overlaps.runs import Runner
 from planc_runtime.engine.overlaps.search import Search
 from planc_runtime.engine.overlaps.slow_work import SlowWork
 from planc_runtime.engine.overlaps.stages import Entry, Stage, Write
 from planc_runtime.engine.overlaps.timers import ignore_periodic_requests, watch_ticks
+from planc_runtime.engine.overlaps.trials import Round
 from planc_runtime.engine.overlaps.views import Views
 
 FIRST_TABLES = {
@@ -354,3 +356,53 @@ def test_a_tick_during_a_search_is_not_its_effect(service, sales):
     runner.session.repeat_write = call
 
     assert asyncio.run(Views(runner).show_effect_of(None, Mock())) == bool(sales)
+
+
+@pytest.mark.parametrize("job", [None, count("totals", "sold")])
+@pytest.mark.parametrize("period", [5.0, 7.0, 8.5, 10.0])
+def test_a_periodic_task_right_after_a_write_is_not_awaited_with_it(service, period, job):
+    def finish(_):
+        for row in service.tables["events"]:
+            row["state"] = "done"
+
+    def enqueue(_):
+        insert("events", task="sweep", state="queued")(service)
+        service.after(0.03, finish)
+
+    service.slow_work.quiet = 1.2
+    service.every(period, enqueue)
+    service.time = period - 0.3
+
+    entry = asyncio.run(service.study(job, delay=0.2))
+
+    assert parts_of(entry.late.places) == ({SOLD} if job else set())
+    assert entry.late.seconds < 1
+
+
+@pytest.mark.parametrize("delay", [0, 0.8])
+@pytest.mark.parametrize("job", [count("totals", "sold"), update("orders", 0, item="packed")])
+def test_a_job_that_was_quick_at_first_is_awaited_until_it_is_done(service, job, delay):
+    entry = asyncio.run(service.study(job, delay=0.02))
+    service.tables, service.due = deepcopy(FIRST_TABLES), []
+    stage = Stage(None, asyncio.run(service.read()), {}, Counter())
+    insert("orders", item="tea")(service)
+    service.after(delay, job)
+    runner, began = Runner(Mock(), None, service.observer, None), service.time
+
+    run = asyncio.run(runner.conclude(stage, [Write(entry)], [None]))
+
+    assert run.change.facts == entry.change.facts
+    assert service.time - began < delay + 0.3
+
+
+def test_the_holds_of_a_request_do_not_displace_that_of_its_job():
+    texts = ["SELECT sold from totals", "UPDATE totals set sold = ?"] * 5
+    trace = list(map(statement, texts))
+    for time, each in enumerate(trace):
+        each.configure_mock(sender="web" if time < 8 else "worker", time=time, is_embedded=False)
+    write = Write(Mock(trace=trace, places=[SOLD]))
+
+    pair = Pair(Mock(), None, None, [(write, write, None)], Distance.SAME_ROWS, 1)
+
+    sure = [each for each in pair.pending if each.rank.round is not Round.FURTHER]
+    assert [each.point.statement.sender for each in sure] == ["web"] * 3 + ["worker"]
