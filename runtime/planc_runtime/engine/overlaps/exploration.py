@@ -22,7 +22,10 @@ async def explore(
 ) -> None:
     session, now = search.runner.session, search.runner.observer.now
     limits = (config.options.overlap_seconds, block.seconds)
-    began, seconds = now(), next((each for each in limits if each is not None), None)
+    seconds = next((each for each in limits if each is not None), None)
+    if seconds != 0 and (workers := search.services.workers):
+        await search.runner.observer.await_start(workers, session.quiet)
+    began = now()
     conclusion = Conclusion(config, recorder, block, search)
     search.on_alarm = conclusion.announce_findings
     if not recorder.quiet:

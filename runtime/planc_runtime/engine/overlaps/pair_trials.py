@@ -20,9 +20,10 @@ from planc_runtime.engine.overlaps.oracle import (
     judge_effects,
     judge_overlap,
 )
-from planc_runtime.engine.overlaps.points import Distance, Tier, holds
+from planc_runtime.engine.overlaps.points import Distance, Tier, holds, tables_of
 from planc_runtime.engine.overlaps.runs import Run, Runner
 from planc_runtime.engine.overlaps.services import Services
+from planc_runtime.engine.overlaps.sql_traces import queried_in
 from planc_runtime.engine.overlaps.stages import Entry, Stage, Start, Write
 from planc_runtime.engine.overlaps.timers import ignore_periodic_requests
 from planc_runtime.engine.overlaps.trials import (
@@ -130,20 +131,24 @@ class Pair:
         trials = []
         for first in self._directions():
             own, other = self._writes[first].entry, self._writes[1 - first].entry
-            turns, by_sender = Counter[Tier](), Counter[str]()
+            turns, by_group = Counter[Tier](), Counter[tuple[str, bool]]()
             for tier, point in holds(traces[first], own, other):
-                # The many holds of a request must not displace the best ones of its job.
                 sender = point.statement.sender
-                earlier = by_sender[sender] if tier is Tier.AFTER_READ else turns.total()
+                is_late = bool(self._serial) and point.statement.time > self._serial[first].answered
+                is_of_worker = is_late and sender in self._services.workers
+                # The many holds of a request or of a queue must not displace those of the job.
+                group = (
+                    sender,
+                    is_of_worker and bool(queried_in([point.statement], tables_of(other))),
+                )
+                earlier = by_group[group] if tier is Tier.AFTER_READ else turns.total()
                 is_needed = earlier < _SURE_HOLDS[self._distance]
                 turn = self._distance + turns[tier]
                 rank = Rank(Round.SECOND if is_needed else Round.FURTHER, tier, turn)
-                is_late = bool(self._serial) and point.statement.time > self._serial[first].answered
-                is_of_worker = is_late and sender in self._services.workers
                 held = point.of_job(traces[first]) if is_of_worker else point
                 trials.append(Trial(Method.HOLD, rank, held, first, is_late=is_late))
                 turns[tier] += 1
-                by_sender[sender] += 1
+                by_group[group] += 1
         trials.sort(key=lambda each: each.rank)
         if not all(traces):
             trials += self._without_hold(self._rounds)

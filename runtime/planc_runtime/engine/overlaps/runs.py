@@ -124,9 +124,8 @@ class Runner:
         began = observer.now()
         reply = await self.send(stage, write)
         answered = observer.now()
-        contents = await self._settled(
-            earlier.end.contents, [write] if is_served(reply) else [], ()
-        )
+        before = replace(stage, contents=earlier.end.contents, sent=stage.sent + earlier.sent)
+        contents = await self._settled(before, [write] if is_served(reply) else [], ())
         run = self._run(stage, (*earlier.writes, write), (*earlier.replies, reply), contents)
         if observer.relevance.of(run.change) != observer.relevance.of(earlier.change):
             write.entry.acknowledgement.learn(reply)
@@ -150,7 +149,7 @@ class Runner:
         ended: Collection[str] = (),
     ) -> Run:
         """Read what a trial has left. `ended` has the connections that it has broken."""
-        return self._run(stage, writes, replies, await self._settled(stage.contents, writes, ended))
+        return self._run(stage, writes, replies, await self._settled(stage, writes, ended))
 
     async def later(self, run: Run) -> Run:
         """Read the tables of the latest run again, when a worker has had time to repair them."""
@@ -178,7 +177,7 @@ class Runner:
         )
 
     async def _settled(
-        self, before: Contents, writes: Sequence[Write], ended: Collection[str]
+        self, before: Stage, writes: Sequence[Write], ended: Collection[str]
     ) -> Contents:
         observer = self.observer
         contents = await observer.read(ended)
@@ -187,19 +186,22 @@ class Runner:
         seconds = max(each.seconds for each in late)
         limit = max(LATE_WAIT, 2 * seconds)
         # A worker that is quick may have finished before the first read.
-        change = change_between(before, contents)
+        change = change_between(before.contents, contents)
+        sent = observer.effects.count() - before.sent
         places = frozenset(
             place
             for entry in (each.entry for each in writes)
             for place in entry.late.places
-            if entry.late.seconds > _QUICK or _is_outstanding(place, entry.change, change)
+            if entry.late.seconds > _QUICK or _is_outstanding(place, entry.change, change, sent)
         )
         quiet = min(limit, 3 * seconds + 0.3) if self.is_patient else min(seconds, 0.2) + 0.05
         return (await observer.settle(contents, quiet, LateWork(places, limit)))[0]
 
 
-def _is_outstanding(place: Place, whole: Change, so_far: Change) -> bool:
-    """Return whether a job has yet to change a table, or to fill in a column of the new rows."""
+def _is_outstanding(place: Place, whole: Change, so_far: Change, sent: Counter[Place]) -> bool:
+    """Return whether a job has yet to call a mock, change a table, or complete the new rows."""
+    if place.aspect is Aspect.SENT:
+        return place not in sent
     if place.table not in so_far.tables:
         return place.table in whole.tables
     if place.aspect is not Aspect.CELL or (place.table, place.row) in whole.rows:

@@ -380,18 +380,20 @@ def test_a_periodic_task_right_after_a_write_is_not_awaited_with_it(service, per
 
 
 @pytest.mark.parametrize("delay", [0, 0.8])
-@pytest.mark.parametrize("job", [count("totals", "sold"), update("orders", 0, item="packed")])
+@pytest.mark.parametrize(
+    "job", [count("totals", "sold"), update("orders", 0, item="packed"), post(MAIL)]
+)
 def test_a_job_that_was_quick_at_first_is_awaited_until_it_is_done(service, job, delay):
     entry = asyncio.run(service.study(job, delay=0.02))
     service.tables, service.due = deepcopy(FIRST_TABLES), []
-    stage = Stage(None, asyncio.run(service.read()), {}, Counter())
+    stage = Stage(None, asyncio.run(service.read()), {}, service.sent.copy())
     insert("orders", item="tea")(service)
     service.after(delay, job)
     runner, began = Runner(Mock(), None, service.observer, None), service.time
 
     run = asyncio.run(runner.conclude(stage, [Write(entry)], [None]))
 
-    assert run.change.facts == entry.change.facts
+    assert (run.change.facts, run.sent) == (entry.change.facts, entry.sent)
     assert service.time - began < delay + 0.3
 
 
@@ -406,3 +408,35 @@ def test_the_holds_of_a_request_do_not_displace_that_of_its_job():
 
     sure = [each for each in pair.pending if each.rank.round is not Round.FURTHER]
     assert [each.point.statement.sender for each in sure] == ["web"] * 3 + ["worker"]
+
+
+@pytest.mark.parametrize(("delay", "rows"), [(3, 1), (60, 0)])
+def test_a_worker_gets_a_limited_time_to_register_before_the_first_call(service, delay, rows):
+    def connect(_):
+        service.statements.append(Mock(sender="worker"))
+        service.after(0.5, insert("events", kind="registration"))
+
+    service.time = 8
+    service.after(delay, connect)
+
+    asyncio.run(service.observer.await_start({"worker"}, 1.2))
+
+    assert len(service.tables["events"]) == rows
+
+
+def test_the_holds_of_a_queue_do_not_displace_that_of_its_job():
+    read, queue = "SELECT sold from totals", ["UPDATE events set state = ?"] * 5
+    trace = list(
+        map(statement, ["SELECT * from events", *queue, read, "UPDATE totals set sold = ?"])
+    )
+    for time, each in enumerate(trace, start=1):
+        each.configure_mock(sender="worker", time=time, is_embedded=False)
+    write = Write(Mock(trace=trace, places=[SOLD, EVENTS]))
+    pair = Pair(
+        Mock(), Mock(workers={"worker"}), None, [(write, write, None)], Distance.SAME_ROWS, 1
+    )
+    pair._serial = [Mock(answered=0)]
+
+    sure = [each for each in pair._plan([trace]) if each.rank.round is not Round.FURTHER]
+
+    assert read in [each.point.statement.sql for each in sure]
