@@ -14,13 +14,14 @@ import signal
 import socket
 import threading
 from collections.abc import Awaitable, Callable, Iterator
+from types import FrameType
 from typing import TypeVar
 
 T = TypeVar("T")
 
 
 def run(main: Callable[[], Awaitable[T]]) -> T:
-    """Run `main` like `asyncio.run`, but without losing interrupts."""
+    """Run `main` like `asyncio.run`, but without losing interrupts or hanging after them."""
 
     async def woken() -> T:
         with _woken_by_signals():
@@ -28,7 +29,50 @@ def run(main: Callable[[], Awaitable[T]]) -> T:
 
     # A project's policy may choose uvloop, whose sockets would bypass the test network.
     with asyncio.Runner(loop_factory=asyncio.SelectorEventLoop) as runner:
-        return runner.run(woken())
+        loop = runner.get_loop()
+        task = loop.create_task(woken())
+        with _cancelled_by_interrupts(task):
+            return loop.run_until_complete(task)
+
+
+@contextlib.contextmanager
+def _cancelled_by_interrupts(main: asyncio.Task[T]) -> Iterator[None]:
+    """Cancel `main` on the first SIGINT and all tasks on the next, and raise KeyboardInterrupt.
+
+    `Runner.run` raises the second interrupt anywhere. Inside asyncio, that can drop the callback
+    that resumes a task. Such a task never sees its cancellation, so `Runner.close` waits forever.
+    """
+    is_main_thread = threading.current_thread() is threading.main_thread()
+    if not is_main_thread or signal.getsignal(signal.SIGINT) is not signal.default_int_handler:
+        yield
+        return
+    loop, is_interrupted = main.get_loop(), False
+
+    def cancel_all() -> None:
+        if not main.done():  # Otherwise the runner is closing, with tasks of its own.
+            for task in asyncio.all_tasks(loop):
+                task.cancel()
+
+    def handle(_number: int, frame: FrameType | None) -> None:
+        nonlocal is_interrupted
+        if not is_interrupted:
+            is_interrupted = True
+            loop.call_soon_threadsafe(main.cancel)
+        elif frame and frame.f_globals.get("__package__") == "asyncio":
+            loop.call_soon_threadsafe(cancel_all)
+        else:
+            raise KeyboardInterrupt  # This code may never return to the loop.
+
+    signal.signal(signal.SIGINT, handle)
+    try:
+        yield
+    except asyncio.CancelledError:
+        if not is_interrupted:
+            raise
+    finally:
+        signal.signal(signal.SIGINT, signal.default_int_handler)
+    if is_interrupted:
+        raise KeyboardInterrupt
 
 
 @contextlib.contextmanager

@@ -82,9 +82,17 @@ class _Run:
     waited: float = 0.0
     """The seconds in which it waited for a CPU."""
 
+    @property
+    def has_final_verdict(self) -> bool:
+        """An error does not count, because an interrupt may have killed the fork."""
+        ending = self.fork.ending
+        assert ending is not None
+        return not (ending.is_interrupted or ending.error or self.lack_of_cpu)
+
 
 class Scheduler:
     def __init__(self, session: Session, items: Sequence[pytest.Item]) -> None:
+        self.is_interrupted = False
         self._session = session
         self._position = {item: index for index, item in enumerate(items)}.__getitem__
         self._queue = deque(items)
@@ -102,7 +110,22 @@ class Scheduler:
         self._demand = LoadDemand(HostLoad().read, len(usable_cpus()))
 
     def turns(self) -> Iterator[tuple[pytest.Item, pytest.Item | None]]:
-        """Yield each test when pytest may run it, with the following one if that is known."""
+        """Yield each test when pytest may run it, with the following one if that is known.
+
+        After an interrupt, the tests that have their final results still get their turns.
+        """
+        try:
+            yield from self._turns_in_order()
+        except KeyboardInterrupt:
+            self.is_interrupted = True
+            self._stop()
+            for item in sorted(self._held, key=self._position):
+                if self._held[item].has_final_verdict:
+                    item.stash[RESULT_AHEAD] = self._held.pop(item).fork.result
+                    yield item, None
+            raise
+
+    def _turns_in_order(self) -> Iterator[tuple[pytest.Item, pytest.Item | None]]:
         while self._queue:
             item = self._queue[0]
             run = self._held.get(item)
@@ -120,6 +143,8 @@ class Scheduler:
     def calling(self, item: pytest.Function) -> Iterator[None]:
         """Surround the call of a test."""
         # A plug-in may repeat a test whose scenario ran ahead.
+        if self.is_interrupted and RESULT_AHEAD not in item.stash:
+            raise KeyboardInterrupt
         while self._running and RESULT_AHEAD not in item.stash and not _is_excluded(item):
             self._wait()
         try:
@@ -271,12 +296,13 @@ class Scheduler:
             self._discard(item, "another scenario may have opened the old output of its build")
             self._repeated_alone.add(item)
         else:
-            self._held[item] = run
             record.annotate(departure, eviction)
             is_judged = run.neighbours and not (ending.error or ending.is_interrupted)
             if is_judged and summary:
                 was_idle = self._admission.had_idle_time(run.slot)
                 run.lack_of_cpu = lack_of_cpu(summary, ending.cpu_wait, had_idle_time=was_idle)
+            # This comes last, so that an interrupt cannot report a pass that is still in doubt.
+            self._held[item] = run
         run.slot.is_overloaded = bool(run.lack_of_cpu) and ending.cpu_wait > SLOWED_SHARE
         self._admission.release(run.slot)
         run.resources.close()

@@ -57,6 +57,8 @@ class SideBySide:
             self._scheduler = scheduler
             for item, following in scheduler.turns():
                 config.hook.pytest_runtest_protocol(item=item, nextitem=following)
+                if scheduler.is_interrupted:
+                    continue  # `-x` would remove the interrupted runs, and hide the interrupt.
                 if session.shouldfail:
                     scheduler.discard_unreported()
                     raise session.Failed(session.shouldfail)

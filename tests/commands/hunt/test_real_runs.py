@@ -18,6 +18,7 @@ from planc.commands.hunt.scenarios.base_scenario_loader import load_base_scenari
 from planc.commands.hunt.schedules.fault_schedule import ScheduledFault
 from planc.commands.hunt.trials.trial import Trial
 from planc.commands.hunt.trials.trial_executor import local_executor
+from planc.execution.runner.pytest_supervisor import SAME_STOP_WITHIN
 from planc.project.project import Project
 from planc.syntax import nodes as n
 
@@ -160,7 +161,7 @@ def test_two_interrupts_leave_the_failure_as_a_plan(write) -> None:
             time.sleep(0.05)
         for _ in range(2):
             hunt.send_signal(signal.SIGINT)
-            time.sleep(0.05)
+            time.sleep(1.5 * SAME_STOP_WITHIN)
         output = hunt.communicate()[0]
     assert hunt.returncode == 1, output
     # The signals may arrive during the shrinking, the replays or the controls.

@@ -8,6 +8,7 @@ import sys
 import threading
 from dataclasses import dataclass, fields
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -151,6 +152,24 @@ def test_a_signal_to_planc_stops_the_child(tmp_path: Path) -> None:
         ended = started.run()
     assert ended.status == 2
     assert signal.getsignal(signal.SIGTERM) is signal.SIG_DFL
+
+
+@pytest.mark.parametrize(
+    ("arrivals", "counted"),
+    [([0, 0.001], [0]), ([0, 0.15, 0.3], [0, 0.15, 0.3]), ([0, 0.06, 0.12], [0, 0.12])],
+    ids=["timeout", "three presses", "held key"],
+)
+def test_each_stop_request_counts_once(
+    monkeypatch: pytest.MonkeyPatch, arrivals: list[float], counted: list[float]
+) -> None:
+    clock = SimpleNamespace(monotonic=lambda: clock.now)
+    monkeypatch.setattr("planc.execution.runner.pytest_supervisor.time", clock)
+    stops: list[float] = []
+    with on_stop_signal(lambda: stops.append(clock.now)):
+        for arrival in arrivals:
+            clock.now = arrival
+            signal.raise_signal(signal.SIGINT)
+    assert stops == counted
 
 
 def test_a_pipe_held_open_by_a_stray_process_does_not_hang(tmp_path: Path) -> None:

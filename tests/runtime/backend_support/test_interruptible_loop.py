@@ -61,3 +61,46 @@ print(signal.set_wakeup_fd(-1) == theirs.fileno())
 """
     ended = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
     assert ended.stdout == "True\n"
+
+
+INTERRUPTED_TWICE = """
+import asyncio, signal, sys, threading
+from planc_runtime.backend_support import interruptible_loop
+
+def interrupt_before_callback(frame, event, _):
+    if event == "call" and frame.f_code is asyncio.Handle._run.__code__:
+        sys.setprofile(None)
+        signal.getsignal(signal.SIGINT)(signal.SIGINT, frame)
+
+async def between_steps():
+    sys.setprofile(interrupt_before_callback)
+    await asyncio.sleep(0)
+    await asyncio.Event().wait()
+
+async def blocking():
+    signal.raise_signal(signal.SIGINT)
+    threading.Event().wait()
+
+async def main():
+    try:
+        signal.raise_signal(signal.SIGINT)
+        await asyncio.Event().wait()
+    finally:
+        try:
+            await asyncio.sleep(0)  # Now no other callback is due.
+            await globals()[sys.argv[1]]()
+        finally:
+            print("tidied up")
+
+try:
+    interruptible_loop.run(main)
+except KeyboardInterrupt:
+    print(signal.getsignal(signal.SIGINT) is signal.default_int_handler)
+"""
+
+
+@pytest.mark.parametrize("teardown", ["between_steps", "blocking"])
+def test_a_second_interrupt_ends_an_endless_teardown(teardown: str) -> None:
+    command = [sys.executable, "-c", INTERRUPTED_TWICE, teardown]
+    ended = subprocess.run(command, capture_output=True, text=True, timeout=30, check=False)
+    assert ended.stdout == "tidied up\nTrue\n", ended.stderr

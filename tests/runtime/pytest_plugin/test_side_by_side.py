@@ -153,6 +153,42 @@ def test_no_fork_outlives_the_run(project, victim):
         assert summary(project, "test_a").verdict == "interrupted"
 
 
+INTERRUPT_WITH_TWO_RESULTS = """
+from planc_runtime.pytest_plugin.scheduler import Scheduler
+
+def wait(self, wait=Scheduler._wait):
+    if len(self._held) == 2 and (MARKS / "a").exists():
+        raise KeyboardInterrupt
+    wait(self)
+
+Scheduler._wait = wait
+"""
+
+
+@pytest.mark.process
+@pytest.mark.parametrize(
+    ("options", "cpu_wait", "verdicts"),
+    [
+        ([], 0, ["passed", "failed"]),
+        (["-x"], 0, ["passed", "failed"]),
+        ([], 0.9, ["interrupted", "failed"]),
+        (["--", "--reruns", "1"], 0, ["passed", "interrupted"]),
+    ],
+    ids=["plain", "-x", "starved", "reruns"],
+)
+def test_an_interrupt_keeps_the_final_results_that_wait_for_an_earlier_scenario(
+    project, planc, monkeypatch, options, cpu_wait, verdicts
+):
+    monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")
+    monkeypatch.setenv("PYTEST_ADDOPTS", "-p planc_runtime.pytest_plugin -p pytest_rerunfailures")
+    script = f'await_mark("never") if name == "a" else options.on_cpu_wait({cpu_wait})'
+    write(project, script, more=INTERRUPT_WITH_TWO_RESULTS, a=PASSES, b=PASSES, c=FAILS)
+    done = planc("run", "--on", "local", *options)
+    assert [summary(project, f"test_{e}").verdict for e in "abc"] == ["interrupted", *verdicts]
+    assert all(f"1 {each}" in done.out for each in set(verdicts) - {"interrupted"}), done.out
+    assert (done.status, len(runs(project))) == (2, 3)
+
+
 @pytest.mark.process
 def test_a_repetition_by_a_plug_in_is_a_new_run(project, planc, monkeypatch):
     monkeypatch.setenv("PYTEST_DISABLE_PLUGIN_AUTOLOAD", "1")

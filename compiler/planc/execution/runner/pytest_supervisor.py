@@ -34,6 +34,8 @@ TICK = 0.2
 """Seconds between two calls of the observer while the process writes nothing."""
 KILL_AFTER_STOPS = 3
 """The number of the stop request that sends SIGKILL instead of SIGINT."""
+SAME_STOP_WITHIN = 0.1
+"""Seconds in which signals are one stop request. A person takes longer to press Ctrl-C again."""
 WORKER_GRACE = 10.0
 """Seconds in which the workers of a dead session may heal their faults and stop their nodes."""
 PYTEST = (sys.executable, "-m", "planc.execution.runner.pytest_main")
@@ -178,10 +180,17 @@ class PytestSession:
 
 @contextlib.contextmanager
 def on_stop_signal(stop: Callable[[], None]) -> Iterator[None]:
-    """Call `stop` on SIGINT, SIGTERM and SIGHUP instead of exiting."""
-    previous_handlers = {
-        number: signal.signal(number, lambda *_: stop()) for number in STOP_SIGNALS
-    }
+    """Call `stop` on SIGINT, SIGTERM and SIGHUP instead of exiting, once for each request."""
+    last_request = float("-inf")
+
+    def handle(_number: int, _frame: object) -> None:
+        nonlocal last_request
+        # `timeout` signals its child and then its group. A second stop would cut the teardown.
+        if (now := time.monotonic()) - last_request >= SAME_STOP_WITHIN:
+            last_request = now
+            stop()
+
+    previous_handlers = {number: signal.signal(number, handle) for number in STOP_SIGNALS}
     try:
         yield
     finally:
