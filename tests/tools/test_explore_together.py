@@ -226,3 +226,20 @@ def test_a_worker_starts_although_an_unused_service_needs_it(project, planc):
     assert planc("compile").status == 0
 
     assert "clusters=[app, mailer, indexer]" in (project / "generated/test_small.py").read_text()
+
+
+@pytest.mark.parametrize(("needed", "warns"), [("index", True), ("admin", False)])
+def test_a_worker_that_needs_the_store_of_another_service_is_named(project, planc, needed, warns):
+    clusters = {"index": ["store"], "admin": ["site", "db", "index"]}
+    clusters["jobs"] = ["consumer", "db", needed]
+    (project / "plans/start.plan").write_text(library_with(clusters))
+    (project / "plans/small.plan").write_text(
+        'plan "Small"\nuse "start.plan"\n'
+        'client shop over http on port http { buy() POST "/orders" }\n'
+        'scenario "s" {\n explore together {\n call shop.buy() on web\n}\n}\n'
+    )
+
+    result = planc("compile")
+
+    assert result.status == 0
+    assert ("does not start `jobs`" in result.out) == warns

@@ -70,9 +70,7 @@ class _ScenarioChecker:
             )
         clusters = self.with_stacks(self.clusters())
         if any(isinstance(each, m.ExploreTogether) for each in self.items):
-            registry = self.resolver.names.registry
-            workers = ScenarioWorkers(clusters, self.file, registry, self.may_get_requests)
-            clusters = self.with_stacks(clusters + workers.clusters())
+            clusters = self.with_stacks(clusters + self.workers_of(clusters))
         if not self.has_syntax_errors:
             self.check_programs(clusters)
             self.check_catches(clusters)
@@ -154,6 +152,19 @@ class _ScenarioChecker:
     def has_port(self, port: str, cluster: m.Cluster) -> bool:
         services = (self.resolver.names.model(member.service.key) for member in cluster.members)
         return any(isinstance(each, m.Service) and each.accepts_port(port) for each in services)
+
+    def workers_of(self, clusters: list[m.Cluster]) -> list[m.Cluster]:
+        registry = self.resolver.names.registry
+        workers = ScenarioWorkers(clusters, self.file, registry, self.may_get_requests).choose()
+        for worker in workers.doubtful:
+            self.problems.report(
+                "worker-not-started",
+                self.node.title.span,
+                f"the scenario does not start `{worker.name}`, so none of its jobs is tested",
+                help="name it in an `expect ready(...)`, and give each call an `on`",
+                severity=Severity.WARNING,
+            )
+        return workers.started
 
     def may_get_requests(self, cluster: m.Cluster) -> bool:
         keys = (call.client.key for call in self.calls() if call.on is None)

@@ -3,10 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from typing import NamedTuple
 
 from planc import model as m
 from planc.analysis.scenario_dependencies import dependencies_of
 from planc.analysis.symbol_tables import FileSymbols, Symbol
+
+
+class Workers(NamedTuple):
+    started: list[m.Cluster]
+    """The workers, and the further clusters that they need."""
+    doubtful: list[m.Cluster]
+    """The workers that do not start, although they need no other service."""
 
 
 class ScenarioWorkers:
@@ -30,30 +38,30 @@ class ScenarioWorkers:
             each for each in declared if isinstance(each, m.Cluster) and not self._is_started(each)
         ]
 
-    def clusters(self) -> list[m.Cluster]:
-        """Return the workers, and the further clusters that they need.
-
-        A scenario that names a worker has chosen among them, and gets no others.
-        """
+    def choose(self) -> Workers:
+        """A scenario that names a worker has chosen among them, and gets no others."""
         if any(each.depends and self._is_portless(each) for each in self._started):
-            return []
+            return Workers([], [])
         dependents = list(filter(self._needs_started, self._idle))
         workers = list(filter(self._is_worker, dependents))
+        services = [each for each in dependents if each not in workers and self._has_ports(each)]
         # A worker that needs another service or its store, as of a second version, belongs to it.
         excluded = {
             needed.key
-            for service in dependents
-            if service not in workers and self._has_ports(service)
+            for service in services
             for needed in self._with_needs(service)
             if needed not in workers
         }
         found: dict[str, m.Cluster] = {}
+        doubtful = []
         for worker in workers:
             further = {e.key: e for e in self._with_needs(worker) if not self._is_started(e)}
             listening = filter(self._has_ports, further.values())
             if excluded.isdisjoint(further) and not any(map(self._may_get_requests, listening)):
                 found |= further
-        return list(found.values())
+            elif not any(service.key in further for service in services):
+                doubtful.append(worker)
+        return Workers(list(found.values()), doubtful)
 
     def _is_started(self, cluster: m.Cluster) -> bool:
         """An extension, or a scenario's cluster of the same name, replaces a cluster."""

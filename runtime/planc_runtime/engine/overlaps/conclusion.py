@@ -21,6 +21,7 @@ from planc_runtime.engine.overlaps.invariants import Violation
 from planc_runtime.engine.overlaps.job_repetitions import WINDOW
 from planc_runtime.engine.overlaps.search import Search
 from planc_runtime.engine.overlaps.trials import Advisory, Alarm, Method, findings_among
+from planc_runtime.engine.overlaps.worker_start import LONGEST_START, WorkerStart
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.history.verdict import Concern, Result, Verdict
@@ -47,6 +48,7 @@ class Conclusion:
     recorder: Recorder
     block: ExploreTogether
     search: Search
+    workers: WorkerStart
 
     def announce_findings(self) -> None:
         # A later alarm may show that an `xfail` line covers an earlier one.
@@ -202,6 +204,11 @@ class Conclusion:
                     f"a trial went wrong once and could not be repeated: {_symptom(alarm)} by "
                     f"{alarm.culprit.call.name}; try `{self._replay(alarm)}`"
                 )
+        for worker in sorted(self.workers.late):
+            yield (
+                f"{worker} took over {LONGEST_START:g} s to open a connection, so its jobs may be "
+                "untested: give its service a `ready` line, or a healthcheck in Compose"
+            )
         statements = [each for entry in session.writes for each in entry.statements]
         if statements and all(each.is_embedded for each in statements):
             idle = (e for e in self.block.incidents if not self.search.incidents.ends_service(e))
@@ -262,10 +269,14 @@ class Conclusion:
             yield f"not paired, because they work in no common state: {_listed(tally.apart)}"
         if omitted := sorted(observer.relevance.omitted):
             yield f"taken for logs or sessions, unless a read shows harm: {_listed(omitted)}"
-        if periodic := sorted(f"{e.column} of {e.table}" for e in observer.effects.periodic):
+        if periodic := sorted(map(_timed_text, observer.effects.periodic)):
             yield f"not compared, because they also arrive without a call: {_listed(periodic)}"
-        if timed := sorted(map(_timed_text, observer.relevance.timed)):
+        if timed := sorted(
+            map(_timed_text, observer.relevance.timed | session.slow_work.unawaited)
+        ):
             yield f"not tested: what a timer or a job of over {WINDOW} s does to {_listed(timed)}"
+        if silent := sorted(self.workers.silent):
+            yield f"not tested: any jobs of {_listed(silent)}, which opened no connection"
         if shared := sorted(observer.relevance.timer_rows):
             yield f"not compared: the rows that a timer adds to {_listed(shared)}"
         if early := [each.call.name for each in session.before_jobs]:
@@ -289,6 +300,8 @@ def _symptom(alarm: Alarm) -> str:
 
 
 def _timed_text(place: Place) -> str:
+    if place.aspect is Aspect.SENT:
+        return f"{place.column} of {place.table}"
     if place.aspect is not Aspect.CELL:
         return f"the {'new' if place.aspect is Aspect.ADDED else 'deleted'} rows of {place.table}"
     column = f"{place.table}.{place.column}"

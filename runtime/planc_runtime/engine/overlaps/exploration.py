@@ -10,6 +10,7 @@ from planc_runtime.engine.overlaps.conclusion import Conclusion
 from planc_runtime.engine.overlaps.runs import Runner
 from planc_runtime.engine.overlaps.search import Search
 from planc_runtime.engine.overlaps.trials import Subject, Trial
+from planc_runtime.engine.overlaps.worker_start import WorkerStart
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.errors import StepFailed
@@ -23,10 +24,11 @@ async def explore(
     session, now = search.runner.session, search.runner.observer.now
     limits = (config.options.overlap_seconds, block.seconds)
     seconds = next((each for each in limits if each is not None), None)
-    if seconds != 0 and (workers := search.services.workers):
-        await search.runner.observer.await_start(workers, session.quiet)
+    workers = WorkerStart(search.services.topology, search.runner.observer)
+    if seconds != 0 and search.services.workers:
+        await workers.wait(search.services.workers, session.quiet)
     began = now()
-    conclusion = Conclusion(config, recorder, block, search)
+    conclusion = Conclusion(config, recorder, block, search, workers)
     search.on_alarm = conclusion.announce_findings
     if not recorder.quiet:
         search.on_trial = partial(_show_progress, config)
@@ -41,6 +43,7 @@ async def explore(
             await _check_run_in_order(search.runner)
         if is_usable and seconds != 0:
             await search.run(began + session.slow_work.seconds, seconds)
+        await workers.review(session.entries.values())
         await session.finish()
     except (DatabaseError, StepFailed, CancelledError):
         conclusion.record_findings()

@@ -7,13 +7,15 @@ from dataclasses import dataclass
 
 from planc_runtime.databases.contents import Contents
 from planc_runtime.engine.overlaps.changes import Aspect, Place, change_between, parts_of, tables_at
-from planc_runtime.engine.overlaps.observer import LateWork, Observer
+from planc_runtime.engine.overlaps.job_progress import JobProgress
+from planc_runtime.engine.overlaps.observer import LATE_WAIT, LateWork, Observer
 from planc_runtime.engine.overlaps.oracle import differing
 from planc_runtime.engine.overlaps.stages import Entry, Stage, Start
 from planc_runtime.engine.overlaps.timers import (
     LONGEST_PERIOD,
     Pause,
     Ticks,
+    watch_pause,
     watch_ticks,
 )
 
@@ -37,19 +39,18 @@ class Repetitions:
     early: Entry
     """The same write, as it was seen before any late changes."""
 
-    async def job(self, pause: Pause, timed: Collection[Place]) -> LateWork:
+    async def job(self, late: Collection[Place], timed: Collection[Place]) -> LateWork:
         """Return those changes of the pause after the write that follow each repetition."""
-        job = await self._recurring(pause, timed, is_fresh=False)
+        job = await self._recurring(late, timed, is_fresh=False)
         # A queue may drop a job that it has done before.
-        return job if job.places else await self._recurring(pause, timed, is_fresh=True)
+        return job if job.places else await self._recurring(late, timed, is_fresh=True)
 
     async def _recurring(
-        self, pause: Pause, timed: Collection[Place], *, is_fresh: bool
+        self, late: Collection[Place], timed: Collection[Place], *, is_fresh: bool
     ) -> LateWork:
         observer = self.observer
-        places = frozenset(each for each in pause.places if not each.is_within(timed))
-        # A run waits for twice this time, and a few samples may lack the longest delay.
-        seconds = WINDOW / 2
+        places = frozenset(each for each in late if not each.is_within(timed))
+        seconds = 0.0
         for _ in range(2):
             if not places or (stage := await self._send(is_fresh=is_fresh)) is None:
                 return LateWork()
@@ -84,12 +85,20 @@ class Repetitions:
         # A fast timer fires in each wait for a worker, so its parts must change without a wait.
         like_ticks = {part for part in ticks.parts if part.aspect is not Aspect.SENT}
         like_ticks -= ticks.shared_with_job(Pause({}, first, [early.change], early.statements))
+        # Ticks may have prolonged the first wait until a slower job came.
+        slower = (place for place in early.late.places if place.is_within(own))
+        unlike_ticks = frozenset(
+            place
+            for place in slower
+            if place.aspect is not Aspect.SENT and not place.is_within(like_ticks)
+        )
+        awaited = LateWork(unlike_ticks, early.late.seconds + self.quiet) if unlike_ticks else None
         for _ in range(3):
             if not own or (stage := await self._send()) is None:
                 break
             contents = await observer.read()
             changed = observer.changed(change_between(stage.contents, contents), stage.sent)
-            contents, late = await observer.settle(contents, self.quiet, ignored=like_ticks)
+            contents, late = await observer.settle(contents, self.quiet, awaited, like_ticks)
             changed |= late.places
             # A repetition without any effect, as behind a cache, shows nothing.
             if tables_at(changed) & tables_at(first):
@@ -107,19 +116,42 @@ class Repetitions:
         ticks = await watch_ticks(self.observer, first.places, LONGEST_PERIOD)
         # The later states of a timer's rows may be too brief to show in each pause.
         growing = tables_at(part for part in ticks.parts if part.aspect is Aspect.ADDED)
-        own = frozenset(
+        doubtful = {
             place
             for place in first.places
-            if not place.is_within(ticks.places)
-            and not (place.table in growing and self._may_be_of_timer(place, ticks))
-        )
-        if not own:
+            if place.is_within(ticks.places)
+            or (place.table in growing and self._may_be_of_timer(place, ticks))
+        }
+        certain = first.places - doubtful
+        quick, slow = await self._jobs_among(doubtful, ticks)
+        if not (own := certain | quick | slow):
             return LateWork()
         # A change in a table that the timer shares may be its next tick.
-        telling = frozenset(place for place in own if place.table not in growing) or own
+        telling = frozenset(place for place in certain if place.table not in growing) or certain
         if telling != first.places:
             seconds, _ = await self._measured(LateWork(telling, first.seconds))
-        return LateWork(own, seconds)
+        # A tick would end the measurement of a slow job early.
+        return LateWork(own, seconds).allowing(WINDOW + LAST_WINDOW if slow else 0.0)
+
+    async def _jobs_among(self, places: set[Place], ticks: Ticks) -> tuple[set[Place], set[Place]]:
+        """Return those of a slow timer's places that a quick job changes too, and a slow one.
+
+        Such a timer cannot fire right after two repetitions in a row. A slow job shows only by
+        SQL or values that no tick has.
+        """
+        observer, quick, unlike_ticks = self.observer, places, set[Place]()
+        for _ in range(2):
+            if not quick or (stage := await self._send()) is None:
+                break
+            pause = await watch_pause(observer, await observer.read(), LATE_WAIT)
+            done = JobProgress.since(stage, pause.contents, observer).completed(self.write)
+            done |= parts_of(pause.places)
+            quick = {place for place in quick if place.part in done}
+            unlike_ticks |= ticks.shared_with_job(pause)
+        if quick != places:
+            rest = await watch_pause(observer, pause.contents, WINDOW + LAST_WINDOW - LATE_WAIT)
+            unlike_ticks |= ticks.shared_with_job(rest)
+        return quick, {place for place in places - quick if place.part in unlike_ticks}
 
     def _may_be_of_timer(self, place: Place, ticks: Ticks) -> bool:
         """Return whether the write has no rows of its own in a table to which a timer adds some."""
@@ -135,7 +167,7 @@ class Repetitions:
         observer, seconds = self.observer, late.seconds
         awaited = LateWork(late.places, WINDOW + LAST_WINDOW)
         for _ in range(2):
-            if (stage := await self._send()) is None:
+            if not late.places or (stage := await self._send()) is None:
                 break
             contents, seen = await observer.settle(await observer.read(), 0.0, awaited)
             if missing := awaited.tables - seen.tables:

@@ -18,7 +18,6 @@ TICK = 0.003
 LATE_WAIT = 1.5
 """The least number of seconds for which a worker's known work is awaited."""
 _POLL = 0.04
-_LONGEST_WORKER_START = 10.0
 _COMMIT_WAIT = 0.15
 """Some frameworks commit after they have answered."""
 _REPAIR_WAIT, _SWEEPER_WAIT, _REPAIR_POLL = 5.0, 20.0, 0.25
@@ -36,6 +35,10 @@ class LateWork:
     def tables(self) -> frozenset[str]:
         """The names of tables and mocks. A run awaits any change in each of them."""
         return tables_at(self.places)
+
+    def allowing(self, delay: float) -> LateWork:
+        """Return work whose margin covers a delay that no measurement has shown."""
+        return LateWork(self.places, max(self.seconds, delay / 2))
 
     def with_margin(self) -> LateWork:
         return LateWork(self.places, max(LATE_WAIT, 2 * self.seconds))
@@ -101,18 +104,6 @@ class Observer:
     async def drain(self, quiet: float) -> Contents:
         """Wait until a worker has finished a backlog of any length, or seems to have no end."""
         return (await self.settle(await self.read(), quiet, LateWork(seconds=_SWEEPER_WAIT)))[0]
-
-    async def await_start(self, workers: set[str], quiet: float) -> None:
-        """A worker has no readiness probe, and a restore would delete the rows of its start.
-
-        One that sends no SQL gets a share of the time that the other nodes have taken.
-        """
-        deadline = self.now() + min(_LONGEST_WORKER_START, self.now() / 2)
-        while self.now() < deadline:
-            if workers <= {each.sender for each in self.statements}:
-                break
-            await asyncio.sleep(_POLL)
-        await self.settle(await self.read(), quiet)
 
     async def while_repairable(self, tables: Collection[str]) -> AsyncIterator[None]:
         """Yield after each pause, for longer if something queries some tables in the pauses."""

@@ -132,10 +132,11 @@ class Pair:
         for first in self._directions():
             own, other = self._writes[first].entry, self._writes[1 - first].entry
             turns, by_group = Counter[Tier](), Counter[tuple[str, bool]]()
+            workers = self._workers_in(traces[first], own) if self._serial else set()
             for tier, point in holds(traces[first], own, other):
                 sender = point.statement.sender
                 is_late = bool(self._serial) and point.statement.time > self._serial[first].answered
-                is_of_worker = is_late and sender in self._services.workers
+                is_of_worker = is_late and sender in workers
                 # The many holds of a request or of a queue must not displace those of the job.
                 group = (
                     sender,
@@ -157,6 +158,12 @@ class Pair:
             trials += self._without_hold(self._rounds // 4)
         best, *others = trials
         return [best._replace(rank=Rank(Round.FIRST, turn=self._distance)), *others]
+
+    def _workers_in(self, trace: Sequence[SqlStatement], write: Entry) -> set[str]:
+        """A worker may have a port. Behind a proxy, it cannot be told from the service."""
+        senders = {statement.sender for statement in trace}
+        called = {node.machine for node in write.call.nodes}
+        return senders - called if senders & called else self._services.workers
 
     def _directions(self) -> range:
         return range(1 if self._writes[0].entry is self._writes[1].entry else 2)

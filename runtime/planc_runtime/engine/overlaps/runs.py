@@ -11,14 +11,15 @@ from itertools import groupby
 from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.databases.contents import Contents
 from planc_runtime.engine.overlaps.answers import is_served, values_in
-from planc_runtime.engine.overlaps.changes import Aspect, Change, Place, change_between, parts_of
+from planc_runtime.engine.overlaps.changes import Change, Place, change_between
 from planc_runtime.engine.overlaps.invariants import Invariants, Violation
+from planc_runtime.engine.overlaps.job_progress import JobProgress
 from planc_runtime.engine.overlaps.observer import LATE_WAIT, LateWork, Observer
 from planc_runtime.engine.overlaps.oracle import Outcome
 from planc_runtime.engine.overlaps.sender import Sender
 from planc_runtime.engine.overlaps.session import Session
 from planc_runtime.engine.overlaps.sql_traces import interpreted
-from planc_runtime.engine.overlaps.stages import Stage, Start, State, Write
+from planc_runtime.engine.overlaps.stages import Entry, Stage, Start, State, Write
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.sql_statements import SqlStatement
 
@@ -125,7 +126,8 @@ class Runner:
         reply = await self.send(stage, write)
         answered = observer.now()
         before = replace(stage, contents=earlier.end.contents, sent=stage.sent + earlier.sent)
-        contents = await self._settled(before, [write] if is_served(reply) else [], ())
+        served = [write.entry] if is_served(reply) else []
+        contents = await self._settled(before, served, served, ())
         run = self._run(stage, (*earlier.writes, write), (*earlier.replies, reply), contents)
         if observer.relevance.of(run.change) != observer.relevance.of(earlier.change):
             write.entry.acknowledgement.learn(reply)
@@ -149,7 +151,9 @@ class Runner:
         ended: Collection[str] = (),
     ) -> Run:
         """Read what a trial has left. `ended` has the connections that it has broken."""
-        return self._run(stage, writes, replies, await self._settled(stage, writes, ended))
+        entries = [write.entry for write in writes]
+        served = [entry for entry, reply in zip(entries, replies, strict=True) if is_served(reply)]
+        return self._run(stage, writes, replies, await self._settled(stage, entries, served, ended))
 
     async def later(self, run: Run) -> Run:
         """Read the tables of the latest run again, when a worker has had time to repair them."""
@@ -177,34 +181,29 @@ class Runner:
         )
 
     async def _settled(
-        self, before: Stage, writes: Sequence[Write], ended: Collection[str]
+        self,
+        before: Stage,
+        writes: Sequence[Entry],
+        served: Sequence[Entry],
+        ended: Collection[str],
     ) -> Contents:
         observer = self.observer
         contents = await observer.read(ended)
-        if not (late := [each.entry.late for each in writes if each.entry.late.tables]):
+        if not (with_jobs := [write for write in writes if write.late.tables]):
             return contents
-        seconds = max(each.seconds for each in late)
+        seconds = max(write.late.seconds for write in with_jobs)
         limit = max(LATE_WAIT, 2 * seconds)
-        # A worker that is quick may have finished before the first read.
-        change = change_between(before.contents, contents)
-        sent = observer.effects.count() - before.sent
-        places = frozenset(
-            place
-            for entry in (each.entry for each in writes)
-            for place in entry.late.places
-            if entry.late.seconds > _QUICK or _is_outstanding(place, entry.change, change, sent)
-        )
+        deadline = observer.now() + limit
+        progress, awaited = JobProgress.since(before, contents, observer), set[Place]()
+        for write in with_jobs:
+            # A worker that is quick may have finished before the first read.
+            is_quick = write.late.seconds <= _QUICK
+            awaited |= progress.outstanding(write) if is_quick else write.late.places
         quiet = min(limit, 3 * seconds + 0.3) if self.is_patient else min(seconds, 0.2) + 0.05
-        return (await observer.settle(contents, quiet, LateWork(places, limit)))[0]
-
-
-def _is_outstanding(place: Place, whole: Change, so_far: Change, sent: Counter[Place]) -> bool:
-    """Return whether a job has yet to call a mock, change a table, or complete the new rows."""
-    if place.aspect is Aspect.SENT:
-        return place not in sent
-    if place.table not in so_far.tables:
-        return place.table in whole.tables
-    if place.aspect is not Aspect.CELL or (place.table, place.row) in whole.rows:
-        return place.part in parts_of(whole.facts) - parts_of(so_far.facts)
-    final = {row.get(place.column) for row in whole.added.get(place.table, ())}
-    return any(row.get(place.column) not in final for row in so_far.added.get(place.table, ()))
+        contents, _ = await observer.settle(contents, quiet, LateWork(frozenset(awaited), limit))
+        # A worker may leave the second job to its next poll, and one job looks like no duplicate.
+        while observer.now() < deadline:
+            if not JobProgress.since(before, contents, observer).may_lack_a_job(served):
+                break
+            contents, _ = await observer.settle(contents, quiet)
+        return contents

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from planc_runtime.databases.contents import Contents
-from planc_runtime.engine.overlaps.changes import Aspect, Place, parts_of, tables_at
+from planc_runtime.engine.overlaps.changes import Aspect, Place, change_between, parts_of, tables_at
 from planc_runtime.engine.overlaps.job_repetitions import (
     IDLE_WINDOW,
     LAST_WINDOW,
@@ -36,6 +36,8 @@ from planc_runtime.engine.overlaps.traces_of_jobs import traces_of_jobs
 class _Sighting(NamedTuple):
     entry: Entry
     pause: Pause
+    delay: float
+    """The most seconds between the prompt work of the write and a change of the pause."""
 
 
 @dataclass(slots=True)
@@ -50,9 +52,13 @@ class SlowWork:
     """The tables and mocks of the jobs that no repetition shows, each with the write before."""
     beside_timer: dict[str, Entry] = field(default_factory=dict)
     """The same for the jobs that change what a timer changes too."""
+    unawaited: set[Place] = field(default_factory=set)
+    """The parts that have changed after a write just as a slow timer changes them."""
     _sightings: list[_Sighting] = field(default_factory=list)
     _early: dict[Entry, Entry] = field(default_factory=dict)
     """Each write that late changes have followed, as it was seen before them."""
+    _candidates: dict[Entry, set[Place]] = field(default_factory=dict)
+    """The places of those changes."""
 
     @property
     def places(self) -> set[Place]:
@@ -63,11 +69,15 @@ class SlowWork:
         """Add any further changes to a write, whose `contents` have lasted for `quiet` seconds."""
         if not self.is_sought:
             return False
-        pause = await self._watch_after(entry, contents, WINDOW - quiet)
+        pause = await self._watch_after(entry, contents, quiet, WINDOW)
         if not pause.places:
             return False
+        count = len(self.observer.statements)
         later, rest = await self.observer.settle(pause.contents, quiet)
-        pause.places |= rest.places
+        changes, statements = [change_between(pause.contents, later)], self.observer.statements
+        end = Pause(later, set(rest.places), changes, statements[count:])
+        self._sightings.append(_Sighting(entry, end, WINDOW + rest.seconds + quiet))
+        self._candidates[entry] = pause.places | rest.places
         self._early[entry] = copy(entry)
         entry.note_effects(stage, later, self.observer)
         return True
@@ -76,12 +86,14 @@ class SlowWork:
         """The slower jobs of the other writes show while the next ones are watched."""
         if self._sightings:
             last = self._sightings[-1].entry
-            await self._watch_after(last, await self.observer.read(), LAST_WINDOW)
+            await self._watch_after(last, await self.observer.read(), WINDOW, WINDOW + LAST_WINDOW)
 
-    async def _watch_after(self, entry: Entry, contents: Contents, seconds: float) -> Pause:
-        pause = await watch_pause(self.observer, contents, seconds)
-        self._sightings.append(_Sighting(entry, pause))
-        self.seconds += seconds
+    async def _watch_after(
+        self, entry: Entry, contents: Contents, start: float, end: float
+    ) -> Pause:
+        pause = await watch_pause(self.observer, contents, end - start)
+        self._sightings.append(_Sighting(entry, pause, end))
+        self.seconds += end - start
         return pause
 
     async def confirm(
@@ -115,19 +127,26 @@ class SlowWork:
         growing = tables_at(part for part in timed if part.aspect is Aspect.ADDED)
         of_writes = parts_of(place for write in confirmed for place in write.change.facts)
         timed |= {Place(Aspect.REMOVED, table) for table in growing} - of_writes
-        ignore_ticks(observer, timed, confirmed)
         for each in (ticks, slow_ticks):
-            self._note_jobs_beside(each, parts_of(timed))
+            self._note_jobs_beside(each, parts_of(timed), confirmed)
+        ignore_ticks(observer, timed, confirmed)
         for write in confirmed:
             if self.is_sought and write.late.places and write not in self._early:
-                write.late = await again(write).with_longest_delay()
+                own = await again(write).with_longest_delay()
+                self.unawaited |= parts_of(write.late.places - own.places)
+                write.late = own
         self.seconds += observer.now() - began
         return confirmed
 
-    def _note_jobs_beside(self, ticks: Ticks, ignored: set[Place]) -> None:
+    def _note_jobs_beside(self, ticks: Ticks, ignored: set[Place], writes: Sequence[Entry]) -> None:
         """A log that both fill would not be compared without the timer either."""
         bookkeeping = self.observer.relevance.bookkeeping
-        for entry, pause in self._sightings:
+        pauses = [(seen.entry, seen.pause) for seen in self._sightings]
+        for write in writes:
+            # A job that came just before a poll has added its rows before any pause.
+            new_rows = {place for place in write.late.places if place.aspect is Aspect.ADDED}
+            pauses.append((write, Pause({}, new_rows, [write.change])))
+        for entry, pause in pauses:
             for part in ticks.shared_with_job(pause) & ignored:
                 if not bookkeeping.covers(part, entry.change):
                     self.beside_timer[part.table] = entry
@@ -145,7 +164,7 @@ class SlowWork:
             untested = [place for place in traces if place.part not in own]
             suspects.append(ticks.unexplained(untested, seen.pause))
         slow_ticks = await watch_ticks(self.observer, set[Place]().union(*suspects), LONGEST_PERIOD)
-        for places, (entry, pause) in zip(suspects, self._sightings, strict=True):
+        for places, (entry, pause, _) in zip(suspects, self._sightings, strict=True):
             for table in tables_at(slow_ticks.unexplained(places, pause)):
                 self.too_slow.setdefault(table, entry)
         return slow_ticks
@@ -153,5 +172,11 @@ class SlowWork:
     async def _job_of(self, again: Repetitions, timed: Collection[Place]) -> LateWork:
         if again.write not in self._early:
             return LateWork()
-        pause = next(each.pause for each in self._sightings if each.entry is again.write)
-        return await again.job(pause, timed)
+        job = await again.job(self._candidates[again.write], timed)
+        # A repetition may have met a tick, or the job of the one before it, and seem quicker.
+        delays = (
+            seen.delay
+            for seen in self._sightings
+            if seen.entry is again.write and parts_of(seen.pause.places) & parts_of(job.places)
+        )
+        return job.allowing(again.early.late.seconds + max(delays, default=0.0))

@@ -92,11 +92,16 @@ class Ticks:
         return marks if part.aspect is Aspect.ADDED and differs else None
 
     def _marks(self, part: Place) -> RowMarks:
+        return RowMarks(self._steady_traits(part))
+
+    def _steady_traits(self, part: Place) -> dict[str, set[str]]:
         first, second = self.first.traits_of(part), self.second.traits_of(part)
-        places = self.first.places | self.second.places
-        updated = {each.column for each in places if each.row and each.table == part.table}
-        steady = (name for name in first.keys() - updated if first[name] == second[name])
-        return RowMarks({name: first[name] for name in steady})
+        columns = set(first)
+        if part.aspect is Aspect.ADDED:
+            # A row that the timer goes on to update may be first seen in any of its states.
+            places = self.first.places | self.second.places
+            columns -= {each.column for each in places if each.row and each.table == part.table}
+        return {name: first[name] for name in columns if first[name] == second[name]}
 
     def unexplained(self, places: Iterable[Place], pause: Pause) -> set[Place]:
         """Return those of some places that no tick can have changed in another pause."""
@@ -137,11 +142,14 @@ class Ticks:
 
     def shared_with_job(self, pause: Pause) -> set[Place]:
         """Return the timed parts that another pause has changed in a way that no tick does."""
-        shared, timed = set(), self.places
-        for part in parts_of(each for each in pause.places if each.is_within(timed)):
-            first, second = self.first.traits_of(part), self.second.traits_of(part)
+        timed = {place for place in pause.places if place.is_within(self.places)}
+        # Other SQL for a column may be meant for a row that the timer leaves alone.
+        elsewhere = parts_of(place for place in pause.places - timed if place.row)
+        shared = set()
+        for part in parts_of(timed) - elsewhere:
+            of_ticks = self._steady_traits(part)
             for column, traits in pause.traits_of(part).items():
-                if first[column] and first[column] == second[column] and traits - first[column]:
+                if of_ticks.get(column) and traits - of_ticks[column]:
                     shared.add(part)
         return shared
 
@@ -158,7 +166,15 @@ async def watch_ticks(observer: Observer, places: Collection[Place], seconds: fl
     parts = parts_of(places)
     if parts & parts_of(first.places) or any(map(first.writes_of, parts)):
         second = await watch_pause(observer, first.contents, seconds)
+        if any(_has_further_traits(first, second, part) for part in parts):
+            first, second = second, await watch_pause(observer, second.contents, seconds)
     return Ticks(first, second)
+
+
+def _has_further_traits(first: Pause, second: Pause, part: Place) -> bool:
+    """A last job among the ticks would hide what they have in common."""
+    traits = first.traits_of(part)
+    return any(later and later < traits[name] for name, later in second.traits_of(part).items())
 
 
 async def watch_pause(observer: Observer, contents: Contents, seconds: float) -> Pause:

@@ -17,9 +17,11 @@ from planc_runtime.interfaces.client import Reply
 
 View = Mapping[Entry, Reply]
 Order = tuple[Write, ...]
+_Value = tuple[Entry, Path]
 _STATUS: Path = ("the status",)
 _GONE = (404, 410)
 _POLL = 0.5
+_REPETITIONS = 3
 
 
 class Telltale(NamedTuple):
@@ -70,13 +72,33 @@ class Views:
         before = [await self.read(stage, only_declared=True) for _ in range(2)]
         await self._runner.session.repeat_write(stage, entry)
         view = await self.read(stage, only_declared=True)
-        changed, end = list(_telltales(view, before)), now() + LONGEST_PERIOD
-        while changed and all(self._may_show_ticks(each.read) for each in changed) and now() < end:
+        first = changed = _values_unlike(view, before)
+        end = now() + LONGEST_PERIOD
+        while changed and all(self._may_show_ticks(read) for read, _ in changed) and now() < end:
             await asyncio.sleep(_POLL)
             later = await self.read(stage, only_declared=True)
-            restless = {(each.read, each.path) for each in _telltales(later, [view])}
-            changed = [each for each in changed if (each.read, each.path) not in restless]
-        return bool(changed)
+            changed = changed - _values_unlike(later, [view])
+        return bool(changed or (first and await self._following_calls(first, entry, stage)))
+
+    async def _following_calls(
+        self, values: set[_Value], entry: Entry, stage: Stage
+    ) -> set[_Value]:
+        """Return those of a timer's values that a call changes too.
+
+        A timer that fires during each of some calls also fires in any pause as long as them all.
+        """
+        now = self._runner.observer.now
+        began, view = now(), await self.read(stage, only_declared=True)
+        for _ in range(_REPETITIONS):
+            await self._runner.session.repeat_write(stage, entry)
+            earlier, view = view, await self.read(stage, only_declared=True)
+            values = values & _values_unlike(view, [earlier])
+        duration, restless = now() - began, set(values)
+        for _ in range(_REPETITIONS if values else 0):
+            await asyncio.sleep(duration)
+            earlier, view = view, await self.read(stage, only_declared=True)
+            restless &= _values_unlike(view, [earlier])
+        return values - restless
 
     def _may_show_ticks(self, read: Entry) -> bool:
         timed = tables_at(self._runner.observer.relevance.timed)
@@ -101,6 +123,10 @@ class Views:
 def telltale_among(view: View, equal_runs: Sequence[View]) -> Telltale | None:
     """Return a read that differs in a value on which some equal runs agree."""
     return next(_telltales(view, equal_runs), None)
+
+
+def _values_unlike(view: View, equal_runs: Sequence[View]) -> set[_Value]:
+    return {(each.read, each.path) for each in _telltales(view, equal_runs)}
 
 
 def _telltales(view: View, equal_runs: Sequence[View]) -> Iterator[Telltale]:

@@ -37,7 +37,8 @@ def test_a_known_harm_excuses_no_unconfirmed_one_of_another_kind(monkeypatch):
         runner=SimpleNamespace(session=SimpleNamespace(writes=[VOTE])),
     )
 
-    [doubt] = Conclusion(None, None, SimpleNamespace(known=[line], incidents=()), search)._doubts()
+    block, workers = SimpleNamespace(known=[line], incidents=()), SimpleNamespace(late=())
+    [doubt] = Conclusion(None, None, block, search, workers)._doubts()
 
     assert "lost-update by api.vote" in doubt
 

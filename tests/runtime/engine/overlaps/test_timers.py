@@ -1,112 +1,31 @@
 """Timers and slow jobs, on a service whose tables follow a virtual clock."""
 
 import asyncio
-from collections import Counter
-from copy import deepcopy
 from datetime import UTC, datetime
-from types import SimpleNamespace
 from unittest.mock import AsyncMock, Mock
 
 import pytest
+from tests.support.virtual_service import (
+    EVENTS,
+    FIRST_TABLES,
+    MAIL,
+    METRICS,
+    SOLD,
+    count,
+    insert,
+    post,
+    statement,
+    update,
+)
 
-from planc_runtime.databases.contents import TableRows
 from planc_runtime.engine.overlaps.changes import Aspect, Change, Place, facts_of_new_rows, parts_of
-from planc_runtime.engine.overlaps.observer import LateWork, Observer
+from planc_runtime.engine.overlaps.observer import LateWork
 from planc_runtime.engine.overlaps.pair_trials import Pair
 from planc_runtime.engine.overlaps.points import Distance
-from planc_runtime.engine.overlaps.relevance import Relevance
-from planc_runtime.engine.overlaps.runs import Runner
 from planc_runtime.engine.overlaps.search import Search
-from planc_runtime.engine.overlaps.slow_work import SlowWork
-from planc_runtime.engine.overlaps.stages import Entry, Stage, Write
+from planc_runtime.engine.overlaps.stages import Write
 from planc_runtime.engine.overlaps.timers import ignore_periodic_requests, watch_ticks
-from planc_runtime.engine.overlaps.trials import Round
 from planc_runtime.engine.overlaps.views import Views
-
-FIRST_TABLES = {
-    "orders": [],
-    "events": [],
-    "totals": [{"id": 1, "sold": 0, "age": 0}, {"id": 2, "sold": 0, "age": 0}],
-    "scheduler": [{"id": 1, "runs": 0}],
-}
-MAIL, METRICS = (Place(Aspect.SENT, "provider", column=each) for each in ("/mail", "/metrics"))
-EVENTS, SOLD = Place(Aspect.ADDED, "events"), Place(Aspect.CELL, "totals", column="sold")
-
-
-class Service:
-    def __init__(self):
-        self.time, self.due, self.serial = 0.0, [], 100
-        self.tables, self.sent, self.statements = deepcopy(FIRST_TABLES), Counter(), []
-        effects = SimpleNamespace(count=self.sent.copy, periodic=set())
-        self.observer = Observer(self, self, Relevance(), effects, lambda: self.time)
-        self.slow_work = SlowWork(self.observer, 0.1)
-
-    async def sleep(self, seconds):
-        self.time += seconds
-        for task in [each for each in self.due if each[0] <= self.time]:
-            self.due.remove(task)
-            task[1](self)
-
-    async def read(self):
-        return {name: TableRows(("id",), deepcopy(rows)) for name, rows in self.tables.items()}
-
-    def after(self, seconds, work):
-        self.due.append((self.time + seconds, work))
-
-    def every(self, seconds, work):
-        for turn in range(1, 100):
-            self.after(turn * seconds, work)
-
-    async def study(self, job, delay=1.0):
-        """Return an order that reads the totals and starts a job, as the trials would get it."""
-
-        async def order(*_):
-            self.tables = deepcopy(FIRST_TABLES)
-            stage = Stage(None, await self.read(), {}, self.sent.copy())
-            self.statements.append(statement("SELECT sold from totals"))
-            insert("orders", item="tea")(self)
-            if job:
-                self.after(delay, job)
-            return stage
-
-        entry, stage = Entry(0, None, Mock(), None, 0, 0), await order()
-        _, entry.late = await self.observer.settle(await self.read(), self.slow_work.quiet)
-        entry.note_effects(stage, await self.read(), self.observer)
-        await self.slow_work.follows(entry, stage, await self.read(), self.slow_work.quiet)
-        await self.slow_work.watch_end()
-        (entry,) = await self.slow_work.confirm([entry], [entry], order)
-        return entry
-
-
-def statement(sql):
-    return Mock(sql=sql, label="", changes=not sql.startswith("SELECT"), commits=True)
-
-
-def insert(table, **cells):
-    def work(service):
-        service.serial += 1
-        service.tables[table].append({"id": service.serial, **cells})
-
-    return work
-
-
-def count(table, column, row=0, formula="?"):
-    def work(service):
-        service.tables[table][row][column] += 1
-        service.statements.append(statement(f"UPDATE {table} set {column} = {formula}"))
-
-    return work
-
-
-def post(route):
-    return lambda service: service.sent.update([route])
-
-
-@pytest.fixture
-def service(monkeypatch):
-    service = Service()
-    monkeypatch.setattr(asyncio, "sleep", service.sleep)
-    return service
 
 
 def ticking(service):
@@ -310,10 +229,6 @@ def test_the_marks_of_a_timer_hide_the_rows_of_no_write(service):
     assert ticks.marks_of(EVENTS, [sale, beat]) is None
 
 
-def update(table, row, **cells):
-    return lambda service: service.tables[table][row].update(cells)
-
-
 @pytest.mark.parametrize(("earlier", "tables"), [(None, ["totals"]), ("2001-02-03 04:05:06", [])])
 def test_a_slow_job_is_named_if_it_sets_a_first_time(service, monkeypatch, earlier, tables):
     monkeypatch.setitem(FIRST_TABLES["totals"][0], "closed_at", earlier)
@@ -379,64 +294,51 @@ def test_a_periodic_task_right_after_a_write_is_not_awaited_with_it(service, per
     assert entry.late.seconds < 1
 
 
-@pytest.mark.parametrize("delay", [0, 0.8])
-@pytest.mark.parametrize(
-    "job", [count("totals", "sold"), update("orders", 0, item="packed"), post(MAIL)]
-)
-def test_a_job_that_was_quick_at_first_is_awaited_until_it_is_done(service, job, delay):
-    entry = asyncio.run(service.study(job, delay=0.02))
-    service.tables, service.due = deepcopy(FIRST_TABLES), []
-    stage = Stage(None, asyncio.run(service.read()), {}, service.sent.copy())
-    insert("orders", item="tea")(service)
-    service.after(delay, job)
-    runner, began = Runner(Mock(), None, service.observer, None), service.time
+@pytest.mark.parametrize("period", [0.004, 0.3, 3])
+@pytest.mark.parametrize("step", [0, 1])
+def test_a_call_has_an_effect_if_it_changes_the_value_of_a_timer(service, step, period):
+    offset = 0
 
-    run = asyncio.run(runner.conclude(stage, [Write(entry)], [None]))
+    async def call(*_):
+        nonlocal offset
+        offset += step
+        await service.sleep(0.01)
 
-    assert (run.change.facts, run.sent) == (entry.change.facts, entry.sent)
-    assert service.time - began < delay + 0.3
+    runner, _ = runner_with_ticking_read(service)
+    runner.sender.send.side_effect = lambda _: reply({"age": offset + service.time // period})
+    runner.session.repeat_write = call
+    service.time = period - 0.001
 
-
-def test_the_holds_of_a_request_do_not_displace_that_of_its_job():
-    texts = ["SELECT sold from totals", "UPDATE totals set sold = ?"] * 5
-    trace = list(map(statement, texts))
-    for time, each in enumerate(trace):
-        each.configure_mock(sender="web" if time < 8 else "worker", time=time, is_embedded=False)
-    write = Write(Mock(trace=trace, places=[SOLD]))
-
-    pair = Pair(Mock(), None, None, [(write, write, None)], Distance.SAME_ROWS, 1)
-
-    sure = [each for each in pair.pending if each.rank.round is not Round.FURTHER]
-    assert [each.point.statement.sender for each in sure] == ["web"] * 3 + ["worker"]
+    assert asyncio.run(Views(runner).show_effect_of(None, Mock())) == (step and period > 0.01)
 
 
-@pytest.mark.parametrize(("delay", "rows"), [(3, 1), (60, 0)])
-def test_a_worker_gets_a_limited_time_to_register_before_the_first_call(service, delay, rows):
-    def connect(_):
-        service.statements.append(Mock(sender="worker"))
-        service.after(0.5, insert("events", kind="registration"))
+@pytest.mark.parametrize("period", [7.0, 10.0])
+@pytest.mark.parametrize("kind", ["beat", "sale"])
+def test_a_job_is_awaited_although_a_slow_timer_adds_rows_to_its_table(service, period, kind):
+    service.slow_work.quiet = 1.2
+    service.every(period, insert("events", kind="beat"))
+    service.every(period, count("scheduler", "runs"))
+    service.time = period - 0.3
 
-    service.time = 8
-    service.after(delay, connect)
+    entry = asyncio.run(service.study(insert("events", kind=kind), delay=0.2))
 
-    asyncio.run(service.observer.await_start({"worker"}, 1.2))
-
-    assert len(service.tables["events"]) == rows
+    assert parts_of(entry.late.places) == {EVENTS}
+    assert [part.table for part in service.slow_work.unawaited] == ["scheduler"]
 
 
-def test_the_holds_of_a_queue_do_not_displace_that_of_its_job():
-    read, queue = "SELECT sold from totals", ["UPDATE events set state = ?"] * 5
-    trace = list(
-        map(statement, ["SELECT * from events", *queue, read, "UPDATE totals set sold = ?"])
-    )
-    for time, each in enumerate(trace, start=1):
-        each.configure_mock(sender="worker", time=time, is_embedded=False)
-    write = Write(Mock(trace=trace, places=[SOLD, EVENTS]))
-    pair = Pair(
-        Mock(), Mock(workers={"worker"}), None, [(write, write, None)], Distance.SAME_ROWS, 1
-    )
-    pair._serial = [Mock(answered=0)]
+@pytest.mark.parametrize("phase", [0.5, 1.0, 2.0, 3.0, 6.0, 9.0])
+def test_a_slow_poll_that_shares_new_rows_with_a_timer_is_awaited_or_named(service, phase):
+    def poll(_):
+        kinds = [row["kind"] for row in service.tables["events"]]
+        if service.tables["orders"] and "sale" not in kinds:
+            insert("events", kind="sale")(service)
 
-    sure = [each for each in pair._plan([trace]) if each.rank.round is not Round.FURTHER]
+    service.every(5, poll)
+    service.time = phase
+    service.every(9.3, insert("events", kind="beat"))
+    service.time = 4.95
 
-    assert read in [each.point.statement.sql for each in sure]
+    entry = asyncio.run(service.study(None))
+
+    is_awaited = EVENTS in entry.late.places and entry.late.with_margin().seconds > 5
+    assert is_awaited or "events" in service.slow_work.beside_timer, entry.late

@@ -1,0 +1,139 @@
+"""The waits for workers and their jobs, and the holds of jobs."""
+
+import asyncio
+from copy import deepcopy
+from types import SimpleNamespace
+from unittest.mock import AsyncMock, Mock
+
+import pytest
+from tests.support.virtual_service import (
+    EVENTS,
+    FIRST_TABLES,
+    MAIL,
+    SOLD,
+    count,
+    insert,
+    post,
+    statement,
+    update,
+)
+
+from planc_runtime.engine.overlaps.pair_trials import Pair
+from planc_runtime.engine.overlaps.points import Distance
+from planc_runtime.engine.overlaps.runs import Runner
+from planc_runtime.engine.overlaps.stages import Stage, Write
+from planc_runtime.engine.overlaps.trials import Round
+from planc_runtime.engine.overlaps.worker_start import WorkerStart
+
+
+@pytest.mark.parametrize("delay", [0, 0.8])
+@pytest.mark.parametrize(
+    "job", [count("totals", "sold"), update("orders", 0, item="packed"), post(MAIL)]
+)
+def test_a_job_that_was_quick_at_first_is_awaited_until_it_is_done(service, job, delay):
+    entry = asyncio.run(service.study(job, delay=0.02))
+    service.tables, service.due = deepcopy(FIRST_TABLES), []
+    stage = Stage(None, asyncio.run(service.read()), {}, service.sent.copy())
+    insert("orders", item="tea")(service)
+    service.after(delay, job)
+    runner, began = Runner(Mock(), None, service.observer, None), service.time
+
+    run = asyncio.run(runner.conclude(stage, [Write(entry)], [Mock(succeeded=True)]))
+
+    assert (run.change.facts, run.sent) == (entry.change.facts, entry.sent)
+    assert service.time - began < delay + 0.3
+
+
+def test_the_holds_of_a_request_do_not_displace_that_of_its_job():
+    texts = ["SELECT sold from totals", "UPDATE totals set sold = ?"] * 5
+    trace = list(map(statement, texts))
+    for time, each in enumerate(trace):
+        each.configure_mock(sender="web" if time < 8 else "worker", time=time, is_embedded=False)
+    write = Write(Mock(trace=trace, places=[SOLD]))
+
+    pair = Pair(Mock(), None, None, [(write, write, None)], Distance.SAME_ROWS, 1)
+
+    sure = [each for each in pair.pending if each.rank.round is not Round.FURTHER]
+    assert [each.point.statement.sender for each in sure] == ["web"] * 3 + ["worker"]
+
+
+@pytest.mark.parametrize("first_delay", [0.02, 0.5])
+@pytest.mark.parametrize(
+    "job", [count("totals", "sold"), insert("events", kind="sale"), post(MAIL)]
+)
+@pytest.mark.parametrize(("is_served", "jobs"), [(True, 2), (False, 1)])
+def test_the_job_of_each_served_call_is_awaited(service, job, first_delay, is_served, jobs):
+    service.slow_work.quiet = 1.2
+    write = Write(asyncio.run(service.study(job, delay=first_delay)))
+    service.tables, service.due = deepcopy(FIRST_TABLES), []
+    stage = Stage(None, asyncio.run(service.read()), {}, service.sent.copy())
+    service.after(first_delay, job)
+    service.after(1.2, job)
+    replies = [Mock(succeeded=True), Mock(succeeded=is_served)]
+
+    run = asyncio.run(
+        Runner(Mock(), None, service.observer, None).conclude(stage, [write] * 2, replies)
+    )
+
+    facts = {place.part: fact for place, fact in run.change.facts.items() if place.row}
+    assert facts.get(SOLD, 0) + len(run.change.added.get("events", ())) + run.sent.total() == jobs
+
+
+def start_of_worker(service, delay, *, sends_sql=False, ready=None):
+    def connect(_):
+        if sends_sql:
+            service.statements.append(Mock(sender="worker"))
+        else:
+            world.count_connections.return_value = 1
+        service.after(0.5, insert("events", kind="registration"))
+
+    world = SimpleNamespace(count_connections=AsyncMock(return_value=0))
+    topology = Mock(world=world, node_on=lambda _: Mock(service=Mock(ready=ready)))
+    service.after(delay, connect)
+    start = WorkerStart(topology, service.observer)
+    asyncio.run(start.wait({"worker"}, 1.2))
+    return start
+
+
+@pytest.mark.parametrize("sends_sql", [True, False])
+def test_a_worker_registers_before_the_first_call(service, sends_sql):
+    start = start_of_worker(service, 12, sends_sql=sends_sql)
+
+    assert len(service.tables["events"]) == 1
+    assert not start.silent
+
+
+@pytest.mark.parametrize(
+    ("delay", "ready", "sender", "late", "silent"),
+    [
+        pytest.param(30, None, "web", {"worker"}, set(), id="late"),
+        pytest.param(30, "a probe", "web", set(), set(), id="ready"),
+        pytest.param(30, None, "worker", set(), set(), id="connects for a job"),
+        pytest.param(900, None, "web", set(), {"worker"}, id="never"),
+    ],
+)
+def test_a_worker_that_misses_the_first_call_is_named(service, delay, ready, sender, late, silent):
+    start = start_of_worker(service, delay, ready=ready)
+    asyncio.run(service.sleep(60))
+
+    asyncio.run(start.review([Mock(statements=[Mock(sender=sender)])]))
+
+    assert (start.late, start.silent) == (late, silent)
+
+
+@pytest.mark.parametrize(("called", "portless"), [("proxy", {"worker"}), ("web", set())])
+def test_the_holds_of_a_queue_do_not_displace_that_of_its_job(called, portless):
+    read, queue = "SELECT sold from totals", ["UPDATE events set state = ?"] * 5
+    trace = list(
+        map(statement, ["SELECT * from events", *queue, read, "UPDATE totals set sold = ?"])
+    )
+    for time, each in enumerate(trace, start=1):
+        each.configure_mock(sender="worker", time=time, is_embedded=False)
+    trace.insert(0, Mock(sender="web", sql="COMMIT", time=0))
+    write = Write(Mock(trace=trace, places=[SOLD, EVENTS], call=Mock(nodes=[Mock(machine=called)])))
+    pair = Pair(Mock(), Mock(workers=portless), None, [(write, write, None)], Distance.SAME_ROWS, 1)
+    pair._serial = [Mock(answered=0)]
+
+    sure = [each for each in pair._plan([trace]) if each.rank.round is not Round.FURTHER]
+
+    assert read in [each.point.statement.sql for each in sure]
