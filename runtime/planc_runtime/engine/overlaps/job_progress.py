@@ -48,11 +48,13 @@ class JobProgress:
     def may_lack_a_job(self, writes: Sequence[Entry]) -> bool:
         """Return whether less has happened than the jobs of all writes do at a common place."""
         jobs = Counter(part for write in writes for part in parts_of(write.late.places))
-        of_each = [_amounts(write.change, write.sent) for write in writes]
+        of_all = defaultdict[Place, Decimal](Decimal)
+        for write in writes:
+            for part, amount in _amounts(write.change, write.sent).items():
+                of_all[part] += amount
         so_far = _amounts(self.change, self.sent)
         return any(
-            count > 1 and abs(so_far[part]) < abs(sum(amounts[part] for amounts in of_each))
-            for part, count in jobs.items()
+            count > 1 and abs(so_far[part]) < abs(of_all[part]) for part, count in jobs.items()
         )
 
     def completed(self, write: Entry) -> set[Place]:

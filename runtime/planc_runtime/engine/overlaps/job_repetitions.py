@@ -39,17 +39,17 @@ class Repetitions:
     early: Entry
     """The same write, as it was seen before any late changes."""
 
-    async def job(self, late: Collection[Place], timed: Collection[Place]) -> LateWork:
-        """Return those changes of the pause after the write that follow each repetition."""
-        job = await self._recurring(late, timed, is_fresh=False)
+    async def job(self, seen: Collection[Place], timed: Collection[Place]) -> LateWork:
+        """Return those late changes of the first run that follow each repetition."""
+        job = await self._recurring(seen, timed, is_fresh=False)
         # A queue may drop a job that it has done before.
-        return job if job.places else await self._recurring(late, timed, is_fresh=True)
+        return job if job.places else await self._recurring(seen, timed, is_fresh=True)
 
     async def _recurring(
-        self, late: Collection[Place], timed: Collection[Place], *, is_fresh: bool
+        self, seen: Collection[Place], timed: Collection[Place], *, is_fresh: bool
     ) -> LateWork:
         observer = self.observer
-        places = frozenset(each for each in late if not each.is_within(timed))
+        places = frozenset(each for each in seen if not each.is_within(timed))
         seconds = 0.0
         for _ in range(2):
             if not places or (stage := await self._send(is_fresh=is_fresh)) is None:

@@ -90,11 +90,13 @@ class Player:
         return Refusal(request.step, page, script=self._story.script)
 
     def _has_its_effect(self, request: Request, before: Moment) -> bool:
-        for pause in (0, LATE_WORK / 5):
+        for pause in (0, LATE_WORK / 5, LATE_WORK):
             time.sleep(pause)
-            if request.effect <= self.effect_since(before):
-                return True
-        return False
+            effect = self.effect_since(before)
+            # Only a write that has begun may have a job, which is slower than in the reference.
+            if request.effect <= effect or (pause and request.effect.isdisjoint(effect)):
+                break
+        return request.effect <= effect
 
     def token_pages(self, request: Request) -> list[Request]:
         """Return the reads since the last write of its user that give a write its values."""
