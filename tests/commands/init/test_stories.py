@@ -8,6 +8,7 @@ import re
 from base64 import b64encode
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
+from unittest.mock import MagicMock, Mock
 
 import pytest
 from tests.commands.init import member_club
@@ -22,6 +23,7 @@ from planc.commands.init.project_files import stack_project
 from planc.commands.init.recording.exchanges import Recording
 from planc.commands.init.recording.kept_recording import KeptRecording
 from planc.commands.init.story.dates import relative_date
+from planc.commands.init.story.player import Player
 from planc.commands.init.story.running_stack import Stores, Touch
 from planc.commands.init.story.story_plan import StoryPlan
 from planc.commands.init.story.telling import tell
@@ -406,3 +408,13 @@ def test_the_secret_name_of_an_account_is_in_no_path():
 
     assert 'POST "/api/{env.RECORDED_USER}/1/boards"' in text
     assert "admin" not in text
+
+
+@pytest.mark.parametrize("has_begun", [True, False])
+def test_a_replay_awaits_the_job_of_a_write_that_has_begun(has_begun):
+    order, mail = Touch("orders", "", ""), Touch("mails", "", "")
+    early = {order} if has_begun else set()
+    stack = Mock(effect=Mock(side_effect=[early, early, {order, mail}]))
+    player = Player(MagicMock(), stack)
+
+    assert player._has_its_effect(Mock(effect={order, mail}), Mock()) == has_begun

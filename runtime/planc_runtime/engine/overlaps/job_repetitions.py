@@ -21,8 +21,8 @@ from planc_runtime.engine.overlaps.timers import (
 
 WINDOW = 2.5
 """Seconds after a response. The polls of an idle queue may back off to two seconds."""
-LAST_WINDOW = 3.0
-"""Further seconds after the last write, which show the job of a queue that polls every 5 s."""
+LONGEST_DELAY = 5.5
+"""Seconds after the last write, which show the job of a queue that polls every 5 s."""
 _REPEATED_WINDOW, IDLE_WINDOW = 3.0, 4.0
 """A timer that can fire after two repetitions in a row also fires in each idle window."""
 
@@ -131,7 +131,7 @@ class Repetitions:
         if telling != first.places:
             seconds, _ = await self._measured(LateWork(telling, first.seconds))
         # A tick would end the measurement of a slow job early.
-        return LateWork(own, seconds).allowing(WINDOW + LAST_WINDOW if slow else 0.0)
+        return LateWork(own, seconds).allowing(LONGEST_DELAY if slow else 0.0)
 
     async def _jobs_among(self, places: set[Place], ticks: Ticks) -> tuple[set[Place], set[Place]]:
         """Return those of a slow timer's places that a quick job changes too, and a slow one.
@@ -149,7 +149,7 @@ class Repetitions:
             quick = {place for place in quick if place.part in done}
             unlike_ticks |= ticks.shared_with_job(pause)
         if quick != places:
-            rest = await watch_pause(observer, pause.contents, WINDOW + LAST_WINDOW - LATE_WAIT)
+            rest = await watch_pause(observer, pause.contents, LONGEST_DELAY - LATE_WAIT)
             unlike_ticks |= ticks.shared_with_job(rest)
         return quick, {place for place in places - quick if place.part in unlike_ticks}
 
@@ -165,7 +165,7 @@ class Repetitions:
         The second repetition follows a poll, and so waits the longest.
         """
         observer, seconds = self.observer, late.seconds
-        awaited = LateWork(late.places, WINDOW + LAST_WINDOW)
+        awaited = LateWork(late.places, LONGEST_DELAY)
         for _ in range(2):
             if not late.places or (stage := await self._send()) is None:
                 break

@@ -147,7 +147,11 @@ class Pair:
                 turn = self._distance + turns[tier]
                 rank = Rank(Round.SECOND if is_needed else Round.FURTHER, tier, turn)
                 held = point.of_job(traces[first]) if is_of_worker else point
-                trials.append(Trial(Method.HOLD, rank, held, first, is_late=is_late))
+                trials.append(
+                    Trial(
+                        Method.HOLD, rank, held, first, is_late=is_late, is_of_worker=is_of_worker
+                    )
+                )
                 turns[tier] += 1
                 by_group[group] += 1
         trials.sort(key=lambda each: each.rank)
@@ -197,7 +201,10 @@ class Pair:
             replies = await asyncio.gather(*calls.values())
             await runner.conclude(stage, [self._writes[each] for each in calls], replies)
             raise
-        run = await runner.conclude(stage, self._writes, await asyncio.gather(calls[0], calls[1]))
+        replies = list(await asyncio.gather(calls[0], calls[1]))
+        run = await runner.conclude(
+            stage, self._writes, replies, has_held_worker=trial.is_of_worker
+        )
         alarms = await self._judge(trial, run, has_waited=has_waited)
         if held is None:
             return alarms

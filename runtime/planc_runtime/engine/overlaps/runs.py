@@ -14,6 +14,7 @@ from planc_runtime.engine.overlaps.answers import is_served, values_in
 from planc_runtime.engine.overlaps.changes import Change, Place, change_between
 from planc_runtime.engine.overlaps.invariants import Invariants, Violation
 from planc_runtime.engine.overlaps.job_progress import JobProgress
+from planc_runtime.engine.overlaps.job_repetitions import LONGEST_DELAY
 from planc_runtime.engine.overlaps.observer import LATE_WAIT, LateWork, Observer
 from planc_runtime.engine.overlaps.oracle import Outcome
 from planc_runtime.engine.overlaps.sender import Sender
@@ -23,7 +24,7 @@ from planc_runtime.engine.overlaps.stages import Entry, Stage, Start, State, Wri
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.sql_statements import SqlStatement
 
-_QUICK = 0.1
+_QUICK, _LONGEST_QUIET = 0.1, 0.25
 """Seconds."""
 
 
@@ -126,8 +127,7 @@ class Runner:
         reply = await self.send(stage, write)
         answered = observer.now()
         before = replace(stage, contents=earlier.end.contents, sent=stage.sent + earlier.sent)
-        served = [write.entry] if is_served(reply) else []
-        contents = await self._settled(before, served, served, ())
+        contents = await self._settled(before, [write.entry] if is_served(reply) else [], ())
         run = self._run(stage, (*earlier.writes, write), (*earlier.replies, reply), contents)
         if observer.relevance.of(run.change) != observer.relevance.of(earlier.change):
             write.entry.acknowledgement.learn(reply)
@@ -149,11 +149,23 @@ class Runner:
         writes: Sequence[Write],
         replies: Sequence[Reply],
         ended: Collection[str] = (),
+        *,
+        has_held_worker: bool = False,
     ) -> Run:
         """Read what a trial has left. `ended` has the connections that it has broken."""
+        observer, began = self.observer, self.observer.now()
         entries = [write.entry for write in writes]
         served = [entry for entry, reply in zip(entries, replies, strict=True) if is_served(reply)]
-        return self._run(stage, writes, replies, await self._settled(stage, entries, served, ended))
+        contents = await self._settled(stage, entries, ended)
+        late = LateWork(seconds=max((entry.late.seconds for entry in served), default=0.0))
+        # A worker that was held may have missed a notification, so a job awaits its next poll.
+        limit = late.allowing(LONGEST_DELAY if has_held_worker else 0.0).with_margin().seconds
+        # The first of two jobs ends the usual wait, and looks as if nothing had happened twice.
+        while len(served) > 1 and observer.now() < began + limit:
+            if not JobProgress.since(stage, contents, observer).may_lack_a_job(served):
+                break
+            contents, _ = await observer.settle(contents, _LONGEST_QUIET)
+        return self._run(stage, writes, replies, contents)
 
     async def later(self, run: Run) -> Run:
         """Read the tables of the latest run again, when a worker has had time to repair them."""
@@ -181,11 +193,7 @@ class Runner:
         )
 
     async def _settled(
-        self,
-        before: Stage,
-        writes: Sequence[Entry],
-        served: Sequence[Entry],
-        ended: Collection[str],
+        self, before: Stage, writes: Sequence[Entry], ended: Collection[str]
     ) -> Contents:
         observer = self.observer
         contents = await observer.read(ended)
@@ -193,17 +201,15 @@ class Runner:
             return contents
         seconds = max(write.late.seconds for write in with_jobs)
         limit = max(LATE_WAIT, 2 * seconds)
-        deadline = observer.now() + limit
         progress, awaited = JobProgress.since(before, contents, observer), set[Place]()
         for write in with_jobs:
             # A worker that is quick may have finished before the first read.
             is_quick = write.late.seconds <= _QUICK
             awaited |= progress.outstanding(write) if is_quick else write.late.places
-        quiet = min(limit, 3 * seconds + 0.3) if self.is_patient else min(seconds, 0.2) + 0.05
+        quiet = (
+            min(limit, 3 * seconds + 0.3)
+            if self.is_patient
+            else min(seconds + 0.05, _LONGEST_QUIET)
+        )
         contents, _ = await observer.settle(contents, quiet, LateWork(frozenset(awaited), limit))
-        # A worker may leave the second job to its next poll, and one job looks like no duplicate.
-        while observer.now() < deadline:
-            if not JobProgress.since(before, contents, observer).may_lack_a_job(served):
-                break
-            contents, _ = await observer.settle(contents, quiet)
         return contents

@@ -15,7 +15,7 @@ from planc_runtime.databases.contents import Contents
 from planc_runtime.engine.overlaps.changes import Aspect, Place, change_between, parts_of, tables_at
 from planc_runtime.engine.overlaps.job_repetitions import (
     IDLE_WINDOW,
-    LAST_WINDOW,
+    LONGEST_DELAY,
     WINDOW,
     Repeat,
     Repetitions,
@@ -86,7 +86,7 @@ class SlowWork:
         """The slower jobs of the other writes show while the next ones are watched."""
         if self._sightings:
             last = self._sightings[-1].entry
-            await self._watch_after(last, await self.observer.read(), WINDOW, WINDOW + LAST_WINDOW)
+            await self._watch_after(last, await self.observer.read(), WINDOW, LONGEST_DELAY)
 
     async def _watch_after(
         self, entry: Entry, contents: Contents, start: float, end: float

@@ -79,6 +79,8 @@ class Trial(NamedTuple):
     """Whether the incident ends a process even if the write seems safe from that."""
     is_late: bool = False
     """Whether the point comes after the response, in the work of a queue."""
+    is_of_worker: bool = False
+    """Whether another node does that work."""
 
 
 class Advisory(Enum):

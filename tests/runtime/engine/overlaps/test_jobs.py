@@ -61,18 +61,24 @@ def test_the_holds_of_a_request_do_not_displace_that_of_its_job():
 @pytest.mark.parametrize(
     "job", [count("totals", "sold"), insert("events", kind="sale"), post(MAIL)]
 )
-@pytest.mark.parametrize(("is_served", "jobs"), [(True, 2), (False, 1)])
-def test_the_job_of_each_served_call_is_awaited(service, job, first_delay, is_served, jobs):
+@pytest.mark.parametrize(
+    ("is_served", "is_held", "jobs"), [(True, False, 2), (True, True, 2), (False, False, 1)]
+)
+def test_the_job_of_each_served_call_is_awaited(
+    service, job, first_delay, is_served, is_held, jobs
+):
     service.slow_work.quiet = 1.2
     write = Write(asyncio.run(service.study(job, delay=first_delay)))
     service.tables, service.due = deepcopy(FIRST_TABLES), []
     stage = Stage(None, asyncio.run(service.read()), {}, service.sent.copy())
     service.after(first_delay, job)
-    service.after(1.2, job)
+    service.after(5 if is_held else 1.2, job)
     replies = [Mock(succeeded=True), Mock(succeeded=is_served)]
 
     run = asyncio.run(
-        Runner(Mock(), None, service.observer, None).conclude(stage, [write] * 2, replies)
+        Runner(Mock(), None, service.observer, None).conclude(
+            stage, [write] * 2, replies, has_held_worker=is_held
+        )
     )
 
     facts = {place.part: fact for place, fact in run.change.facts.items() if place.row}
