@@ -19,6 +19,7 @@ from planc_runtime.engine.overlaps.stages import Entry
 from planc_runtime.engine.overlaps.subjects import Subjects
 from planc_runtime.engine.overlaps.timers import (
     LONGEST_PERIOD,
+    Pause,
     ignore_ticks,
     possibly_timed,
     watch_ticks,
@@ -228,14 +229,24 @@ class Search:
     async def _without_ticks(self, subject: Subject, alarms: list[Alarm]) -> list[Alarm]:
         """Watch the harmed places that a timer may change, and ignore its ticks."""
         observer, session = self.runner.observer, self.runner.session
-        if not (failures := [alarm for alarm in alarms if alarm.fails]):
-            return alarms
+        failures = [alarm for alarm in alarms if alarm.fails]
+        own = parts_of(place for write in session.writes for place in write.change.facts)
         harmed = parts_of(place for alarm in failures for place in alarm.places)
+        # An advisory is no reason to stop comparing what a write changes.
+        unlike = (alarm for alarm in alarms if alarm.kind is Advisory.NOT_SERIAL)
+        harmed |= parts_of(place for alarm in unlike for place in alarm.places) - own
         parts = possibly_timed(observer, harmed, session.writes, session.slow_work.places)
         parts -= self._watched
+        if not parts:
+            return alarms
         self._watched |= parts
         ticks = await watch_ticks(observer, parts, LONGEST_PERIOD)
-        if not (ticking := parts & ticks.parts):
+        runs = (run for alarm in alarms for run in (alarm.run, *alarm.references.values()))
+        compared = Pause({}, statements=[each for run in runs for each in run.statements])
+        ticking = parts & ticks.parts
+        # The polls for a job look like ticks that change nothing, so a write's parts must change.
+        ticking |= {part for part in parts - own if ticks.store_again(part, compared)}
+        if not ticking:
             return alarms
         for part in ticking:
             if marks := ticks.marks_of(part, session.writes):
@@ -246,7 +257,7 @@ class Search:
                 # A write changes that place too, so the harm is neither proven nor refuted.
                 self.tally.unconfirmed += (e for e in failures if part in parts_of(e.places))
         # The ticks may have hidden another harm.
-        subject.pending.append(failures[0].trial)
+        subject.pending.append(alarms[0].trial)
         return [alarm for alarm in alarms if ticking.isdisjoint(parts_of(alarm.places))]
 
     def _report(self, alarm: Alarm) -> None:

@@ -58,6 +58,10 @@ class Pause:
             writes = [each for each in writes if mentions(each, [name])]
         return {without_literals(each.sql) for each in writes}
 
+    def renews(self, part: Place) -> bool:
+        """Return whether a column has got the present time, which is no change of a recent one."""
+        return any((part.table, part.column) in each.stamped for each in self.changes)
+
 
 @dataclass(frozen=True)
 class Ticks:
@@ -83,6 +87,15 @@ class Ticks:
             else:
                 places.add(part)
         return places
+
+    def store_again(self, part: Place, pause: Pause) -> bool:
+        """Return whether each tick does all that another pause has done to a part.
+
+        A timer that keeps a summary, or the time of its last run, changes nothing while idle.
+        """
+        if writes := pause.writes_of(part):
+            return writes <= self.first.writes_of(part) & self.second.writes_of(part)
+        return self.first.renews(part) and self.second.renews(part)
 
     def marks_of(self, part: Place, writes: Iterable[Entry]) -> RowMarks | None:
         """Return what tells the new rows of the ticks from those of each write, if anything."""
@@ -113,10 +126,9 @@ class Ticks:
         ]
         found: set[Place] = set()
         for part in parts_of(places):
-            # A timer that keeps a summary stores the same values again while the system is idle.
-            if not (writes := pause.writes_of(part)):
+            if not pause.writes_of(part):
                 found |= _in_part(places, part) - beside_ticks
-            elif not writes <= self.first.writes_of(part) & self.second.writes_of(part):
+            elif not self.store_again(part, pause):
                 found |= _in_part(places, part)
         return found
 
@@ -164,7 +176,9 @@ async def watch_ticks(observer: Observer, places: Collection[Place], seconds: fl
     if places:
         first = await watch_pause(observer, await observer.read(), seconds)
     parts = parts_of(places)
-    if parts & parts_of(first.places) or any(map(first.writes_of, parts)):
+    if parts & parts_of(first.places) or any(
+        first.writes_of(part) or first.renews(part) for part in parts
+    ):
         second = await watch_pause(observer, first.contents, seconds)
         if any(_has_further_traits(first, second, part) for part in parts):
             first, second = second, await watch_pause(observer, second.contents, seconds)

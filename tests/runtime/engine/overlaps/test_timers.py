@@ -2,7 +2,7 @@
 
 import asyncio
 from datetime import UTC, datetime
-from unittest.mock import AsyncMock, Mock
+from unittest.mock import AsyncMock, MagicMock, Mock
 
 import pytest
 from tests.support.virtual_service import (
@@ -25,6 +25,7 @@ from planc_runtime.engine.overlaps.points import Distance
 from planc_runtime.engine.overlaps.search import Search
 from planc_runtime.engine.overlaps.stages import Write
 from planc_runtime.engine.overlaps.timers import ignore_periodic_requests, watch_ticks
+from planc_runtime.engine.overlaps.trials import Advisory
 from planc_runtime.engine.overlaps.views import Views
 
 
@@ -196,7 +197,7 @@ def test_the_rows_of_a_timer_are_no_copies_of_a_write(service, item, compared, i
     entry.places = [part]
     runner = Mock(observer=service.observer)
     runner.session = Mock(writes=[entry], slow_work=service.slow_work)
-    search, alarm = Search(runner, None, (), None, None), Mock(places=[part])
+    search, alarm = Search(runner, None, (), None, None), MagicMock(places=[part])
     subject = Mock(pending=[])
 
     assert asyncio.run(search._without_ticks(subject, [alarm])) == []
@@ -342,3 +343,35 @@ def test_a_slow_poll_that_shares_new_rows_with_a_timer_is_awaited_or_named(servi
 
     is_awaited = EVENTS in entry.late.places and entry.late.with_margin().seconds > 5
     assert is_awaited or "events" in service.slow_work.beside_timer, entry.late
+
+
+STAMP = "UPDATE scheduler set last_run = now()"
+
+
+@pytest.mark.parametrize("fails", [True, False])
+@pytest.mark.parametrize(
+    ("sql", "is_of_write", "remains"),
+    [
+        pytest.param(STAMP, False, False, id="a tick"),
+        pytest.param("", False, False, id="a tick without SQL"),
+        pytest.param(STAMP, True, True, id="a poll for a job"),
+        pytest.param(f"{STAMP} where id = ?", False, True, id="other SQL"),
+    ],
+)
+def test_a_timer_that_stores_the_same_again_is_no_harm(service, sql, is_of_write, remains, fails):
+    def tick(_):
+        service.statements.append(statement(sql and STAMP))
+        service.tables["scheduler"][0]["last_run"] = datetime.now(UTC).isoformat()
+
+    tick(service)
+    service.every(10, tick)
+    part = Place(Aspect.CELL, "scheduler", column="last_run")
+    write = Mock(change=Change({part: "<now>"}), late=LateWork(frozenset([part])))
+    runner = Mock(observer=service.observer)
+    runner.session = Mock(writes=[write] if is_of_write else [], slow_work=service.slow_work)
+    run = Mock(statements=[statement(sql)])
+    alarm = Mock(kind=Advisory.NOT_SERIAL, fails=fails, places=[part], run=run, references={})
+
+    alarms = asyncio.run(Search(runner, None, (), None, None)._without_ticks(Mock(), [alarm]))
+
+    assert bool(alarms) == remains

@@ -90,13 +90,15 @@ class Player:
         return Refusal(request.step, page, script=self._story.script)
 
     def _has_its_effect(self, request: Request, before: Moment) -> bool:
-        for pause in (0, LATE_WORK / 5, LATE_WORK):
+        for pause in (0, LATE_WORK / 5):
             time.sleep(pause)
-            effect = self.effect_since(before)
-            # Only a write that has begun may have a job, which is slower than in the reference.
-            if request.effect <= effect or (pause and request.effect.isdisjoint(effect)):
-                break
-        return request.effect <= effect
+            if not (missing := request.effect - self.effect_since(before)):
+                return True
+        if missing == request.effect:
+            return False
+        # The write has begun, so its job may just be slower than in the reference.
+        time.sleep(LATE_WORK)
+        return request.effect <= self.effect_since(before)
 
     def token_pages(self, request: Request) -> list[Request]:
         """Return the reads since the last write of its user that give a write its values."""
