@@ -271,9 +271,8 @@ class Conclusion:
             yield f"taken for logs or sessions, unless a read shows harm: {_listed(omitted)}"
         if periodic := sorted(map(_timed_text, observer.effects.periodic)):
             yield f"not compared, because they also arrive without a call: {_listed(periodic)}"
-        if timed := sorted(
-            map(_timed_text, observer.relevance.timed | session.slow_work.unawaited)
-        ):
+        of_timers = observer.relevance.timed | session.slow_work.unawaited
+        if timed := sorted(map(_timed_text, of_timers)):
             yield f"not tested: what a timer or a job of over {WINDOW} s does to {_listed(timed)}"
         if silent := sorted(self.workers.silent):
             yield f"not tested: any jobs of {_listed(silent)}, which opened no connection"

@@ -147,11 +147,8 @@ class Pair:
                 turn = self._distance + turns[tier]
                 rank = Rank(Round.SECOND if is_needed else Round.FURTHER, tier, turn)
                 held = point.of_job(traces[first]) if is_of_worker else point
-                trials.append(
-                    Trial(
-                        Method.HOLD, rank, held, first, is_late=is_late, is_of_worker=is_of_worker
-                    )
-                )
+                trial = Trial(Method.HOLD, rank, held, first)
+                trials.append(trial._replace(is_late=is_late, is_of_worker=is_of_worker))
                 turns[tier] += 1
                 by_group[group] += 1
         trials.sort(key=lambda each: each.rank)
@@ -164,7 +161,7 @@ class Pair:
         return [best._replace(rank=Rank(Round.FIRST, turn=self._distance)), *others]
 
     def _workers_in(self, trace: Sequence[SqlStatement], write: Entry) -> set[str]:
-        """A worker may have a port. Behind a proxy, it cannot be told from the service."""
+        """A worker may have a port. Behind a proxy, it looks like the service."""
         senders = {statement.sender for statement in trace}
         called = {node.machine for node in write.call.nodes}
         return senders - called if senders & called else self._services.workers

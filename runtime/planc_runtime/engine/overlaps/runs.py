@@ -206,10 +206,8 @@ class Runner:
             # A worker that is quick may have finished before the first read.
             is_quick = write.late.seconds <= _QUICK
             awaited |= progress.outstanding(write) if is_quick else write.late.places
-        quiet = (
-            min(limit, 3 * seconds + 0.3)
-            if self.is_patient
-            else min(seconds + 0.05, _LONGEST_QUIET)
-        )
+        quiet = min(seconds + 0.05, _LONGEST_QUIET)
+        if self.is_patient:
+            quiet = min(limit, 3 * seconds + 0.3)
         contents, _ = await observer.settle(contents, quiet, LateWork(frozenset(awaited), limit))
         return contents

@@ -256,8 +256,12 @@ class Search:
             if any(part in parts_of(write.places) for write in session.writes):
                 # A write changes that place too, so the harm is neither proven nor refuted.
                 self.tally.unconfirmed += (e for e in failures if part in parts_of(e.places))
-        # The ticks may have hidden another harm.
-        subject.pending.append(alarms[0].trial)
+        # The ticks may have hidden another harm, so the repetition must not be left out.
+        trial = alarms[0].trial
+        if trial.rank.round is Round.FURTHER:
+            trial = trial._replace(rank=Rank(Round.SECOND))
+        needs_luck = failures and trial.method is Method.NO_HOLD
+        subject.pending.extend([trial] * (_REPETITIONS_WITHOUT_HOLD if needs_luck else 1))
         return [alarm for alarm in alarms if ticking.isdisjoint(parts_of(alarm.places))]
 
     def _report(self, alarm: Alarm) -> None:

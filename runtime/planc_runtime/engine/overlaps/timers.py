@@ -155,10 +155,8 @@ class Ticks:
     def shared_with_job(self, pause: Pause) -> set[Place]:
         """Return the timed parts that another pause has changed in a way that no tick does."""
         timed = {place for place in pause.places if place.is_within(self.places)}
-        # Other SQL for a column may be meant for a row that the timer leaves alone.
-        elsewhere = parts_of(place for place in pause.places - timed if place.row)
         shared = set()
-        for part in parts_of(timed) - elsewhere:
+        for part in parts_of(timed):
             of_ticks = self._steady_traits(part)
             for column, traits in pause.traits_of(part).items():
                 if of_ticks.get(column) and traits - of_ticks[column]:
@@ -176,9 +174,8 @@ async def watch_ticks(observer: Observer, places: Collection[Place], seconds: fl
     if places:
         first = await watch_pause(observer, await observer.read(), seconds)
     parts = parts_of(places)
-    if parts & parts_of(first.places) or any(
-        first.writes_of(part) or first.renews(part) for part in parts
-    ):
+    is_stored = any(first.writes_of(part) or first.renews(part) for part in parts)
+    if is_stored or parts & parts_of(first.places):
         second = await watch_pause(observer, first.contents, seconds)
         if any(_has_further_traits(first, second, part) for part in parts):
             first, second = second, await watch_pause(observer, second.contents, seconds)

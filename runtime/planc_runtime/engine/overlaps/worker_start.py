@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overlaps.observer import Observer
 from planc_runtime.engine.overlaps.stages import Entry
-from planc_runtime.interfaces.backend import CountsConnections
+from planc_runtime.interfaces.backend import CountsConnections, ReportsListeners
 
 LONGEST_START = 20.0
 _POLL = 0.2
@@ -33,6 +33,7 @@ class WorkerStart:
         while self.silent and observer.now() < deadline:
             await asyncio.sleep(_POLL)
             self.silent -= await self._active()
+            self.silent -= set(filter(self._is_server, self.silent))
         await observer.settle(await observer.read(), quiet)
 
     async def review(self, calls: Iterable[Entry]) -> None:
@@ -41,6 +42,15 @@ class WorkerStart:
         active = await self._active()
         self.silent -= active
         self.late = {name for name in active if self.topology.node_on(name).service.ready is None}
+
+    def _is_server(self, name: str) -> bool:
+        """A server may declare no port. A worker that listens needs a queue, and has no users."""
+        topology, node = self.topology, self.topology.node_on(name)
+        needs_others = any(user == node.cluster for user, _ in topology.dependencies)
+        is_needed = any(needed == node.cluster for _, needed in topology.dependencies)
+        if (needs_others and not is_needed) or not node.running:
+            return False
+        return isinstance(topology.world, ReportsListeners) and bool(topology.world.listeners(name))
 
     async def _active(self) -> set[str]:
         world = self.topology.world

@@ -85,7 +85,7 @@ def test_the_job_of_each_served_call_is_awaited(
     assert facts.get(SOLD, 0) + len(run.change.added.get("events", ())) + run.sent.total() == jobs
 
 
-def start_of_worker(service, delay, *, sends_sql=False, ready=None):
+def start_of_worker(service, delay, *, sends_sql=False, ready=None, ports=(), dependencies=()):
     def connect(_):
         if sends_sql:
             service.statements.append(Mock(sender="worker"))
@@ -93,12 +93,23 @@ def start_of_worker(service, delay, *, sends_sql=False, ready=None):
             world.count_connections.return_value = 1
         service.after(0.5, insert("events", kind="registration"))
 
-    world = SimpleNamespace(count_connections=AsyncMock(return_value=0))
-    topology = Mock(world=world, node_on=lambda _: Mock(service=Mock(ready=ready)))
+    world = SimpleNamespace(count_connections=AsyncMock(return_value=0), listeners=lambda _: ports)
+    node = Mock(cluster="worker", service=Mock(ready=ready))
+    topology = Mock(world=world, node_on=lambda _: node, dependencies=dependencies)
     service.after(delay, connect)
     start = WorkerStart(topology, service.observer)
     asyncio.run(start.wait({"worker"}, 1.2))
     return start
+
+
+@pytest.mark.parametrize(
+    ("dependencies", "is_worker"),
+    [([], False), ([("worker", "db"), ("web", "worker")], False), ([("worker", "db")], True)],
+)
+def test_a_server_without_a_declared_port_is_not_awaited(service, dependencies, is_worker):
+    start = start_of_worker(service, 30, ports=["0.0.0.0:9000"], dependencies=dependencies)
+
+    assert bool(start.silent) == is_worker
 
 
 @pytest.mark.parametrize("sends_sql", [True, False])

@@ -18,13 +18,13 @@ JOBS = [
 ]
 TIMERS = [
     (count("totals", "age"), None),
-    (count("totals", "sold", 1, "sold + 1"), None),
-    (count("totals", "sold", formula="sold + 1"), FIRST_SOLD),
+    (count("totals", "sold", 1, "sold + 1"), SOLD),
+    (count("totals", "sold", formula="sold + 1"), SOLD),
     (insert("events", kind="beat"), EVENTS),
     (post(METRICS), None),
     (count("scheduler", "runs"), None),
 ]
-"""Each with the place of a job that it changes too."""
+"""Each with the part that it shares with a job. SQL does not show which row a job has changed."""
 COINCIDENCES = [55, 314, 549, 604, 678, 703, 768, 813, 877, 1261, 1531, 1591]
 """The seeds at which a tick prolongs a wait, or takes the place of a job in a repetition."""
 
@@ -45,7 +45,7 @@ def test_a_job_is_awaited_and_compared_or_else_named(service, seed):
     if job is None:
         assert not named
     elif place.table in named:
-        assert delay > WINDOW or place == shared
+        assert delay > WINDOW or place.part == shared
     else:
         observer = service.observer
         assert not place.is_within(observer.relevance.timed | observer.effects.periodic)

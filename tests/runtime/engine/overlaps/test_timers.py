@@ -25,7 +25,7 @@ from planc_runtime.engine.overlaps.points import Distance
 from planc_runtime.engine.overlaps.search import Search
 from planc_runtime.engine.overlaps.stages import Write
 from planc_runtime.engine.overlaps.timers import ignore_periodic_requests, watch_ticks
-from planc_runtime.engine.overlaps.trials import Advisory
+from planc_runtime.engine.overlaps.trials import Advisory, Method, Rank, Round, Trial
 from planc_runtime.engine.overlaps.views import Views
 
 
@@ -375,3 +375,15 @@ def test_a_timer_that_stores_the_same_again_is_no_harm(service, sql, is_of_write
     alarms = asyncio.run(Search(runner, None, (), None, None)._without_ticks(Mock(), [alarm]))
 
     assert bool(alarms) == remains
+
+
+@pytest.mark.parametrize(("method", "repetitions"), [(Method.HOLD, 1), (Method.NO_HOLD, 40)])
+def test_a_trial_that_ticks_have_spoilt_is_repeated_for_certain(service, method, repetitions):
+    service.every(5, insert("events", kind="beat"))
+    runner = Mock(observer=service.observer, session=Mock(writes=[], slow_work=service.slow_work))
+    alarm = MagicMock(places=[EVENTS, SOLD], trial=Trial(method, Rank(Round.FURTHER)))
+    subject = Mock(pending=[])
+
+    asyncio.run(Search(runner, None, (), None, None)._without_ticks(subject, [alarm]))
+
+    assert subject.pending == [Trial(method, Rank(Round.SECOND))] * repetitions
