@@ -135,8 +135,18 @@ class SlowWork:
                 own = await again(write).with_longest_delay()
                 self.unawaited |= parts_of(write.late.places - own.places)
                 write.late = own
+            write.late = self._with_job_between(slow_ticks, write)
         self.seconds += observer.now() - began
         return confirmed
+
+    def _with_job_between(self, ticks: Ticks, write: Entry) -> LateWork:
+        """What seemed a quick job may have been a tick, with the real job in a later pause."""
+        late = write.late
+        for entry, pause, delay in self._sightings:
+            is_own = entry.position == write.position
+            if is_own and ticks.shared_with_job(pause) & parts_of(late.places):
+                late = late.allowing(delay)
+        return late
 
     def _note_jobs_beside(self, ticks: Ticks, ignored: set[Place], writes: Sequence[Entry]) -> None:
         """A log that both fill would not be compared without the timer either."""

@@ -33,7 +33,7 @@ class WorkerStart:
         while self.silent and observer.now() < deadline:
             await asyncio.sleep(_POLL)
             self.silent -= await self._active()
-            self.silent -= set(filter(self._is_server, self.silent))
+            self.silent -= {name for name in self.silent if self._is_server(name)}
         await observer.settle(await observer.read(), quiet)
 
     async def review(self, calls: Iterable[Entry]) -> None:

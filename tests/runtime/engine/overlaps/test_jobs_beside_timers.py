@@ -25,7 +25,7 @@ TIMERS = [
     (count("scheduler", "runs"), None),
 ]
 """Each with the part that it shares with a job. SQL does not show which row a job has changed."""
-COINCIDENCES = [55, 314, 549, 604, 678, 703, 768, 813, 877, 1261, 1531, 1591]
+COINCIDENCES = [55, 314, 549, 604, 678, 703, 768, 813, 877, 1261, 1531, 1591, 11553]
 """The seeds at which a tick prolongs a wait, or takes the place of a job in a repetition."""
 
 
