@@ -53,15 +53,13 @@ class JobProgress:
             for part, amount in _amounts(write.change, write.sent).items():
                 of_all[part] += amount
         so_far = _amounts(self.change, self.sent)
-        return any(
-            count > 1 and abs(so_far[part]) < abs(of_all[part]) for part, count in jobs.items()
-        )
+        return any(count > 1 and so_far[part] < of_all[part] for part, count in jobs.items())
 
     def completed(self, write: Entry) -> set[Place]:
         """Return the parts that have changed as much as in the first run of a write."""
         whole, so_far = _amounts(write.change, write.sent), _amounts(self.change, self.sent)
         changed = parts_of([*self.change.facts, *self.sent])
-        return {part for part in changed if abs(so_far[part]) >= abs(whole[part])}
+        return {part for part in changed if so_far[part] >= whole[part]}
 
 
 def _amounts(change: Change, sent: Counter[Place]) -> defaultdict[Place, Decimal]:
@@ -69,7 +67,8 @@ def _amounts(change: Change, sent: Counter[Place]) -> defaultdict[Place, Decimal
     amounts = defaultdict[Place, Decimal](Decimal)
     for place, fact in (*change.facts.items(), *sent.items()):
         if place.aspect is not Aspect.REMOVED and isinstance(fact, int | Decimal):
-            amounts[place.part] += fact
+            # The debit and the credit of a transfer are in one column.
+            amounts[place.part] += abs(Decimal(fact))
     return amounts
 
 

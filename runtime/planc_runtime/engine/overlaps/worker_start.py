@@ -37,9 +37,11 @@ class WorkerStart:
         await observer.settle(await observer.read(), quiet)
 
     async def review(self, calls: Iterable[Entry]) -> None:
-        """A worker may connect only when it gets a job. A probe shows that it was ready for one."""
-        self.silent -= {statement.sender for call in calls for statement in call.statements}
-        active = await self._active()
+        """A worker on SQLite may show only with a job. A probe shows that one was ready for it."""
+        statements = [statement for call in calls for statement in call.statements]
+        self.silent -= {statement.sender for statement in statements if statement.is_embedded}
+        active = self.silent & {statement.sender for statement in statements}
+        active |= await self._active()
         self.silent -= active
         self.late = {name for name in active if self.topology.node_on(name).service.ready is None}
 

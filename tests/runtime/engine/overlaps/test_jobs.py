@@ -1,6 +1,7 @@
 """The waits for workers and their jobs, and the holds of jobs."""
 
 import asyncio
+from collections import Counter
 from copy import deepcopy
 from types import SimpleNamespace
 from unittest.mock import AsyncMock, Mock
@@ -18,6 +19,9 @@ from tests.support.virtual_service import (
     update,
 )
 
+from planc_runtime.engine.overlaps.changes import Change
+from planc_runtime.engine.overlaps.job_progress import JobProgress
+from planc_runtime.engine.overlaps.observer import LateWork
 from planc_runtime.engine.overlaps.pair_trials import Pair
 from planc_runtime.engine.overlaps.points import Distance
 from planc_runtime.engine.overlaps.runs import Runner
@@ -125,7 +129,7 @@ def test_a_worker_registers_before_the_first_call(service, sends_sql):
     [
         pytest.param(30, None, "web", {"worker"}, set(), id="late"),
         pytest.param(30, "a probe", "web", set(), set(), id="ready"),
-        pytest.param(30, None, "worker", set(), set(), id="connects for a job"),
+        pytest.param(30, None, "worker", set(), set(), id="uses SQLite for a job"),
         pytest.param(900, None, "web", set(), {"worker"}, id="never"),
     ],
 )
@@ -133,7 +137,7 @@ def test_a_worker_that_misses_the_first_call_is_named(service, delay, ready, sen
     start = start_of_worker(service, delay, ready=ready)
     asyncio.run(service.sleep(60))
 
-    asyncio.run(start.review([Mock(statements=[Mock(sender=sender)])]))
+    asyncio.run(start.review([Mock(statements=[Mock(sender=sender, is_embedded=True)])]))
 
     assert (start.late, start.silent) == (late, silent)
 
@@ -154,3 +158,22 @@ def test_the_holds_of_a_queue_do_not_displace_that_of_its_job(called, portless):
     sure = [each for each in pair._plan([trace]) if each.rank.round is not Round.FURTHER]
 
     assert read in [each.point.statement.sql for each in sure]
+
+
+@pytest.mark.parametrize("jobs", [1, 2])
+def test_the_debit_and_the_credit_of_a_job_do_not_cancel(jobs):
+    def transfer(amount):
+        return Change({SOLD._replace(row="id = 1"): -amount, SOLD._replace(row="id = 2"): amount})
+
+    write = Mock(change=transfer(30), sent=Counter(), late=LateWork(frozenset([SOLD])))
+
+    assert JobProgress(transfer(30 * jobs), Counter()).may_lack_a_job([write] * 2) == (jobs == 1)
+
+
+def test_the_first_statements_of_a_late_worker_do_not_excuse_it(service):
+    start = start_of_worker(service, 30)
+    asyncio.run(service.sleep(60))
+
+    asyncio.run(start.review([Mock(statements=[Mock(sender="worker", is_embedded=False)])]))
+
+    assert start.late == {"worker"}
