@@ -48,17 +48,27 @@ class Service:
         for turn in range(1, 100):
             self.after(turn * seconds, work)
 
+    async def order(self, job, delay):
+        """Restore the tables, and send an order that reads the totals and starts a job."""
+        self.tables = deepcopy(FIRST_TABLES)
+        stage = Stage(None, await self.read(), {}, self.sent.copy())
+        self.log("SELECT sold from totals", "web")
+        insert("orders", item="tea")(self)
+        if job:
+            self.after(delay, job)
+        return stage
+
+    def log(self, sql, sender="worker"):
+        self.statements.append(statement(sql, sender=sender, time=self.time))
+
+    def clear(self):
+        self.statements.clear()
+
     async def study(self, job, delay=1.0):
-        """Return an order that reads the totals and starts a job, as the trials would get it."""
+        """Return an order as the trials would get it."""
 
         async def order(*_):
-            self.tables = deepcopy(FIRST_TABLES)
-            stage = Stage(None, await self.read(), {}, self.sent.copy())
-            self.statements.append(statement("SELECT sold from totals"))
-            insert("orders", item="tea")(self)
-            if job:
-                self.after(delay, job)
-            return stage
+            return await self.order(job, delay)
 
         entry, stage = Entry(0, None, Mock(), None, 0, 0), await order()
         _, entry.late = await self.observer.settle(await self.read(), self.slow_work.quiet)
@@ -69,8 +79,8 @@ class Service:
         return entry
 
 
-def statement(sql):
-    return Mock(sql=sql, label="", changes=not sql.startswith("SELECT"), commits=True)
+def statement(sql, **fields):
+    return Mock(sql=sql, label="", changes=not sql.startswith("SELECT"), commits=True, **fields)
 
 
 def insert(table, **cells):
@@ -84,7 +94,7 @@ def insert(table, **cells):
 def count(table, column, row=0, formula="?"):
     def work(service):
         service.tables[table][row][column] += 1
-        service.statements.append(statement(f"UPDATE {table} set {column} = {formula}"))
+        service.log(f"UPDATE {table} set {column} = {formula}")
 
     return work
 

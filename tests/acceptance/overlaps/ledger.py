@@ -6,6 +6,7 @@ import secrets
 import sqlite3
 import sys
 import threading
+import time
 from contextlib import closing, suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
@@ -161,7 +162,15 @@ def work():
     threading.Timer(0.9, work).start()
 
 
+def await_crash():
+    """Be a worker that has connected, but takes no job until the server has started again."""
+    while sql("select last_value from starts") == [(1,)]:
+        time.sleep(0.2)
+
+
 if sys.argv[1:] == ["worker"]:
+    if "warms-up" in MODE:
+        await_crash()
     work()
     threading.Event().wait()
 elif __name__ == "__main__":
@@ -175,6 +184,9 @@ elif __name__ == "__main__":
     sql("create table if not exists notices (entry integer primary key)")
     sql("create table if not exists inbox (id integer primary key, unread integer, ticks integer)")
     sql("insert into inbox values (1, 0, 0) on conflict do nothing")
+    if "warms-up" in MODE:
+        sql("create sequence if not exists starts")  # No restore resets it.
+        sql("select nextval('starts')")
     if "ticks" in MODE:
         tick()
     if "forgets" in MODE:

@@ -212,11 +212,28 @@ def test_a_quota_of_unique_names_and_a_check_behind_a_cache_are_tested(tmp_path)
     assert findings(replay) == ['duplicate by web_client.create_bill in "bills"']
 
 
-@pytest.mark.usefixtures("on_postgres")
-def test_the_worker_of_a_second_command_runs_and_needs_no_load_without_checks(tmp_path):
+@pytest.fixture(scope="module")
+def with_worker(on_postgres, tmp_path_factory):
     use = USE.partition('send("/entries"')[0] + 'send("/nudges", urgent=True)'
-    worker = f"{sys.executable} ledger.py worker"
-    record(tmp_path, "--with", "postgres", "--command", worker, use=use)
+    options = ("--with", "postgres", "--command", f"{sys.executable} ledger.py worker")
+    return record(tmp_path_factory.mktemp("worker"), *options, use=use)
+
+
+def test_a_worker_that_takes_jobs_only_after_the_trials_is_no_pass(with_worker, tmp_path):
+    project = shutil.copytree(with_worker, tmp_path / "ledger")
+    edit(project / "plans/start.plan", "healthy", "warms-up")
+    edit(project / "plans/service.plan", "(?s)crash web.*crash postgres", "crash web")
+
+    summary = run(project, "--calls", "web_client.create_nudge")
+
+    assert summary.verdict == "inconclusive"
+    assert "its job changed inbox after the trials" in summary.expectations[-1].measured
+
+
+def test_the_worker_of_a_second_command_runs_and_needs_no_load_without_checks(
+    with_worker, tmp_path
+):
+    shutil.copytree(with_worker, tmp_path, dirs_exist_ok=True)
 
     summary = run(tmp_path, "--calls", "web_client.create_nudge,web_client.create_nudge")
 

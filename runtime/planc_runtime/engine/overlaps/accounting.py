@@ -8,6 +8,7 @@ from typing import NamedTuple
 from planc_runtime.clients.exchange_text import exchange_of
 from planc_runtime.engine.overlaps.finding_text import target_text
 from planc_runtime.engine.overlaps.job_repetitions import WINDOW
+from planc_runtime.engine.overlaps.missed_jobs import MissedJobs
 from planc_runtime.engine.overlaps.search import Search
 from planc_runtime.engine.overlaps.sql_traces import named_in
 from planc_runtime.engine.overlaps.stages import Entry
@@ -71,6 +72,20 @@ def gaps_of(search: Search) -> Iterator[Gap]:
         if is_selected and entry in session.writes:
             yield from _missing_trials(search, entry)
     yield from _untested_jobs(search)
+
+
+def gaps_of_missed_jobs(missed_jobs: MissedJobs, others: Iterable[Gap]) -> list[Gap]:
+    """A job that is also too slow has its gap already, which the plan may accept."""
+    reported = {table for gap in others if gap.job_of for table in gap.tables}
+    gaps = []
+    for entry, tables in missed_jobs.tables.items():
+        if not tables <= reported:
+            reason = (
+                f"its job changed {', '.join(sorted(tables))} after the trials, but not at first: "
+                "give the worker a `ready` line or a healthcheck that passes once it takes jobs"
+            )
+            gaps.append(Gap(entry.call.name, reason, tables=tables))
+    return gaps
 
 
 def _untested_jobs(search: Search) -> Iterator[Gap]:

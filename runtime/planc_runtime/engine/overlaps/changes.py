@@ -102,6 +102,13 @@ def tables_at(places: Iterable[Place]) -> frozenset[str]:
     return frozenset(place.table for place in places)
 
 
+def amount_at(place: Place, facts: Facts) -> Decimal:
+    """Return the number of new rows or the difference of a number, and 0 for any other fact."""
+    fact = facts.get(place)
+    is_counted = place.aspect is not Aspect.REMOVED
+    return Decimal(fact) if is_counted and isinstance(fact, int | Decimal) else Decimal(0)
+
+
 def is_amount(place: Place, facts: Facts) -> bool:
     """Return whether a number has changed as money does. A version or a serial number adds 1."""
     fact = facts.get(place)

@@ -13,12 +13,14 @@ from planc_runtime.engine.overlaps.accounting import (
     Gap,
     calls_without_a_run,
     gaps_of,
+    gaps_of_missed_jobs,
     gaps_without_trials,
 )
 from planc_runtime.engine.overlaps.answers import is_refusal
 from planc_runtime.engine.overlaps.changes import Aspect, Place
 from planc_runtime.engine.overlaps.invariants import Violation
 from planc_runtime.engine.overlaps.job_repetitions import WINDOW
+from planc_runtime.engine.overlaps.missed_jobs import MissedJobs
 from planc_runtime.engine.overlaps.search import Search
 from planc_runtime.engine.overlaps.trials import Advisory, Alarm, Method, findings_among
 from planc_runtime.engine.overlaps.worker_start import LONGEST_START, WorkerStart
@@ -49,6 +51,7 @@ class Conclusion:
     block: ExploreTogether
     search: Search
     workers: WorkerStart
+    missed_jobs: MissedJobs
 
     def announce_findings(self) -> None:
         # A later alarm may show that an `xfail` line covers an earlier one.
@@ -87,6 +90,7 @@ class Conclusion:
         tally, doubts = self.search.tally, list(self._doubts())
         untested = list(calls_without_a_run(self.search, self.recorder.line_of))
         untested += gaps_without_trials(self.search) if is_dry else gaps_of(self.search)
+        untested += gaps_of_missed_jobs(self.missed_jobs, untested)
         unaccepted = [each for each in untested if not self._is_accepted(each)]
         remarks = [
             *_gap_texts([each for each in untested if each not in unaccepted], with_line=False),
@@ -276,6 +280,8 @@ class Conclusion:
             yield f"not tested: what a timer or a job of over {WINDOW} s does to {_listed(timed)}"
         if silent := sorted(self.workers.silent):
             yield f"not tested: any jobs of {_listed(silent)}, which opened no connection"
+        if refused := [each.call.name for each in self.missed_jobs.refused]:
+            yield f"refused after the trials, so not checked for a late worker: {_listed(refused)}"
         if shared := sorted(observer.relevance.timer_rows):
             yield f"not compared: the rows that a timer adds to {_listed(shared)}"
         if early := [each.call.name for each in session.before_jobs]:

@@ -7,6 +7,7 @@ from functools import partial
 
 from planc_runtime.databases.contents import DatabaseError
 from planc_runtime.engine.overlaps.conclusion import Conclusion
+from planc_runtime.engine.overlaps.missed_jobs import MissedJobs
 from planc_runtime.engine.overlaps.runs import Runner
 from planc_runtime.engine.overlaps.search import Search
 from planc_runtime.engine.overlaps.trials import Subject, Trial
@@ -28,7 +29,8 @@ async def explore(
     if seconds != 0 and search.services.workers:
         await workers.wait(search.services.workers, session.quiet)
     began = now()
-    conclusion = Conclusion(config, recorder, block, search, workers)
+    missed_jobs = MissedJobs(session.slow_work, session.send_again, search.services.cluster_of)
+    conclusion = Conclusion(config, recorder, block, search, workers, missed_jobs)
     search.on_alarm = conclusion.announce_findings
     if not recorder.quiet:
         search.on_trial = partial(_show_progress, config)
@@ -44,6 +46,8 @@ async def explore(
         if is_usable and seconds != 0:
             await search.run(began + session.slow_work.seconds, seconds)
         await workers.review(session.entries.values())
+        if is_usable and seconds != 0 and not search.has_new_finding():
+            await _find_missed_jobs(search, workers, missed_jobs)
         await session.finish()
     except (DatabaseError, StepFailed, CancelledError):
         conclusion.record_findings()
@@ -52,6 +56,19 @@ async def explore(
         conclusion.record(is_dry=seconds == 0)
     finally:
         recorder.notes.explorations.append((began, now()))
+
+
+async def _find_missed_jobs(search: Search, workers: WorkerStart, missed_jobs: MissedJobs) -> None:
+    session = search.runner.session
+    entries = session.entries.values()
+    if not (uncalled := search.services.uncalled_by(entry.call for entry in entries)):
+        return
+    await workers.wait_again(uncalled, entries)
+    # A call that leaves all of its work to a missed job has been taken for a read.
+    writes = session.writes + [entry for entry in session.reads if entry.call.may_write]
+    if search.selection:
+        writes = [entry for entry in writes if entry.call.name in search.selection]
+    await missed_jobs.find(entry for entry in writes if entry not in search.tally.unrepeatable)
 
 
 async def _check_run_in_order(runner: Runner) -> None:

@@ -8,7 +8,14 @@ from dataclasses import dataclass
 from decimal import Decimal
 
 from planc_runtime.databases.contents import Contents
-from planc_runtime.engine.overlaps.changes import Aspect, Change, Place, change_between, parts_of
+from planc_runtime.engine.overlaps.changes import (
+    Aspect,
+    Change,
+    Place,
+    amount_at,
+    change_between,
+    parts_of,
+)
 from planc_runtime.engine.overlaps.observer import Observer
 from planc_runtime.engine.overlaps.stages import Entry, Stage
 
@@ -65,10 +72,10 @@ class JobProgress:
 def _amounts(change: Change, sent: Counter[Place]) -> defaultdict[Place, Decimal]:
     """Return what adds up over several jobs: requests, new rows, and differences of numbers."""
     amounts = defaultdict[Place, Decimal](Decimal)
-    for place, fact in (*change.facts.items(), *sent.items()):
-        if place.aspect is not Aspect.REMOVED and isinstance(fact, int | Decimal):
-            # The debit and the credit of a transfer are in one column.
-            amounts[place.part] += abs(Decimal(fact))
+    facts = {**change.facts, **sent}
+    for place in facts:
+        # The debit and the credit of a transfer are in one column.
+        amounts[place.part] += abs(amount_at(place, facts))
     return amounts
 
 

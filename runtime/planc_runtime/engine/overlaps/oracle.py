@@ -5,11 +5,10 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field, replace
-from decimal import Decimal
 from typing import NamedTuple
 
 from planc_runtime.engine.overlaps.cell_values import NOW
-from planc_runtime.engine.overlaps.changes import Aspect, Change, Facts, Place
+from planc_runtime.engine.overlaps.changes import Aspect, Change, Facts, Place, amount_at
 from planc_vocabulary.overlaps import Harm
 
 _MIN_TEXT = 8
@@ -167,15 +166,8 @@ def _comparable(trial: Outcome, serial: Serial) -> tuple[Outcome, Serial]:
 
 def is_counter(place: Place, serial: Sequence[Facts]) -> bool:
     """Return whether the effects of two calls add up. The facts are in the order of `Serial`."""
-    a, b, ab, ba = (_amount(place, facts) for facts in serial)
+    a, b, ab, ba = (amount_at(place, facts) for facts in serial)
     return a + b == ab == ba != 0
-
-
-def _amount(place: Place, facts: Facts) -> Decimal:
-    """Return the number of new rows or the difference of a number, and 0 for any other fact."""
-    fact = facts.get(place)
-    is_counted = place.aspect is not Aspect.REMOVED
-    return Decimal(fact) if is_counted and isinstance(fact, int | Decimal) else Decimal(0)
 
 
 def _contested(a: Facts, b: Facts) -> list[Place]:
@@ -187,7 +179,7 @@ def _repeated(
 ) -> list[Place]:
     """Return where both calls are stored, although the second stores nothing in series."""
     # Two equal edits may each send a notification. Only a refusal promises that they do not.
-    is_edit = any(each.aspect is Aspect.CELL and not _amount(each, a) for each in a)
+    is_edit = any(each.aspect is Aspect.CELL and not amount_at(each, a) for each in a)
     if is_edit and not is_refused:
         return []
     # Two deletions of one record may both succeed, and each may leave a note of that.
@@ -201,8 +193,8 @@ def _repeated(
 
 
 def exceeds(place: Place, now: Facts, once: Facts) -> bool:
-    single = _amount(place, once)
-    return bool(single) and _amount(place, now) / single > 1
+    single = amount_at(place, once)
+    return bool(single) and amount_at(place, now) / single > 1
 
 
 def _is_lost(place: Place, trial: Outcome, serial: Serial) -> bool:
@@ -220,7 +212,7 @@ def _is_lost(place: Place, trial: Outcome, serial: Serial) -> bool:
 
 def _is_missing(place: Place, now: Facts, wanted: Facts) -> bool:
     if place.aspect is Aspect.ADDED:
-        return _amount(place, now) < _amount(place, wanted)
+        return amount_at(place, now) < amount_at(place, wanted)
     if place.aspect is Aspect.VALUES:
         # The row was inserted, and the statement that fills this column was lost.
         return now.get(place) in (("None",), ("",)) and place in wanted

@@ -161,7 +161,8 @@ class Runner:
         # A worker that was held may have missed a notification, so a job awaits its next poll.
         limit = late.allowing(LONGEST_DELAY if has_held_worker else 0.0).with_margin().seconds
         # The first of two jobs ends the usual wait, and looks as if nothing had happened twice.
-        while len(served) > 1 and observer.now() < began + limit:
+        has_several_jobs = sum(bool(entry.late.places) for entry in served) > 1
+        while has_several_jobs and observer.now() < began + limit:
             if not JobProgress.since(stage, contents, observer).may_lack_a_job(served):
                 break
             contents, _ = await observer.settle(contents, _LONGEST_QUIET)

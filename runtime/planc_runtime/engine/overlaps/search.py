@@ -184,9 +184,11 @@ class Search:
             for alarm in losses
         )
 
+    def has_new_finding(self) -> bool:
+        return any(line is None for _, line in findings_among(self.alarms, self.block.known))
+
     def _has_replayed(self) -> bool:
-        findings = findings_among(self.alarms, self.block.known) if self.selection else ()
-        return any(line is None for _, line in findings)
+        return bool(self.selection) and self.has_new_finding()
 
     async def _attempt(self, subject: Subject, trial: Trial) -> list[Alarm]:
         """Return the alarms that need a confirmation. An invariant that stays false needs none."""

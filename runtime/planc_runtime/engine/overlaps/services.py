@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 from dataclasses import dataclass
 
 from planc_runtime.clients.spec import HttpRequest
@@ -44,6 +44,14 @@ class Services:
     def workers(self) -> set[str]:
         """The machines of the nodes without ports."""
         return {e.machine for e in self.nodes if not e.placement.ports and len(self.nodes) > 1}
+
+    def cluster_of(self, machine: str) -> str:
+        return self.topology.node_on(machine).cluster
+
+    def uncalled_by(self, calls: Iterable[Call]) -> set[str]:
+        """Return the machines of the other clusters, any of which may work after a response."""
+        called = {node.cluster for call in calls for node in call.nodes}
+        return {node.machine for node in self.nodes if node.cluster not in called}
 
     async def has_free_worker(self, call: Call) -> bool:
         """Return whether the service of a stalled call answers another request.

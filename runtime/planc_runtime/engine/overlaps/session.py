@@ -136,7 +136,7 @@ class Session:
             await self._find_home(entry)
         writes = [each for each in self._possible_writes() if each.call.name not in self.skipped]
         calls = [each for each in self.entries.values() if each.call.name not in self.skipped]
-        for entry in await self.slow_work.confirm(writes, calls, self._send_again):
+        for entry in await self.slow_work.confirm(writes, calls, self.send_again):
             self.entries[entry.position] = entry
         failed = [entry for entry in self.entries.values() if not is_served(entry.reply)]
         self.refused += (self.entries.pop(entry.position) for entry in failed)
@@ -327,7 +327,7 @@ class Session:
                     self._results[name] = result_of(attempt.reply, name)
                 return
 
-    async def _send_again(self, entry: Entry, start: Start) -> Stage | None:
+    async def send_again(self, entry: Entry, start: Start) -> Stage | None:
         if not (start.is_fresh or self.may_restore):
             return None
         with suppress(NoFreshRecords, RestoreFailed):

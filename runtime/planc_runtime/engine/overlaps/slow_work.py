@@ -65,6 +65,9 @@ class SlowWork:
         """All that has changed while no call was running."""
         return {place for each in self._sightings for place in each.pause.places}
 
+    def pauses_after(self, write: Entry) -> list[Pause]:
+        return [each.pause for each in self._sightings if each.entry.position == write.position]
+
     async def follows(self, entry: Entry, stage: Stage, contents: Contents, quiet: float) -> bool:
         """Add any further changes to a write, whose `contents` have lasted for `quiet` seconds."""
         if not self.is_sought:

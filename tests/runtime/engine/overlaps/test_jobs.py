@@ -89,7 +89,9 @@ def test_the_job_of_each_served_call_is_awaited(
     assert facts.get(SOLD, 0) + len(run.change.added.get("events", ())) + run.sent.total() == jobs
 
 
-def start_of_worker(service, delay, *, sends_sql=False, ready=None, ports=(), dependencies=()):
+def start_of_worker(
+    service, delay, *, sends_sql=False, ready=None, ports=(), dependencies=(), awaited=("worker",)
+):
     def connect(_):
         if sends_sql:
             service.statements.append(Mock(sender="worker"))
@@ -98,11 +100,11 @@ def start_of_worker(service, delay, *, sends_sql=False, ready=None, ports=(), de
         service.after(0.5, insert("events", kind="registration"))
 
     world = SimpleNamespace(count_connections=AsyncMock(return_value=0), listeners=lambda _: ports)
-    node = Mock(cluster="worker", service=Mock(ready=ready))
+    node = Mock(cluster="worker", starts=1, service=Mock(ready=ready))
     topology = Mock(world=world, node_on=lambda _: node, dependencies=dependencies)
     service.after(delay, connect)
     start = WorkerStart(topology, service.observer)
-    asyncio.run(start.wait({"worker"}, 1.2))
+    asyncio.run(start.wait(awaited, 1.2))
     return start
 
 
@@ -177,3 +179,23 @@ def test_the_first_statements_of_a_late_worker_do_not_excuse_it(service):
     asyncio.run(start.review([Mock(statements=[Mock(sender="worker", is_embedded=False)])]))
 
     assert start.late == {"worker"}
+
+
+@pytest.mark.parametrize(("delay", "silent"), [(10, set()), (900, {"worker"})])
+def test_a_worker_with_a_port_is_awaited_after_the_trials(service, delay, silent):
+    start = start_of_worker(service, delay, awaited=())
+
+    asyncio.run(start.wait_again({"worker"}, []))
+
+    assert (start.silent, bool(service.tables["events"])) == (silent, not silent)
+
+
+@pytest.mark.parametrize("has_restarted", [True, False])
+def test_a_worker_that_an_incident_has_ended_is_awaited_again(service, has_restarted):
+    start = start_of_worker(service, 1, sends_sql=True)
+    start.topology.node_on("worker").starts += has_restarted
+    service.after(10, count("scheduler", "runs"))
+
+    asyncio.run(start.wait_again({"worker"}, []))
+
+    assert service.tables["scheduler"][0]["runs"] == has_restarted

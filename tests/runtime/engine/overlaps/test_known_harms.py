@@ -38,7 +38,7 @@ def test_a_known_harm_excuses_no_unconfirmed_one_of_another_kind(monkeypatch):
     )
 
     block, workers = SimpleNamespace(known=[line], incidents=()), SimpleNamespace(late=())
-    [doubt] = Conclusion(None, None, block, search, workers)._doubts()
+    [doubt] = Conclusion(None, None, block, search, workers, None)._doubts()
 
     assert "lost-update by api.vote" in doubt
 
