@@ -71,6 +71,7 @@ class Service:
             return await self.order(job, delay)
 
         entry, stage = Entry(0, None, Mock(), None, 0, 0), await order()
+        entry.prompt_parts = {Place(Aspect.ADDED, "orders")}
         _, entry.late = await self.observer.settle(await self.read(), self.slow_work.quiet)
         entry.note_effects(stage, await self.read(), self.observer)
         await self.slow_work.follows(entry, stage, await self.read(), self.slow_work.quiet)

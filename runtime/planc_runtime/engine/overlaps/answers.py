@@ -66,6 +66,12 @@ def is_page(reply: Reply) -> bool:
     return _kind(reply) == 3 or "html" in headers.get("content-type", "")
 
 
+def only_confirms(reply: Reply) -> bool:
+    """Return whether a reply is like that of a write: a redirect, followed or not, or a receipt."""
+    leads_to_page = "location" in _headers(reply) and not leaves_of(reply)
+    return leads_to_page or reply.fields.get("status") in (201, 202, 204)
+
+
 def _headers(reply: Reply) -> Mapping[str, str]:
     return (reply.last_step or reply).fields.get("headers") or {}
 

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from collections import Counter, defaultdict
 from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from decimal import Decimal
 from enum import IntEnum
 from typing import Any, NamedTuple
@@ -88,6 +88,13 @@ class Change:
         """Whether it only sets cells other than numbers, as the renewal of a session does."""
         facts = self.facts.items()
         return all(at.aspect is Aspect.CELL and not isinstance(fact, Decimal) for at, fact in facts)
+
+    def without(self, parts: Collection[Place]) -> Change:
+        facts = {place: fact for place, fact in self.facts.items() if place.part not in parts}
+        added = {
+            table: rows for table, rows in self.added.items() if Place(Aspect.ADDED, table) in facts
+        }
+        return replace(self, facts=facts, added=added)
 
     def value_at(self, place: Place) -> Any:
         _, after = self.rows.get((place.table, place.row), (None, None))

@@ -10,6 +10,7 @@ from planc_runtime.clients.exchange_text import error_text, exchange_of
 from planc_runtime.engine import replay_command
 from planc_runtime.engine.overlaps import finding_text
 from planc_runtime.engine.overlaps.accounting import (
+    DECLARE_WRITE,
     Gap,
     calls_without_a_run,
     gaps_of,
@@ -267,6 +268,8 @@ class Conclusion:
             yield f"tried on fresh records ({cause}): {_listed(fresh)}"
         if idle := [each.call.name for each in session.reads if each.call.may_write]:
             yield f"taken for reads, because they changed no record: {_listed(idle)}"
+        if reads := [each.entry.call.name for each in tally.writing_reads if not each.is_write]:
+            yield f"taken for reads, but they change a table: {_listed(reads)}; {DECLARE_WRITE}"
         if session.skipped:
             yield f"only sent in order, as the plan allows: {_listed(sorted(session.skipped))}"
         if tally.apart:

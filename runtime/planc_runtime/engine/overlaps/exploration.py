@@ -65,7 +65,8 @@ async def _find_missed_jobs(search: Search, workers: WorkerStart, missed_jobs: M
         return
     await workers.wait_again(uncalled, entries)
     # A call that leaves all of its work to a missed job has been taken for a read.
-    writes = session.writes + [entry for entry in session.reads if entry.call.may_write]
+    idle = [entry for entry in session.reads if entry.call.may_write or entry.is_link]
+    writes = session.writes + idle
     if search.selection:
         writes = [entry for entry in writes if entry.call.name in search.selection]
     await missed_jobs.find(entry for entry in writes if entry not in search.tally.unrepeatable)

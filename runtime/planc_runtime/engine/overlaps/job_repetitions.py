@@ -30,6 +30,14 @@ Repeat = Callable[[Entry, Start], Awaitable[Stage | None]]
 """Sends a write again, and returns the state before it unless that fails."""
 
 
+async def send_from_home(repeat: Repeat, entry: Entry) -> Stage | None:
+    """Fall back on fresh records, because a logout or an incident may have ended the login."""
+    stage = None
+    if not entry.needs_fresh_records:
+        stage = await repeat(entry, Start(entry.home, is_fresh=False))
+    return stage or await repeat(entry, Start(entry.home, is_fresh=True))
+
+
 @dataclass(frozen=True, slots=True)
 class Repetitions:
     observer: Observer

@@ -10,10 +10,10 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 
 from planc_runtime.engine.overlaps.changes import Aspect, Place, change_between, parts_of, tables_at
-from planc_runtime.engine.overlaps.job_repetitions import WINDOW, Repeat
+from planc_runtime.engine.overlaps.job_repetitions import WINDOW, Repeat, send_from_home
 from planc_runtime.engine.overlaps.slow_work import SlowWork
-from planc_runtime.engine.overlaps.sql_traces import mentions
-from planc_runtime.engine.overlaps.stages import Entry, Stage, Start
+from planc_runtime.engine.overlaps.sql_traces import mentions, without_literals
+from planc_runtime.engine.overlaps.stages import Entry
 from planc_runtime.engine.overlaps.timers import LONGEST_PERIOD, Pause, watch_pause, watch_ticks
 from planc_runtime.interfaces.sql_statements import SqlStatement
 
@@ -47,7 +47,7 @@ class MissedJobs:
     async def _further_work(self, write: Entry) -> tuple[set[Place], Pause]:
         """Send a write, and return what follows its response only now, with all that follows."""
         observer = self.slow_work.observer
-        if (stage := await self._send(write)) is None:
+        if (stage := await send_from_home(self.repeat, write)) is None:
             self.refused.append(write)
             return set(), Pause({})
         answered = observer.now()
@@ -68,18 +68,28 @@ class MissedJobs:
             for each in observer.statements
             if each.time > answered or self.cluster_of(each.sender) not in active
         ]
+        handed_over = {sql for _, sql in self._work(first) - self._work(observer.statements)}
 
         def is_further(place: Place) -> bool:
             is_new, is_late = place.part in new_parts, place in pause.places
             if place.aspect is Aspect.SENT:
                 return is_new
-            if writes := self._of_new_writers(place.table, pause.statements, first):
+            writes = self._of_new_writers(place.table, pause.statements, first)
+            if not is_new:
+                # Workers of several clusters may share a queue.
+                writes = [each for each in writes if without_literals(each.sql) not in handed_over]
+            if writes:
                 # A statement without a text, as of SQLite, may be about another table.
                 return is_new or is_late or any(each.sql for each in writes)
             # A known job may take another path after a restore, as when its file is gone.
             return is_new and is_late and not write.late.places
 
         return set(filter(is_further, pause.places | whole)), pause
+
+    def _work(self, statements: Iterable[SqlStatement]) -> set[tuple[str, str]]:
+        """Return the SQL that changes data, each with the cluster that has sent it."""
+        writes = (each for each in statements if each.changes)
+        return {(self.cluster_of(each.sender), without_literals(each.sql)) for each in writes}
 
     def _of_new_writers(
         self, table: str, statements: Iterable[SqlStatement], first: Iterable[SqlStatement]
@@ -92,10 +102,3 @@ class MissedJobs:
         writers = {self.cluster_of(each.sender) for each in filter(is_write, first)}
         writes = filter(is_write, statements)
         return [each for each in writes if self.cluster_of(each.sender) not in writers]
-
-    async def _send(self, write: Entry) -> Stage | None:
-        stage = None
-        if not write.needs_fresh_records:
-            stage = await self.repeat(write, Start(write.home, is_fresh=False))
-        # An incident may have ended the login.
-        return stage or await self.repeat(write, Start(write.home, is_fresh=True))

@@ -36,6 +36,7 @@ from planc_runtime.engine.overlaps.trials import (
     Void,
     findings_among,
 )
+from planc_runtime.engine.overlaps.writing_reads import writing_reads
 from planc_runtime.plan.overlaps import ExploreTogether
 from planc_vocabulary.overlaps import Harm
 
@@ -78,6 +79,8 @@ class Search:
         now, time = self.runner.observer.now, seconds or _LONGEST_SEARCH
         subjects = Subjects(self.runner, self.services, self.tally, self.selection)
         await subjects.find_writes_outside_tables()
+        if not self.selection:
+            self.tally.writing_reads = await writing_reads(self.runner)
         runs = await subjects.repeatable_writes()
         self._subjects = await subjects.of(runs) + subjects.under(self.incidents, runs)
         # The first runs of a slow service must not leave the trials without any time.
@@ -237,7 +240,8 @@ class Search:
         # An advisory is no reason to stop comparing what a write changes.
         unlike = (alarm for alarm in alarms if alarm.kind is Advisory.NOT_SERIAL)
         harmed |= parts_of(place for alarm in unlike for place in alarm.places) - own
-        parts = possibly_timed(observer, harmed, session.writes, session.slow_work.places)
+        late = session.slow_work.places | session.slow_work.unawaited
+        parts = possibly_timed(observer, harmed, session.writes, late)
         parts -= self._watched
         if not parts:
             return alarms

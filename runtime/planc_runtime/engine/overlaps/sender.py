@@ -128,6 +128,10 @@ class Sender:
         cookies = (value for jar in self._executor.jars.values() for value in jar.values())
         return [*cookies, *SECRETS.logins]
 
+    def has_cookies(self, call: Call) -> bool:
+        jar = self._executor.jars.get((call.client, call.host))
+        return jar is not None and any(jar.values())
+
     def checkpoint(self) -> Sequence[Callable[[], None]]:
         """Return the functions that bring back the present cookies and logins."""
         jars, logins = self._executor.jars.values(), self._factory.shared_logins.values()

@@ -14,17 +14,23 @@ from planc_runtime.engine.overlaps.answers import (
     is_broken,
     is_refusal,
     is_served,
+    only_confirms,
     result_of,
     values_in,
 )
 from planc_runtime.engine.overlaps.bookkeeping import Sighting
-from planc_runtime.engine.overlaps.changes import names_of_new_rows
+from planc_runtime.engine.overlaps.changes import (
+    Change,
+    change_between,
+    names_of_new_rows,
+    parts_of,
+)
 from planc_runtime.engine.overlaps.earlier_steps import Definition, needed_by, substituted
 from planc_runtime.engine.overlaps.observer import Observer
 from planc_runtime.engine.overlaps.sender import Call, Sender
 from planc_runtime.engine.overlaps.slow_work import SlowWork
 from planc_runtime.engine.overlaps.sql_traces import mentions
-from planc_runtime.engine.overlaps.stages import Entry, Stage, Start, State
+from planc_runtime.engine.overlaps.stages import Entry, Stage, Start, State, links_with_own_effect
 from planc_runtime.errors import StepFailed
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.plan.actions import Step
@@ -123,7 +129,7 @@ class Session:
                     self.refused.append(entry)
                     continue
                 result = result_of(entry.reply, step.name)
-                earliest = earliest if entry.call.is_declared_read else position + 1
+                earliest = earliest if entry.is_read else position + 1
             else:
                 result = NamedValue(await self._sender.value_of(source), step.name)
             if step.name:
@@ -134,8 +140,9 @@ class Session:
         self._learn_bookkeeping()
         for entry in list(self.entries.values()):
             await self._find_home(entry)
-        writes = [each for each in self._possible_writes() if each.call.name not in self.skipped]
         calls = [each for each in self.entries.values() if each.call.name not in self.skipped]
+        intended = self._intended_writes()
+        writes = [each for each in calls if each in intended or each.is_link]
         for entry in await self.slow_work.confirm(writes, calls, self.send_again):
             self.entries[entry.position] = entry
         failed = [entry for entry in self.entries.values() if not is_served(entry.reply)]
@@ -257,13 +264,17 @@ class Session:
     async def _observe(self, entry: Entry, stage: Stage, quiet: float) -> None:
         observer = self._observer
         observer.clear()
-        entry.reply = await self._sender.send(stage.call_of(entry))
-        entry.acknowledgement = Acknowledgement(entry.reply)
+        await self._send(entry, stage)
         after = await observer.read()
-        may_leave_work = is_served(entry.reply) and not entry.call.is_declared_read
+        entry.prompt_parts = parts_of(change_between(stage.contents, after).facts)
+        may_write = entry.is_link or not entry.call.is_declared_read
+        may_leave_work = is_served(entry.reply) and may_write
         is_awaited = may_leave_work and quiet and entry.call.name not in self.skipped
         if may_leave_work:
-            if is_awaited and after == stage.contents:
+            if entry.is_link and after == stage.contents:
+                # Most links are reads, so later work counts only if it follows each repetition.
+                quiet = min(quiet, _QUIET)
+            elif is_awaited and after == stage.contents:
                 # The first write may create the database, or leave all of its work to a queue.
                 await self._databases.discover()
                 after, quiet = await observer.read(), _WORKER_QUIET
@@ -272,16 +283,30 @@ class Session:
         if may_leave_work:
             early = self.state_with(after)
             has_job = is_awaited and await self.slow_work.follows(entry, stage, after, quiet)
-            self._before_slow_work = early if has_job else None
+            if has_job or not entry.is_link:
+                self._before_slow_work = early if has_job else None
+        has_effect = bool(entry.change.facts or entry.sent)
+        entry.is_read = entry.call.is_declared_read and not (entry.is_link and has_effect)
         # Only an expectation could tell that a page is stale.
         is_compared = self._has_invariants or entry.call.is_flow or entry.is_view
-        if entry.call.is_declared_read and entry.change.is_repeatable and is_compared:
+        if entry.is_read and entry.change.is_repeatable and is_compared:
             entry.is_cached = await self._needs_fewer_queries(entry, stage)
         arguments = set(map(str, stage.call_of(entry).values))
         if entry.variant is None or self._is_whole_session:
             arguments.update(entry.call.constants)
         observer.relevance.bookkeeping.learn_input(entry.change, arguments)
         observer.relevance.bookkeeping.learn_shown(entry.change, values_in(entry.reply) - arguments)
+
+    async def _send(self, entry: Entry, stage: Stage) -> None:
+        call = stage.call_of(entry)
+        had_session = self._sender.has_cookies(call)
+        entry.reply = await self._sender.send(call)
+        entry.acknowledgement = Acknowledgement(entry.reply)
+        # Two first visits at once rightly get a session and a cart each.
+        is_first_visit = not had_session and self._sender.has_cookies(call)
+        may_be_checked = call.is_flow or (self._has_invariants and self.steps[entry.position].name)
+        if call.is_declared_read and not (is_first_visit or may_be_checked):
+            entry.is_link = only_confirms(entry.reply)
 
     async def _needs_fewer_queries(self, read: Entry, stage: Stage) -> bool:
         observer = self._observer
@@ -342,6 +367,11 @@ class Session:
         return is_served(entry.reply) and (entry.call.is_declared_read or has_effect)
 
     def _possible_writes(self) -> list[Entry]:
+        entries = list(self.entries.values())
+        writes = {*self._intended_writes(), *links_with_own_effect(entries)}
+        return [each for each in entries if each in writes]
+
+    def _intended_writes(self) -> list[Entry]:
         # A block that has only GET requests means those that change something as its writes.
         entries = list(self.entries.values())
         return [each for each in entries if not each.call.is_declared_read] or entries
@@ -350,17 +380,21 @@ class Session:
         writes = self._possible_writes()
         seen = {e: Sighting(e.call.name, e.change, e.statements) for e in self.entries.values()}
         reads = [sighting for each, sighting in seen.items() if each not in writes]
+        # A link may lead to a page, whose queries show that a table is no log.
+        reads += (seen[each]._replace(change=Change()) for each in writes if each.is_link)
         self._observer.relevance.bookkeeping.learn_calls(reads, [seen[each] for each in writes])
 
     def _classify(self) -> None:
         relevance, candidates = self._observer.relevance, self._possible_writes()
         self._learn_bookkeeping()
         relevance.bookkeeping.learn_purposes(
-            [each.change for each in candidates if each.call.name not in self.skipped]
+            [each.change for each in self._intended_writes() if each.call.name not in self.skipped]
         )
         relevance.omitted.clear()
         for each in candidates:
             each.places = [*relevance.of(each.change), *each.sent]
+        for link in (each for each in self.entries.values() if each.is_link):
+            link.is_read = not link.places
         tried = [each for each in self.entries.values() if each.call.name not in self.skipped]
         self.writes = [each for each in tried if each.places]
         self.reads = [each for each in tried if not each.places]
@@ -384,7 +418,7 @@ class Session:
             if position in failed:
                 continue
             source, entry = substituted(step.bound(results), renewed), self.entries.get(position)
-            is_read = entry is None or entry.call.is_declared_read
+            is_read = entry is None or entry.is_read
             if entry is not None:
                 calls[entry] = await self._bind_twice(position, results, renewed)
                 source = calls[entry][0]

@@ -14,6 +14,7 @@ from planc_runtime.engine.overlaps.changes import (
     Place,
     RowNames,
     change_between,
+    parts_of,
 )
 from planc_runtime.engine.overlaps.observer import LateWork, Observer
 from planc_runtime.engine.overlaps.sender import Call
@@ -45,6 +46,8 @@ class Entry:
     statements: Sequence[SqlStatement] = ()
     trace: Sequence[SqlStatement] = ()
     """The same statements; see `sql_traces.interpreted`."""
+    prompt_parts: set[Place] = field(default_factory=set)
+    """The parts of tables that have changed by the time of its response."""
     late: LateWork = field(default_factory=LateWork)
     sent: Counter[Place] = field(default_factory=Counter)
     needs_fresh_records: bool = False
@@ -56,6 +59,10 @@ class Entry:
     """What it no longer changes on fresh records, so that the trials test only a part of it."""
     is_cached: bool = False
     """Whether it is a read that needs fewer statements when it is repeated."""
+    is_link: bool = False
+    """Whether it is a `GET` that is answered like a write. It is one if it changes a record."""
+    is_read: bool = False
+    """Whether it is declared as a read, and is no link that has changed something."""
 
     @property
     def is_view(self) -> bool:
@@ -69,6 +76,17 @@ class Entry:
         self.statements = tuple(observer.statements)
         self.trace = interpreted(self.statements, contents, self.change.tables)
         self.sent = observer.effects.count() - stage.sent
+
+
+def links_with_own_effect(entries: Sequence[Entry]) -> list[Entry]:
+    """What pages change too is the upkeep of any request."""
+
+    def effect(entry: Entry) -> set[Place]:
+        return parts_of([*entry.change.facts, *entry.sent])
+
+    pages = (entry for entry in entries if entry.is_read and not entry.is_link)
+    upkeep = set[Place]().union(*map(effect, pages))
+    return [entry for entry in entries if entry.is_link and effect(entry) - upkeep]
 
 
 class Write(NamedTuple):

@@ -26,11 +26,11 @@ def traces_of_jobs(
         for place in change.facts:
             # A job's new rows look like a log, because no call reads them.
             is_upkeep = place.aspect is not Aspect.ADDED and bookkeeping.covers(place, change)
-            if place.table in linked and not (is_upkeep or _renews_time(place, change)):
+            if place.table in linked and not (is_upkeep or renews_time(place, change)):
                 yield place
 
 
-def _renews_time(place: Place, change: Change) -> bool:
+def renews_time(place: Place, change: Change) -> bool:
     """A time in an empty cell, such as `shipped_at`, gives its record another state."""
     if not place.row or (place.table, place.column) not in change.stamped:
         return False

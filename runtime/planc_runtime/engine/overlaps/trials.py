@@ -16,6 +16,7 @@ from planc_runtime.engine.overlaps.runs import Run
 from planc_runtime.engine.overlaps.sql_traces import without_literals
 from planc_runtime.engine.overlaps.stages import Entry
 from planc_runtime.engine.overlaps.views import Telltale
+from planc_runtime.engine.overlaps.writing_reads import WritingRead
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.sql_statements import AnswerHold, SqlStatement
 from planc_runtime.plan.actions import Fault
@@ -206,6 +207,7 @@ class Tally:
     """The slow incidents that some write has not met in any trial."""
     outside_tables: set[Entry] = field(default_factory=set)
     """The calls that change what a read shows, but no record."""
+    writing_reads: list[WritingRead] = field(default_factory=list)
     without_limit: dict[Place, Entry] = field(default_factory=dict)
     """The numbers that a write has lowered without reaching a limit."""
     unreached_limits: dict[Entry, str] = field(default_factory=dict)

@@ -76,10 +76,27 @@ def test_a_known_job_is_not_named(service, job, first_delay):
     assert not search(service, write, job).tables
 
 
-def test_another_replica_may_take_a_known_job(service):
-    one, other = (with_sql("UPDATE orders set item = ?", PACK, f"worker{n}") for n in (1, 2))
+@pytest.mark.parametrize("sql", ["UPDATE orders set item = ?", ""])
+@pytest.mark.parametrize("taker", ["worker2", "packer"])
+def test_another_worker_may_take_a_known_job(service, sql, taker):
+    write = asyncio.run(service.study(with_sql(sql, PACK, "worker1")))
 
-    assert not search(service, asyncio.run(service.study(one)), other).tables
+    assert not search(service, write, with_sql(sql, PACK, taker)).tables
+
+
+def test_a_second_worker_that_also_gets_the_job_is_named(service):
+    job = with_sql("UPDATE orders set item = ?", PACK)
+    write = asyncio.run(service.study(job))
+
+    both = with_sql("UPDATE orders set item = ?", job, "packer")
+    assert search(service, write, both).tables == {write: {"orders"}}
+
+
+def test_another_job_on_sqlite_is_not_taken_for_the_known_one(service):
+    write = asyncio.run(service.study(with_sql("", PACK)))
+
+    other = with_sql("", insert("events", kind="sale"), "packer")
+    assert "events" in search(service, write, other).tables[write]
 
 
 @pytest.mark.parametrize("period", [0.7, 2.4, 4.0, 60.0])

@@ -387,3 +387,19 @@ def test_a_trial_that_ticks_have_spoilt_is_repeated_for_certain(service, method,
     asyncio.run(Search(runner, None, (), None, None)._without_ticks(subject, [alarm]))
 
     assert subject.pending == [Trial(method, Rank(Round.SECOND))] * repetitions
+
+
+@pytest.mark.parametrize("table", ["events", "orders"])
+def test_a_tick_during_the_first_run_of_a_write_is_not_its_harm(service, table):
+    service.slow_work.quiet = 1.2
+    service.every(10, insert(table, item="beat"))
+    service.time = 9.7
+    write = asyncio.run(service.study(count("totals", "sold"), delay=0.2))
+    write.places = list(write.change.facts)
+    session = Mock(writes=[write], slow_work=service.slow_work)
+    search = Search(Mock(observer=service.observer, session=session), None, (), None, None)
+    alarm = MagicMock(places=[Place(Aspect.ADDED, table)])
+
+    assert asyncio.run(search._without_ticks(Mock(pending=[]), [alarm])) == []
+    assert not search.tally.unconfirmed
+    assert write.change.tables == {"orders", "totals"}

@@ -1,0 +1,73 @@
+"""A club on SQLite, whose GET requests change data. The argument `racy` removes its lock."""
+
+import secrets
+import sqlite3
+import sys
+import threading
+from contextlib import closing, nullcontext
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+LOCK = nullcontext() if "racy" in sys.argv else threading.Lock()
+
+
+def sql(text, *values):
+    with closing(sqlite3.connect("club.db", timeout=20, isolation_level=None)) as database:
+        return database.execute(text, values).fetchall()
+
+
+def take_ticket():
+    with LOCK:
+        if sql("select 1 from tickets"):
+            return False
+        sql("insert into tickets (member_id) values (1)")
+        return True
+
+
+class Handler(BaseHTTPRequestHandler):
+    def do_POST(self):
+        sql("insert into posts (votes) values (0)")
+        self.answer(201)
+
+    def do_GET(self):
+        match self.path:
+            case "/start" if not self.headers["Cookie"]:
+                sql("insert into carts (total) values (0)")
+                return self.answer(302, Location="/", Set_Cookie=f"cart={secrets.token_hex()}")
+            case "/start":
+                return self.answer(302, Location="/")
+            case "/away":
+                sql("insert into clicks (note) values ('left for the shop')")
+                return self.answer(302, Location="/")
+            case "/ticket":
+                take_ticket()
+                return self.answer(302, Location="/")
+            case "/ticket-later":
+                threading.Timer(0.5, take_ticket).start()
+                return self.answer(202)
+            case "/ticket-page":
+                return self.answer(200 if take_ticket() else 409)
+            case "/download":
+                sql("update members set credit = credit - 30")
+            case "/profile":
+                sql("update members set views = views + 1")
+        return self.answer(200)
+
+    def answer(self, status, **headers):
+        self.send_response(status)
+        for name, value in headers.items():
+            self.send_header(name.replace("_", "-"), value)
+        self.send_header("Content-Length", "0")
+        self.end_headers()
+
+
+if __name__ == "__main__":
+    for table, columns in {
+        "posts": "votes integer",
+        "carts": "total integer",
+        "clicks": "note text",
+        "tickets": "member_id integer",
+        "members": "credit integer, views integer",
+    }.items():
+        sql(f"create table if not exists {table} (id integer primary key, {columns})")
+    sql("insert or ignore into members values (1, 90, 0)")
+    ThreadingHTTPServer(("127.0.0.1", 8000), Handler).serve_forever()

@@ -1,0 +1,84 @@
+"""A GET that changes data is tested as a write, or else named."""
+
+import shutil
+import sys
+
+import pytest
+from tests.commands.init.test_init_command import require_sandbox
+
+from . import club
+from .test_explore_together import findings
+from .test_recorded_incidents import run
+
+pytestmark = pytest.mark.system
+
+PLAN = """plan "The club"
+
+service club {{
+  sandbox
+  command "{python} club.py {mode}"
+  ports   http 8000
+  ready   GET "/" on http within 30s
+}}
+
+cluster web {{ nodes 1 of club }}
+
+client member over http on port http {{
+  cookies
+  {setting}
+  publish()            POST "/posts"
+  enter()              GET "/start"
+  away()               GET "/away"
+  ticket()             GET "/ticket"
+  ticket_later()       GET "/ticket-later"
+  ticket_page()        GET "/ticket-page"
+  declared(other mark) GET "/ticket-page" unknown when code >= 400
+  download()           GET "/download"
+  profile()            GET "/profile"
+}}
+
+scenario "no harm" {{
+  explore together {{
+    {calls}
+    call member.publish()
+  }}
+}}
+"""
+
+
+def explore(project, calls, *options, mode="racy", setting="ok on 302"):
+    require_sandbox(project)
+    shutil.copy(club.__file__, project)
+    lines = "\n".join(f"call member.{call}" for call in calls)
+    plan = PLAN.format(python=sys.executable, mode=mode, setting=setting, calls=lines)
+    (project / "plans").mkdir()
+    (project / "plans/club.plan").write_text(plan)
+    return run(project, "--on", "local", *options)
+
+
+@pytest.mark.parametrize(
+    ("name", "arguments"), [("ticket", ""), ("ticket_later", ""), ("declared", "1")]
+)
+def test_the_race_of_a_get_is_found(tmp_path, name, arguments):
+    pair = f"member.{name},member.{name}"
+
+    summary = explore(tmp_path, [f"{name}({arguments})"], "--calls", pair, setting="")
+
+    assert findings(summary) == [f'duplicate by member.{name} in "tickets"']
+
+
+def test_a_first_visit_a_log_and_a_count_of_views_are_no_writes(tmp_path):
+    summary = explore(tmp_path, ["enter()", "away()", "profile()", "ticket()"], mode="locked")
+
+    assert summary.verdict == "passed"
+    assert set(summary.expectations[-1].data["writes"]) == {"member.publish", "member.ticket"}
+    assert any("member.enter, member.away, member.profile;" in each for each in summary.remarks)
+
+
+def test_a_page_that_works_once_or_changes_an_amount_is_no_pass(tmp_path):
+    summary = explore(tmp_path, ["ticket_page()", "download()"])
+
+    account = summary.expectations[-1].data["writes"]
+    assert summary.verdict == "inconclusive"
+    assert "but changes tickets" in account["member.ticket_page"]
+    assert "but changes members" in account["member.download"]
