@@ -23,9 +23,35 @@ def take_ticket():
         return True
 
 
+def export():
+    """Allow one pending export at a time."""
+    pending = "select 1 from exports where state = 'pending'"
+    insert = f"insert into exports (state) select 'pending' where not exists ({pending})"
+    if sql(f"{insert} returning 1"):
+        threading.Timer(0.08, sql, ["update exports set state = 'done'"]).start()
+
+
+def recount(*, is_guarded):
+    """The job loses an update unless the flag keeps a second one from starting."""
+
+    def job():
+        ((views,),) = sql("select views from members")
+        sql("update members set views = ?, state = 'idle'", views + 1)
+
+    with LOCK:
+        if not (is_guarded and sql("select 1 from members where state = 'busy'")):
+            sql("update members set state = 'busy'")
+            threading.Timer(0.08, job).start()
+
+
 class Handler(BaseHTTPRequestHandler):
     def do_POST(self):
-        sql("insert into posts (votes) values (0)")
+        if self.path == "/exports":
+            export()
+        elif self.path == "/recounts":
+            recount(is_guarded="racy" not in sys.argv)
+        else:
+            sql("insert into posts (votes) values (0)")
         self.answer(201)
 
     def do_GET(self):
@@ -42,7 +68,7 @@ class Handler(BaseHTTPRequestHandler):
                 take_ticket()
                 return self.answer(302, Location="/")
             case "/ticket-later":
-                threading.Timer(0.5, take_ticket).start()
+                threading.Timer(0.08, take_ticket).start()
                 return self.answer(202)
             case "/ticket-page":
                 return self.answer(200 if take_ticket() else 409)
@@ -66,8 +92,9 @@ if __name__ == "__main__":
         "carts": "total integer",
         "clicks": "note text",
         "tickets": "member_id integer",
-        "members": "credit integer, views integer",
+        "members": "credit integer, views integer, state text",
+        "exports": "state text",
     }.items():
         sql(f"create table if not exists {table} (id integer primary key, {columns})")
-    sql("insert or ignore into members values (1, 90, 0)")
+    sql("insert or ignore into members values (1, 90, 0, 'idle')")
     ThreadingHTTPServer(("127.0.0.1", 8000), Handler).serve_forever()

@@ -27,6 +27,8 @@ client member over http on port http {{
   cookies
   {setting}
   publish()            POST "/posts"
+  export_it()          POST "/exports"
+  recount()            POST "/recounts"
   enter()              GET "/start"
   away()               GET "/away"
   ticket()             GET "/ticket"

@@ -270,6 +270,11 @@ class Conclusion:
             yield f"taken for reads, because they changed no record: {_listed(idle)}"
         if reads := [each.entry.call.name for each in tally.writing_reads if not each.is_write]:
             yield f"taken for reads, but they change a table: {_listed(reads)}; {DECLARE_WRITE}"
+        if single := [each.call.name for each in tally.one_job_at_a_time]:
+            yield (
+                f"acknowledged but ignored while the same job is pending: {_listed(single)}; "
+                "two such jobs at once fail only if they leave other data than in series"
+            )
         if session.skipped:
             yield f"only sent in order, as the plan allows: {_listed(sorted(session.skipped))}"
         if tally.apart:

@@ -28,6 +28,10 @@ class Outcome:
     def is_like(self, other: Outcome) -> bool:
         return (self.all_facts, self.sent) == (other.all_facts, other.sent)
 
+    def has_effect_of(self, other: Outcome) -> bool:
+        """Like `is_like`, but without the bookkeeping."""
+        return (self.facts, self.sent) == (other.facts, other.sent)
+
 
 class Serial(NamedTuple):
     a: Outcome

@@ -20,6 +20,7 @@ from planc_runtime.engine.overlaps.oracle import (
     judge_effects,
     judge_overlap,
 )
+from planc_runtime.engine.overlaps.pending_jobs import ignores_repetition
 from planc_runtime.engine.overlaps.points import Distance, Tier, holds, tables_of
 from planc_runtime.engine.overlaps.runs import Run, Runner
 from planc_runtime.engine.overlaps.services import Services
@@ -203,12 +204,28 @@ class Pair:
             stage, self._writes, replies, has_held_worker=trial.is_of_worker
         )
         alarms = await self._judge(trial, run, has_waited=has_waited)
+        has_loss = any(each.kind is Harm.LOST_UPDATE for each in alarms)
+        if has_loss and await self._is_ignored_repetition(trial, run):
+            alarms = [each for each in alarms if each.kind is not Harm.LOST_UPDATE]
         if held is None:
             return alarms
         for each in run.statements[len(order) :]:
             is_second = has_waited and each.connection != held.connection
             order.append((1 - trial.first if is_second else trial.first, each))
         return [replace(each, order=order, held=held) for each in alarms]
+
+    async def _is_ignored_repetition(self, trial: Trial, run: Run) -> bool:
+        """Return whether a call and its copy leave the same as when they are sent in series."""
+        runner, (a, b), alone = self._runner, self._writes, self._serial[0]
+        if a != b or not runner.outcome(run).has_effect_of(runner.outcome(alone)):
+            return False
+        if a.entry not in self._tally.one_job_at_a_time:
+            trials = (trial, *self._plan([alone.trace] * 2))
+            in_job = next((each.point for each in trials if each.is_late), None)
+            if not await ignores_repetition(runner, alone, in_job):
+                return False
+            self._tally.one_job_at_a_time.append(a.entry)
+        return True
 
     def differs(self, run: Run) -> bool:
         """Return whether an earlier trial matches no serial run, by all that is known now."""

@@ -208,6 +208,8 @@ class Tally:
     outside_tables: set[Entry] = field(default_factory=set)
     """The calls that change what a read shows, but no record."""
     writing_reads: list[WritingRead] = field(default_factory=list)
+    one_job_at_a_time: list[Entry] = field(default_factory=list)
+    """The writes whose repetition is acknowledged but ignored while their job is pending."""
     without_limit: dict[Place, Entry] = field(default_factory=dict)
     """The numbers that a write has lowered without reaching a limit."""
     unreached_limits: dict[Entry, str] = field(default_factory=dict)

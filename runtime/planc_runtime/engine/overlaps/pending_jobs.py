@@ -1,0 +1,65 @@
+"""The serial order in which a call is repeated before its job has ended.
+
+A service may allow one export at a time, and answer the second request as it did the first.
+The other serial runs await each job, so they would make that look like a lost update.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+
+from planc_runtime.engine.overlaps.changes import Aspect, parts_of
+from planc_runtime.engine.overlaps.observer import LATE_WAIT
+from planc_runtime.engine.overlaps.points import Point, tables_of
+from planc_runtime.engine.overlaps.runs import Run, Runner
+from planc_runtime.engine.overlaps.sql_traces import mentions, without_literals
+from planc_runtime.interfaces.client import Reply
+
+
+async def ignores_repetition(runner: Runner, alone: Run, in_job: Point | None) -> bool:
+    """Return whether a second request starts nothing. The first job is held at `in_job`."""
+    entry = alone.writes[0].entry
+    adds_record = any(
+        place.aspect is Aspect.ADDED and place in entry.prompt_parts for place in entry.places
+    )
+    sets_flag = bool(entry.prompt_parts & parts_of(entry.late.places))
+    if not (entry.late.places and (adds_record or sets_flag)):
+        return False
+    twice = await _twice_in_series(runner, alone, in_job)
+    if not runner.outcome(twice).has_effect_of(runner.outcome(alone)):
+        return False
+    return adds_record or _has_one_job(twice, alone)
+
+
+async def _twice_in_series(runner: Runner, alone: Run, in_job: Point | None) -> Run:
+    (write,), watch = alone.writes, runner.observer.watch
+    stage = await runner.session.stage(alone.stage.start)
+
+    async def send_both() -> list[Reply]:
+        return [await runner.send(stage, write) for _ in range(2)]
+
+    hold = await watch.hold(in_job.matcher()) if watch and in_job else None
+    replies = asyncio.create_task(send_both())
+    try:
+        # A request may wait for a lock of the held job.
+        await asyncio.wait([replies], timeout=LATE_WAIT)
+    finally:
+        if hold is not None:
+            await hold.release()
+    return await runner.conclude(stage, (write, write), await replies, has_held_worker=bool(hold))
+
+
+def _has_one_job(twice: Run, alone: Run) -> bool:
+    """Two jobs leave the same tables as one if the second overwrites the first."""
+    tables = tables_of(alone.writes[0].entry)
+    of_job = {
+        without_literals(each.sql)
+        for each in alone.statements
+        if each.time > alone.answered and each.changes and mentions(each, tables)
+    }
+    once, now = (
+        Counter(without_literals(each.sql) for each in run.statements if each.changes)
+        for run in (alone, twice)
+    )
+    return bool(of_job) and all(now[sql] <= once[sql] for sql in of_job)

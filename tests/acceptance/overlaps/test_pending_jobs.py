@@ -1,0 +1,23 @@
+"""A service may ignore a request while the same job is pending."""
+
+import pytest
+
+from .test_explore_together import findings
+from .test_writing_reads import explore
+
+pytestmark = pytest.mark.system
+
+
+def test_one_job_at_a_time_is_no_lost_update(tmp_path):
+    summary = explore(tmp_path, ["export_it()", "recount()"], mode="locked")
+
+    assert (summary.verdict, findings(summary)) == ("passed", [])
+    (remark,) = (each for each in summary.remarks if "the same job is pending" in each)
+    assert "member.export_it" in remark
+    assert "member.recount" in remark
+
+
+def test_a_second_job_that_overwrites_the_first_is_one(tmp_path):
+    summary = explore(tmp_path, ["recount()"], "--calls", "member.recount,member.recount")
+
+    assert findings(summary) == ['lost-update by member.recount in "members"']
