@@ -6,7 +6,7 @@ from types import SimpleNamespace
 from unittest.mock import Mock
 
 from planc_runtime.databases.contents import TableRows
-from planc_runtime.engine.overlaps.changes import Aspect, Place
+from planc_runtime.engine.overlaps.changes import Aspect, Place, change_between
 from planc_runtime.engine.overlaps.observer import Observer
 from planc_runtime.engine.overlaps.relevance import Relevance
 from planc_runtime.engine.overlaps.slow_work import SlowWork
@@ -71,7 +71,7 @@ class Service:
             return await self.order(job, delay)
 
         entry, stage = Entry(0, None, Mock(), None, 0, 0), await order()
-        entry.prompt_parts = {Place(Aspect.ADDED, "orders")}
+        entry.prompt = change_between(stage.contents, await self.read())
         _, entry.late = await self.observer.settle(await self.read(), self.slow_work.quiet)
         entry.note_effects(stage, await self.read(), self.observer)
         await self.slow_work.follows(entry, stage, await self.read(), self.slow_work.quiet)

@@ -1,4 +1,4 @@
-"""A club on SQLite, whose GET requests change data. The argument `racy` removes its lock."""
+"""A club on SQLite, with jobs and with GET requests that write. `racy` removes its guards."""
 
 import secrets
 import sqlite3

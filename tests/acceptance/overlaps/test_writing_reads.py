@@ -59,7 +59,12 @@ def explore(project, calls, *options, mode="racy", setting="ok on 302"):
 
 
 @pytest.mark.parametrize(
-    ("name", "arguments"), [("ticket", ""), ("ticket_later", ""), ("declared", "1")]
+    ("name", "arguments"),
+    [
+        ("ticket", ""),
+        ("ticket_later", ""),
+        pytest.param("declared", "1", marks=pytest.mark.nightly),
+    ],
 )
 def test_the_race_of_a_get_is_found(tmp_path, name, arguments):
     pair = f"member.{name},member.{name}"

@@ -12,6 +12,7 @@ from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.clients.exchange_text import exchange_of
 from planc_runtime.engine.overlaps.changes import Aspect, Place
 from planc_runtime.engine.overlaps.invariants import Violation
+from planc_runtime.engine.overlaps.job_progress import abandoned
 from planc_runtime.engine.overlaps.runs import Run
 from planc_runtime.engine.overlaps.sql_traces import mentions
 from planc_runtime.engine.overlaps.trials import Advisory, Alarm, Method
@@ -235,12 +236,18 @@ def _remedy(alarm: Alarm, harm: Harm) -> str:
     remedy = _REMEDIES[harm]
     if harm is Harm.LOST_UPDATE and _outlives_deletion(alarm):
         remedy = "add a foreign key, or read the record {lock} before the write"
-    elif harm is Harm.LOST_UPDATE and alarm.places[0].aspect is Aspect.SENT:
+    elif harm is Harm.LOST_UPDATE and _has_lost_job(alarm):
         remedy = "hand the job to its worker only after the commit"
     elif harm is Harm.DUPLICATE and alarm.places[0].aspect is Aspect.CELL:
         remedy = _REMEDIES[Harm.BOTH_SUCCEED]
     is_sqlite = any(each.is_embedded for each in alarm.culprit.statements)
     return remedy.format(lock="after BEGIN IMMEDIATE" if is_sqlite else "with FOR UPDATE")
+
+
+def _has_lost_job(alarm: Alarm) -> bool:
+    place, writes = alarm.places[0], [write.entry for write in alarm.run.writes]
+    serial = [run.change for run in alarm.references.values()]
+    return place.aspect is Aspect.SENT or place in abandoned(writes, alarm.run.change, serial)
 
 
 def evidence(alarm: Alarm) -> list[str]:

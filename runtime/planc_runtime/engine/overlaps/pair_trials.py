@@ -9,12 +9,14 @@ from dataclasses import replace
 
 from planc_runtime.engine.overlaps.answers import is_broken, is_throttled
 from planc_runtime.engine.overlaps.broken_reads import BrokenReads
-from planc_runtime.engine.overlaps.changes import tables_at
+from planc_runtime.engine.overlaps.changes import Place, tables_at
 from planc_runtime.engine.overlaps.invariants import Violation, violation_in
+from planc_runtime.engine.overlaps.job_progress import abandoned
 from planc_runtime.engine.overlaps.limits import is_stored_refusal
 from planc_runtime.engine.overlaps.observer import TICK
 from planc_runtime.engine.overlaps.oracle import (
     Difference,
+    Outcome,
     Serial,
     differing,
     judge_effects,
@@ -323,6 +325,8 @@ class Pair:
             outcome, serial = runner.outcome(run), Serial(*map(runner.outcome, self._serial))
         notes = self._observer.relevance.bookkeeping.notes_in(run.change)
         difference = judge_overlap(outcome, serial, notes)
+        if difference and not difference.harm and (lost := self._lost_jobs(outcome, serial)):
+            difference = Difference(Harm.LOST_UPDATE, lost)
         # A call that has waited for the held one writes last.
         suspect = self._writes[1 - trial.first if has_waited else trial.first].entry
         references = {"A, then B": self._serial[2], "B, then A": self._serial[3]}
@@ -338,6 +342,12 @@ class Pair:
         if not alarms and (has_met_limiter or not any(outcome.acknowledged)):
             raise Void
         return alarms
+
+    def _lost_jobs(self, trial: Outcome, serial: Serial) -> list[Place]:
+        places = abandoned(self.entries, trial.change, [each.change for each in serial])
+        # A row that neither order leaves is in a queue, where it may wait for its retry.
+        compared = places.intersection(trial.facts, serial.ab.facts, serial.ba.facts)
+        return sorted(compared) if all(trial.acknowledged) else []
 
     async def _after_delayed_jobs(self, run: Run) -> Run:
         """A worker that was held may miss a notification, and take that job at its next poll."""

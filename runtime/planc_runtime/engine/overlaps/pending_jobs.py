@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter
+from contextlib import suppress
 
 from planc_runtime.engine.overlaps.changes import Aspect, parts_of
 from planc_runtime.engine.overlaps.observer import LATE_WAIT
@@ -21,29 +22,37 @@ async def ignores_repetition(runner: Runner, alone: Run, in_job: Point | None) -
     """Return whether a second request starts nothing. The first job is held at `in_job`."""
     entry = alone.writes[0].entry
     adds_record = any(
-        place.aspect is Aspect.ADDED and place in entry.prompt_parts for place in entry.places
+        place.aspect is Aspect.ADDED and place in entry.prompt.facts for place in entry.places
     )
-    sets_flag = bool(entry.prompt_parts & parts_of(entry.late.places))
+    sets_flag = bool(parts_of(entry.prompt.facts) & parts_of(entry.late.places))
     if not (entry.late.places and (adds_record or sets_flag)):
         return False
-    twice = await _twice_in_series(runner, alone, in_job)
-    if not runner.outcome(twice).has_effect_of(runner.outcome(alone)):
-        return False
-    return adds_record or _has_one_job(twice, alone)
+    # The second request is sent while the job is queued, and then while it is running.
+    for point in dict.fromkeys([None, in_job]):
+        twice = await _twice_in_series(runner, alone, point)
+        if runner.outcome(twice).has_effect_of(runner.outcome(alone)):
+            return adds_record or _has_one_job(twice, alone)
+    return False
 
 
 async def _twice_in_series(runner: Runner, alone: Run, in_job: Point | None) -> Run:
     (write,), watch = alone.writes, runner.observer.watch
+    delay = write.entry.late.with_margin().seconds
     stage = await runner.session.stage(alone.stage.start)
+    hold = await watch.hold(in_job.matcher()) if watch and in_job else None
 
     async def send_both() -> list[Reply]:
-        return [await runner.send(stage, write) for _ in range(2)]
+        first = await runner.send(stage, write)
+        if hold is not None:
+            with suppress(TimeoutError):
+                async with asyncio.timeout(delay):
+                    await hold.reached()
+        return [first, await runner.send(stage, write)]
 
-    hold = await watch.hold(in_job.matcher()) if watch and in_job else None
     replies = asyncio.create_task(send_both())
     try:
         # A request may wait for a lock of the held job.
-        await asyncio.wait([replies], timeout=LATE_WAIT)
+        await asyncio.wait([replies], timeout=delay + LATE_WAIT)
     finally:
         if hold is not None:
             await hold.release()

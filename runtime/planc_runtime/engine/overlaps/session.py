@@ -23,7 +23,6 @@ from planc_runtime.engine.overlaps.changes import (
     Change,
     change_between,
     names_of_new_rows,
-    parts_of,
 )
 from planc_runtime.engine.overlaps.earlier_steps import Definition, needed_by, substituted
 from planc_runtime.engine.overlaps.observer import Observer
@@ -266,7 +265,7 @@ class Session:
         observer.clear()
         await self._send(entry, stage)
         after = await observer.read()
-        entry.prompt_parts = parts_of(change_between(stage.contents, after).facts)
+        entry.prompt = change_between(stage.contents, after)
         may_write = entry.is_link or not entry.call.is_declared_read
         may_leave_work = is_served(entry.reply) and may_write
         is_awaited = may_leave_work and quiet and entry.call.name not in self.skipped

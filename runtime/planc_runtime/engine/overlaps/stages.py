@@ -46,8 +46,8 @@ class Entry:
     statements: Sequence[SqlStatement] = ()
     trace: Sequence[SqlStatement] = ()
     """The same statements; see `sql_traces.interpreted`."""
-    prompt_parts: set[Place] = field(default_factory=set)
-    """The parts of tables that have changed by the time of its response."""
+    prompt: Change = field(default_factory=Change)
+    """What has changed by the time of its response."""
     late: LateWork = field(default_factory=LateWork)
     sent: Counter[Place] = field(default_factory=Counter)
     needs_fresh_records: bool = False

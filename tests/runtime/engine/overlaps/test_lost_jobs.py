@@ -1,0 +1,45 @@
+"""A job that leaves its row as the request has stored it is a lost update."""
+
+import asyncio
+from collections import Counter
+from unittest.mock import AsyncMock, Mock
+
+import pytest
+
+from planc_runtime.engine.overlaps.changes import Aspect, Change, Place, facts_of_new_rows
+from planc_runtime.engine.overlaps.observer import LateWork
+from planc_runtime.engine.overlaps.oracle import Outcome
+from planc_runtime.engine.overlaps.pair_trials import Pair
+from planc_runtime.engine.overlaps.points import Distance
+from planc_runtime.engine.overlaps.stages import Entry, Write
+from planc_vocabulary.overlaps import Harm
+
+
+def run_with(states, acknowledged=(True, True)):
+    rows = [{"state": state} for state in states.split()]
+    change = Change(dict(facts_of_new_rows("tasks", rows)), added={"tasks": rows})
+    outcome = Outcome(change.facts, acknowledged, change, change.facts, Counter())
+    return Mock(change=change, outcome=outcome, writes=(), replies=())
+
+
+@pytest.mark.parametrize(
+    ("alone", "in_series", "trial", "harm"),
+    [
+        ("done", "done done", run_with("new done"), Harm.LOST_UPDATE),
+        pytest.param("done", "done done", run_with("merged done"), None, id="another result"),
+        pytest.param("done", "done done", run_with("new done", (False, True)), None, id="refused"),
+        pytest.param("done", "done new", run_with("new new"), None, id="also in series"),
+        pytest.param("", "", run_with("new"), None, id="the row of a queue"),
+    ],
+)
+def test_only_an_acknowledged_row_that_no_job_has_touched_is_lost(alone, in_series, trial, harm):
+    late = LateWork(frozenset([Place(Aspect.CELL, "tasks", "id = 1", "state")]))
+    write = Write(Entry(0, None, Mock(), None, 0, 0, prompt=run_with("new").change, late=late))
+    runner = Mock(is_patient=False, outcome=lambda run: run.outcome)
+    runner.violations, runner.invariants.broken = AsyncMock(return_value=[]), set()
+    runner.observer.relevance.bookkeeping.notes_in.return_value = ()
+    pair = Pair(runner, None, None, [(write, write, None)], Distance.SAME_ROWS, 1)
+    pair._serial = [run_with(states) for states in (alone, alone, in_series, in_series)]
+    pair._judge_tables = AsyncMock(side_effect=lambda _, difference: [difference.harm])
+
+    assert asyncio.run(pair._judge(Mock(first=0), trial, has_waited=False)) == [harm]
