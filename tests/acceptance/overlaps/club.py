@@ -40,6 +40,7 @@ def recount(*, is_guarded):
 
     with LOCK:
         if not (is_guarded and sql("select 1 from members where state = 'busy'")):
+            sql("insert or ignore into carts values (1, 0)")
             sql("update members set state = 'busy'")
             threading.Timer(0.08, job).start()
 

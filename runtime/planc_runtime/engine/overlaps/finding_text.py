@@ -12,7 +12,7 @@ from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.clients.exchange_text import exchange_of
 from planc_runtime.engine.overlaps.changes import Aspect, Place
 from planc_runtime.engine.overlaps.invariants import Violation
-from planc_runtime.engine.overlaps.job_progress import abandoned
+from planc_runtime.engine.overlaps.lost_jobs import abandoned
 from planc_runtime.engine.overlaps.runs import Run
 from planc_runtime.engine.overlaps.sql_traces import mentions
 from planc_runtime.engine.overlaps.trials import Advisory, Alarm, Method

@@ -38,7 +38,7 @@ class JobProgress:
         unfinished = {
             (table, column)
             for table, column in {(cell.table, cell.column) for cell in cells}
-            if _new_values(self.change, table, column) - _new_values(whole, table, column)
+            if new_values(self.change, table, column) - new_values(whole, table, column)
         }
 
         def is_outstanding(place: Place) -> bool:
@@ -69,22 +69,6 @@ class JobProgress:
         return {part for part in changed if so_far[part] >= whole[part]}
 
 
-def abandoned(writes: Sequence[Entry], trial: Change, serial: Sequence[Change]) -> set[Place]:
-    """Return the columns in which a new row is still as before its job, unlike any row in series.
-
-    For example, a job that is queued before the commit does not find its row.
-    """
-    places = set()
-    for write in writes:
-        cells = (place for place in write.late.places if place.aspect is Aspect.CELL)
-        for table, column in {(cell.table, cell.column) for cell in cells}:
-            unfinished = _new_values(write.prompt, table, column)
-            unfinished.difference_update(*(_new_values(each, table, column) for each in serial))
-            if unfinished & _new_values(trial, table, column):
-                places.add(Place(Aspect.VALUES, table, column=column))
-    return places
-
-
 def _amounts(change: Change, sent: Counter[Place]) -> defaultdict[Place, Decimal]:
     """Return what adds up over several jobs: requests, new rows, and differences of numbers."""
     amounts = defaultdict[Place, Decimal](Decimal)
@@ -95,5 +79,5 @@ def _amounts(change: Change, sent: Counter[Place]) -> defaultdict[Place, Decimal
     return amounts
 
 
-def _new_values(change: Change, table: str, column: str) -> set[object]:
+def new_values(change: Change, table: str, column: str) -> set[object]:
     return {row.get(column) for row in change.added.get(table, ())}

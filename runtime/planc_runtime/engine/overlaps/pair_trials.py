@@ -9,14 +9,13 @@ from dataclasses import replace
 
 from planc_runtime.engine.overlaps.answers import is_broken, is_throttled
 from planc_runtime.engine.overlaps.broken_reads import BrokenReads
-from planc_runtime.engine.overlaps.changes import Place, tables_at
+from planc_runtime.engine.overlaps.changes import tables_at
 from planc_runtime.engine.overlaps.invariants import Violation, violation_in
-from planc_runtime.engine.overlaps.job_progress import abandoned
 from planc_runtime.engine.overlaps.limits import is_stored_refusal
+from planc_runtime.engine.overlaps.lost_jobs import lost_jobs
 from planc_runtime.engine.overlaps.observer import TICK
 from planc_runtime.engine.overlaps.oracle import (
     Difference,
-    Outcome,
     Serial,
     differing,
     judge_effects,
@@ -224,7 +223,7 @@ class Pair:
         if a.entry not in self._tally.one_job_at_a_time:
             trials = (trial, *self._plan([alone.trace] * 2))
             in_job = next((each.point for each in trials if each.is_late), None)
-            if not await ignores_repetition(runner, alone, in_job):
+            if not await ignores_repetition(runner, alone, self._serial[2], in_job):
                 return False
             self._tally.one_job_at_a_time.append(a.entry)
         return True
@@ -325,7 +324,11 @@ class Pair:
             outcome, serial = runner.outcome(run), Serial(*map(runner.outcome, self._serial))
         notes = self._observer.relevance.bookkeeping.notes_in(run.change)
         difference = judge_overlap(outcome, serial, notes)
-        if difference and not difference.harm and (lost := self._lost_jobs(outcome, serial)):
+        if (
+            difference
+            and not difference.harm
+            and (lost := lost_jobs(self.entries, outcome, serial))
+        ):
             difference = Difference(Harm.LOST_UPDATE, lost)
         # A call that has waited for the held one writes last.
         suspect = self._writes[1 - trial.first if has_waited else trial.first].entry
@@ -342,12 +345,6 @@ class Pair:
         if not alarms and (has_met_limiter or not any(outcome.acknowledged)):
             raise Void
         return alarms
-
-    def _lost_jobs(self, trial: Outcome, serial: Serial) -> list[Place]:
-        places = abandoned(self.entries, trial.change, [each.change for each in serial])
-        # A row that neither order leaves is in a queue, where it may wait for its retry.
-        compared = places.intersection(trial.facts, serial.ab.facts, serial.ba.facts)
-        return sorted(compared) if all(trial.acknowledged) else []
 
     async def _after_delayed_jobs(self, run: Run) -> Run:
         """A worker that was held may miss a notification, and take that job at its next poll."""

@@ -8,22 +8,24 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter
+from collections.abc import Collection
 from contextlib import suppress
 
-from planc_runtime.engine.overlaps.changes import Aspect, parts_of
+from planc_runtime.engine.overlaps.changes import Aspect, parts_of, tables_at
 from planc_runtime.engine.overlaps.observer import LATE_WAIT
+from planc_runtime.engine.overlaps.oracle import exceeds
 from planc_runtime.engine.overlaps.points import Point, tables_of
 from planc_runtime.engine.overlaps.runs import Run, Runner
 from planc_runtime.engine.overlaps.sql_traces import mentions, without_literals
 from planc_runtime.interfaces.client import Reply
 
 
-async def ignores_repetition(runner: Runner, alone: Run, in_job: Point | None) -> bool:
-    """Return whether a second request starts nothing. The first job is held at `in_job`."""
-    entry = alone.writes[0].entry
-    adds_record = any(
-        place.aspect is Aspect.ADDED and place in entry.prompt.facts for place in entry.places
-    )
+async def ignores_repetition(runner: Runner, alone: Run, apart: Run, in_job: Point | None) -> bool:
+    """Return whether an early second request starts nothing. In `apart`, it followed the job."""
+    entry, once = alone.writes[0].entry, runner.outcome(alone).facts
+    doubled = {place for place in once if exceeds(place, runner.outcome(apart).facts, once)}
+    adds_record = any(place.aspect is Aspect.ADDED for place in doubled & entry.prompt.facts.keys())
+    counters = tables_at(place for place in doubled if place.aspect is Aspect.CELL)
     sets_flag = bool(parts_of(entry.prompt.facts) & parts_of(entry.late.places))
     if not (entry.late.places and (adds_record or sets_flag)):
         return False
@@ -31,7 +33,9 @@ async def ignores_repetition(runner: Runner, alone: Run, in_job: Point | None) -
     for point in dict.fromkeys([None, in_job]):
         twice = await _twice_in_series(runner, alone, point)
         if runner.outcome(twice).has_effect_of(runner.outcome(alone)):
-            return adds_record or _has_one_job(twice, alone)
+            if adds_record and not counters:
+                return True
+            return _has_one_job(twice, alone, counters or tables_of(entry))
     return False
 
 
@@ -59,9 +63,8 @@ async def _twice_in_series(runner: Runner, alone: Run, in_job: Point | None) -> 
     return await runner.conclude(stage, (write, write), await replies, has_held_worker=bool(hold))
 
 
-def _has_one_job(twice: Run, alone: Run) -> bool:
+def _has_one_job(twice: Run, alone: Run, tables: Collection[str]) -> bool:
     """Two jobs leave the same tables as one if the second overwrites the first."""
-    tables = tables_of(alone.writes[0].entry)
     of_job = {
         without_literals(each.sql)
         for each in alone.statements

@@ -19,11 +19,7 @@ from planc_runtime.engine.overlaps.answers import (
     values_in,
 )
 from planc_runtime.engine.overlaps.bookkeeping import Sighting
-from planc_runtime.engine.overlaps.changes import (
-    Change,
-    change_between,
-    names_of_new_rows,
-)
+from planc_runtime.engine.overlaps.changes import Change, change_between, names_of_new_rows
 from planc_runtime.engine.overlaps.earlier_steps import Definition, needed_by, substituted
 from planc_runtime.engine.overlaps.observer import Observer
 from planc_runtime.engine.overlaps.sender import Call, Sender

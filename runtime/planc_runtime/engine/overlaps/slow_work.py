@@ -137,9 +137,8 @@ class SlowWork:
             if self.is_sought and write.late.places and write not in self._early:
                 own = await again(write).with_longest_delay()
                 self.unawaited |= parts_of(write.late.places - own.places)
-                of_timer = parts_of(write.late.places) - parts_of(
-                    [*own.places, *write.prompt.facts]
-                )
+                kept = parts_of([*own.places, *write.prompt.facts])
+                of_timer = parts_of(write.late.places) - kept
                 write.late, write.change = own, write.change.without(of_timer)
             write.late = self._with_job_between(slow_ticks, write)
         self.seconds += observer.now() - began

@@ -29,6 +29,7 @@ def run_with(states, acknowledged=(True, True)):
         pytest.param("done", "done done", run_with("merged done"), None, id="another result"),
         pytest.param("done", "done done", run_with("new done", (False, True)), None, id="refused"),
         pytest.param("done", "done new", run_with("new new"), None, id="also in series"),
+        pytest.param("done", "done done", run_with("new done done"), None, id="of a timer"),
         pytest.param("", "", run_with("new"), None, id="the row of a queue"),
     ],
 )
