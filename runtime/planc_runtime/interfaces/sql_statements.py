@@ -48,9 +48,10 @@ class AnswerHold(Protocol):
     async def reached(self) -> SqlStatement:
         """Wait, without a time limit, until an answer is held. It can be cancelled."""
 
-    async def release(self, *, lose: bool = False) -> None:
+    async def release(self, *, lose: bool = False, delay: float = 0.0) -> None:
         """Deliver the answer, or with `lose` end only its connection instead.
 
+        A server then reads nothing from that connection for `delay` seconds.
         A second call does nothing.
         """
 

@@ -47,6 +47,9 @@ def recount(*, is_guarded):
 
 class Handler(BaseHTTPRequestHandler):
     def do_POST(self):
+        if self.path == "/start":
+            self.do_GET()
+            return
         if self.path == "/exports":
             export()
         elif self.path == "/recounts":

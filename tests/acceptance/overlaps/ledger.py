@@ -48,6 +48,17 @@ def tick():
     sql("update inbox set ticks = ticks + 1")
 
 
+def book_with_job(text):
+    """The job finds no entry if it runs before the commit."""
+    job = threading.Timer(0.1, sql, ["update entries set text = upper(text)"])
+    with closing(connect()) as database, database.transaction():
+        database.execute("insert into entries (text) values (%s)", [text])
+        if "too-early" in MODE:
+            job.start()
+    if "too-early" not in MODE:
+        job.start()
+
+
 def book(text):
     def store():
         sql("insert into entries (text) values (?)", text)
@@ -60,6 +71,8 @@ def book(text):
             send_notices()
         (added,) = sql("insert into entries (text) values (?) returning id", text)
         threading.Timer(4.0 if "dawdles" in MODE else 1.0, send_notices, added).start()
+    elif "queues" in MODE:
+        book_with_job(text)
     elif "swallows" in MODE:
         with suppress(Exception):
             store()

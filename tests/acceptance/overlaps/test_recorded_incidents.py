@@ -92,6 +92,18 @@ def test_each_incident_finds_its_bug(on_postgres, tmp_path, mode, incident, harm
     assert [each.split()[0] for each in findings(summary)] == [harm]
 
 
+@pytest.mark.parametrize(("when", "harms"), [("too-early", ["partial-write"]), ("in-time", [])])
+def test_a_job_must_be_queued_after_the_commit(on_postgres, tmp_path, when, harms):
+    project = shutil.copytree(on_postgres, tmp_path / "ledger")
+    edit(project / "plans/start.plan", "healthy", f"queues {when}")
+    edit(project / "plans/service.plan", "(?s)crash web.*crash postgres", "")
+
+    summary = run(project, "--calls", "web_client.create_entry")
+
+    assert [each.split()[0] for each in findings(summary)] == harms
+    assert "1 with a slow commit" in summary.expectations[-1].measured
+
+
 def with_slow_queue(recorded, folder, mode):
     project = shutil.copytree(recorded, folder / "ledger")
     edit(project / "plans/start.plan", "healthy", f"notifies-late {mode}")

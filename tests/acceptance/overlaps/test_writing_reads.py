@@ -29,6 +29,7 @@ client member over http on port http {{
   publish()            POST "/posts"
   export_it()          POST "/exports"
   recount()            POST "/recounts"
+  open_cart()          POST "/start"
   enter()              GET "/start"
   away()               GET "/away"
   ticket()             GET "/ticket"
@@ -80,6 +81,12 @@ def test_a_first_visit_a_log_and_a_count_of_views_are_no_writes(tmp_path):
     assert summary.verdict == "passed"
     assert set(summary.expectations[-1].data["writes"]) == {"member.publish", "member.ticket"}
     assert any("member.enter, member.away, member.profile;" in each for each in summary.remarks)
+
+
+def test_two_requests_without_a_cookie_may_get_a_cart_each(tmp_path):
+    summary = explore(tmp_path, ["open_cart()"], "--calls", "member.open_cart,member.open_cart")
+
+    assert summary.verdict == "passed"
 
 
 def test_a_page_that_works_once_or_changes_an_amount_is_no_pass(tmp_path):

@@ -4,7 +4,7 @@ These messages are added to those of `Interceptors`:
 
     from it: statement, call N  unless N is 0, the call waits for a decision after its last one
     to it:   keep N             it will wait for a while
-    to it:   proceed N          execute it, perhaps after ending its connection
+    to it:   proceed N          execute it; perhaps end its connection, or delay its next read
     from it: unseen WHAT        a blind spot
 """
 
@@ -30,12 +30,14 @@ class _Answer:
     holds: int = 1
     """The first one lasts until all of its statements have been offered."""
     is_lost: bool = False
+    delay: float = 0.0
 
-    def leave(self, *, lose: bool) -> None:
+    def leave(self, *, lose: bool, delay: float = 0.0) -> None:
+        self.delay = max(self.delay, delay)
         self.holds -= 1
         self.is_lost |= lose
         if not self.holds:
-            self.interceptor.send(proceed=self.number, lose=self.is_lost)
+            self.interceptor.send(proceed=self.number, lose=self.is_lost, delay=self.delay)
 
 
 @dataclass(eq=False)
@@ -60,11 +62,11 @@ class _Hold:
     async def reached(self) -> SqlStatement:
         return await asyncio.shield(self.statement)
 
-    async def release(self, *, lose: bool = False) -> None:
+    async def release(self, *, lose: bool = False, delay: float = 0.0) -> None:
         if self in self.watch.holds:
             self.watch.holds.remove(self)
             if self.answer is not None:
-                self.answer.leave(lose=lose)
+                self.answer.leave(lose=lose, delay=delay)
             await self.watch.owner.interceptors.refresh()
 
 

@@ -38,6 +38,7 @@ _METHODS = {
     Method.HOLD: "with one call held",
     Method.NO_HOLD: "without a hold",
     Method.LOST_ANSWER: "with a lost answer",
+    Method.SLOW_COMMIT: "with a slow commit",
     Method.CRASH: "between two commits",
     Method.INCIDENT: "under an incident",
 }

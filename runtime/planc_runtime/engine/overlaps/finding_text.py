@@ -51,6 +51,7 @@ _INCIDENT_REMEDIES = {
 _EVENTS = {
     Method.HOLD: "(held here, so that the other request overtakes it)",
     Method.LOST_ANSWER: "(the connection is lost before the answer)",
+    Method.SLOW_COMMIT: "(the commit is delayed here)",
     Method.CRASH: "(the service crashes here, and starts again)",
 }
 
@@ -73,6 +74,8 @@ def _occasion(alarm: Alarm) -> str:
         return f"when the service crashes between two commits of {name}"
     if alarm.trial.method is Method.LOST_ANSWER:
         return f"when {name} loses an answer of its database"
+    if alarm.trial.method is Method.SLOW_COMMIT:
+        return f"when the job of {name} runs before a slow commit"
     other = next((each for each in alarm.calls if each != name), None)
     calls = f"{name} overlaps {other}" if other else f"two calls of {name} overlap"
     if repeated := alarm.run.stage.start.repeated:
@@ -236,7 +239,7 @@ def _remedy(alarm: Alarm, harm: Harm) -> str:
     remedy = _REMEDIES[harm]
     if harm is Harm.LOST_UPDATE and _outlives_deletion(alarm):
         remedy = "add a foreign key, or read the record {lock} before the write"
-    elif harm is Harm.LOST_UPDATE and _has_lost_job(alarm):
+    elif _has_lost_job(alarm):
         remedy = "hand the job to its worker only after the commit"
     elif harm is Harm.DUPLICATE and alarm.places[0].aspect is Aspect.CELL:
         remedy = _REMEDIES[Harm.BOTH_SUCCEED]
@@ -245,6 +248,8 @@ def _remedy(alarm: Alarm, harm: Harm) -> str:
 
 
 def _has_lost_job(alarm: Alarm) -> bool:
+    if alarm.kind is not Harm.LOST_UPDATE:
+        return alarm.trial.method is Method.SLOW_COMMIT
     place, writes = alarm.places[0], [write.entry for write in alarm.run.writes]
     serial = [run.change for run in alarm.references.values()]
     return place.aspect is Aspect.SENT or place in abandoned(writes, alarm.run.change, serial)

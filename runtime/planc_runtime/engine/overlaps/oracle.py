@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 from typing import NamedTuple
 
 from planc_runtime.engine.overlaps.cell_values import NOW
-from planc_runtime.engine.overlaps.changes import Aspect, Change, Facts, Place, amount_at
+from planc_runtime.engine.overlaps.changes import Aspect, Change, Facts, Place, amount_at, is_amount
 from planc_vocabulary.overlaps import Harm
 
 _MIN_TEXT = 8
@@ -106,8 +106,8 @@ def _only_repeats_notes(trial: Outcome, serial: Serial, notes: Collection[str]) 
         return False
     extra = (e for e in trial.all_facts if exceeds(e, trial.all_facts, serial.ab.all_facts))
     added = {place.table for place in extra if place.aspect is Aspect.ADDED}
-    is_missing = any(_is_missing(e, trial.facts, serial.ab.facts) for e in serial.ab.facts)
-    return added <= set(notes) and not is_missing
+    lacks_some = any(is_missing(e, trial.facts, serial.ab.facts) for e in serial.ab.facts)
+    return added <= set(notes) and not lacks_some
 
 
 def _judge_facts(trial: Outcome, serial: Serial) -> Difference | None:
@@ -148,7 +148,7 @@ def judge_interruption(trial: Outcome, whole: Outcome) -> Difference | None:
     if trial.acknowledged[0]:
         if twice := [each for each in places if each in wanted and exceeds(each, now, wanted)]:
             return Difference(Harm.DOUBLE_WRITE, twice)
-        if missing := [each for each in places if _is_missing(each, now, wanted)]:
+        if missing := [each for each in places if is_missing(each, now, wanted)]:
             return Difference(Harm.PARTIAL_WRITE, missing)
     return Difference(None, places)
 
@@ -185,7 +185,12 @@ def _repeated(
     # Two equal edits may each send a notification. Only a refusal promises that they do not.
     is_edit = any(each.aspect is Aspect.CELL and not amount_at(each, a) for each in a)
     if is_edit and not is_refused:
-        return []
+        amounts = (each for each in places if is_amount(each, a) and is_amount(each, b))
+        return [
+            each
+            for each in amounts
+            if amount_at(each, now) == amount_at(each, a) + amount_at(each, b)
+        ]
     # Two deletions of one record may both succeed, and each may leave a note of that.
     only_deletes = any(each.aspect is Aspect.REMOVED for each in a) and not is_refused
     return [
@@ -214,7 +219,7 @@ def _is_lost(place: Place, trial: Outcome, serial: Serial) -> bool:
     return found is None and any(place in each for each in wanted)
 
 
-def _is_missing(place: Place, now: Facts, wanted: Facts) -> bool:
+def is_missing(place: Place, now: Facts, wanted: Facts) -> bool:
     if place.aspect is Aspect.ADDED:
         return amount_at(place, now) < amount_at(place, wanted)
     if place.aspect is Aspect.VALUES:

@@ -234,6 +234,7 @@ class Pair:
         return judge_overlap(outcome(run), Serial(*map(outcome, self._serial))) is not None
 
     def _send(self, stage: Stage, index: int) -> asyncio.Task[Reply]:
+        self._runner.keep_anonymous(stage, self._writes[index])
         return asyncio.create_task(self._runner.send(stage, self._writes[index], index))
 
     def _duration(self, index: int) -> float:

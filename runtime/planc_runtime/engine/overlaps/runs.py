@@ -82,6 +82,13 @@ class Runner:
     async def send(self, stage: Stage, write: Write, lane: int = 0) -> Reply:
         return await self.sender.send(stage.call_of(write.entry, is_variant=write.is_variant), lane)
 
+    def keep_anonymous(self, stage: Stage, write: Write) -> None:
+        """A request cannot have the first cookie from the response that it overlaps."""
+        call = stage.call_of(write.entry)
+        may_log_in = call.client.token is not None or call.is_flow
+        if not (call.user in stage.with_cookies or may_log_in):
+            self.sender.forget_cookies_of(call.user)
+
     async def begin(self, start: Start) -> Run:
         stage = await self.session.stage(start)
         return self._run(stage, (), (), stage.contents)
@@ -107,6 +114,7 @@ class Runner:
 
     async def then(self, earlier: Run, write: Write) -> Run:
         """Continue the latest serial run with another call, and check the invariants."""
+        self.keep_anonymous(earlier.stage, write)
         run = await self.extended(earlier, write)
         await self.check_in_series(run)
         return run

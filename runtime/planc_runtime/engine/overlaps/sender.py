@@ -32,6 +32,9 @@ _LANES = 2
 _MIN_TIMEOUT = 15.0
 """A held call waits for the whole of another one, which the client's timeout does not allow for."""
 
+User = tuple[Client, str]
+"""The owner of a cookie jar: a client on a host."""
+
 
 @dataclass(frozen=True, eq=False, slots=True)
 class Call:
@@ -46,6 +49,10 @@ class Call:
     @property
     def name(self) -> str:
         return f"{self.client.name}.{self.operation}"
+
+    @property
+    def user(self) -> User:
+        return self.client, self.host
 
     @property
     def constants(self) -> list[str]:
@@ -128,9 +135,12 @@ class Sender:
         cookies = (value for jar in self._executor.jars.values() for value in jar.values())
         return [*cookies, *SECRETS.logins]
 
-    def has_cookies(self, call: Call) -> bool:
-        jar = self._executor.jars.get((call.client, call.host))
-        return jar is not None and any(jar.values())
+    def with_cookies(self) -> frozenset[User]:
+        return frozenset(user for user, jar in self._executor.jars.items() if jar)
+
+    def forget_cookies_of(self, user: User) -> None:
+        if jar := self._executor.jars.get(user):
+            jar.start_from(CookieJar())
 
     def checkpoint(self) -> Sequence[Callable[[], None]]:
         """Return the functions that bring back the present cookies and logins."""

@@ -171,6 +171,7 @@ class Session:
             await self._go_to_limit(stage)
         self._observer.clear()
         self.stages += 1
+        stage.with_cookies = self._sender.with_cookies()
         return stage
 
     def state_with(self, contents: Contents) -> State:
@@ -259,9 +260,7 @@ class Session:
     async def _observe(self, entry: Entry, stage: Stage, quiet: float) -> None:
         observer = self._observer
         observer.clear()
-        await self._send(entry, stage)
-        after = await observer.read()
-        entry.prompt = change_between(stage.contents, after)
+        after = await self._send(entry, stage)
         may_write = entry.is_link or not entry.call.is_declared_read
         may_leave_work = is_served(entry.reply) and may_write
         is_awaited = may_leave_work and quiet and entry.call.name not in self.skipped
@@ -292,16 +291,20 @@ class Session:
         observer.relevance.bookkeeping.learn_input(entry.change, arguments)
         observer.relevance.bookkeeping.learn_shown(entry.change, values_in(entry.reply) - arguments)
 
-    async def _send(self, entry: Entry, stage: Stage) -> None:
-        call = stage.call_of(entry)
-        had_session = self._sender.has_cookies(call)
+    async def _send(self, entry: Entry, stage: Stage) -> Contents:
+        """Return the tables right after the response."""
+        call, known_users = stage.call_of(entry), self._sender.with_cookies()
         entry.reply = await self._sender.send(call)
         entry.acknowledgement = Acknowledgement(entry.reply)
-        # Two first visits at once rightly get a session and a cart each.
-        is_first_visit = not had_session and self._sender.has_cookies(call)
+        after = await self._observer.read()
+        entry.prompt = change_between(stage.contents, after)
+        # The rows of a first visit are a session, even if they do not show its cookie.
+        is_first_visit = call.user in self._sender.with_cookies() - known_users
+        opens_session = is_first_visit and not entry.prompt.rows
         may_be_checked = call.is_flow or (self._has_invariants and self.steps[entry.position].name)
-        if call.is_declared_read and not (is_first_visit or may_be_checked):
+        if call.is_declared_read and not (opens_session or may_be_checked):
             entry.is_link = only_confirms(entry.reply)
+        return after
 
     async def _needs_fewer_queries(self, read: Entry, stage: Stage) -> bool:
         observer = self._observer

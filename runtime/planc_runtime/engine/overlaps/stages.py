@@ -17,7 +17,7 @@ from planc_runtime.engine.overlaps.changes import (
     parts_of,
 )
 from planc_runtime.engine.overlaps.observer import LateWork, Observer
-from planc_runtime.engine.overlaps.sender import Call
+from planc_runtime.engine.overlaps.sender import Call, User
 from planc_runtime.engine.overlaps.sql_traces import interpreted
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.sql_statements import SqlStatement
@@ -123,6 +123,7 @@ class Stage:
     """The calls and their variants for fresh records."""
     renewed: Mapping[int, Expr] = field(default_factory=dict)
     """The replacements for the results of steps before the block."""
+    with_cookies: frozenset[User] = frozenset()
 
     def call_of(self, entry: Entry, *, is_variant: bool = False) -> Call:
         return self.calls.get(entry, (entry.call, entry.variant or entry.call))[is_variant]

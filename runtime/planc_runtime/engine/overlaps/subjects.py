@@ -19,6 +19,7 @@ from planc_runtime.engine.overlaps.repeatability import repeatable_run
 from planc_runtime.engine.overlaps.runs import Run, Runner
 from planc_runtime.engine.overlaps.services import Services
 from planc_runtime.engine.overlaps.session import NoFreshRecords
+from planc_runtime.engine.overlaps.slow_commit_trials import SlowCommits
 from planc_runtime.engine.overlaps.stages import Entry, Start, Write
 from planc_runtime.engine.overlaps.trials import Subject, Tally
 from planc_runtime.engine.overlaps.views import Views
@@ -67,6 +68,7 @@ class Subjects:
                 subjects.append(self._pair([choice], Distance.SAME_TABLE))
             if self._is_selected(entry):
                 subjects.append(Interruptions(self.runner, self.services, self.tally, run))
+                subjects.append(SlowCommits(self.runner, run))
             for read in cached_reads(session.reads, entry):
                 if self._is_selected(read, entry) and read.earliest <= entry.home:
                     subjects.append(CacheFill(self.runner, read, entry))

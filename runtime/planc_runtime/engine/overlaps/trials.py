@@ -33,6 +33,7 @@ class Method(Enum):
     HOLD = auto()
     NO_HOLD = auto()
     LOST_ANSWER = auto()
+    SLOW_COMMIT = auto()
     CRASH = auto()
     INCIDENT = auto()
 

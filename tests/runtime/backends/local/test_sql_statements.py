@@ -124,6 +124,20 @@ async def check_transactions(system: System) -> None:
     )
 
 
+async def check_delay(system: System) -> None:
+    """The answer arrives, but another connection overtakes the next statement."""
+    hold = await system.watch.hold(lambda statement: statement.label == "SELECT jars")
+    first = system.send("select * from jars")
+    await hold.reached()
+    await hold.release(delay=3.0)
+    assert await first == "done"
+    commit = system.send("commit")
+    for _ in range(3):
+        await system.send("select * from jars", "b")
+    assert await commit == "done"
+    assert await system.seen() == f"{'SELECT jars, ' * 4}COMMIT"
+
+
 async def check_holds(system: System, label: str) -> None:
     for lose in (False, True):
         hold = await system.watch.hold(lambda statement: statement.label == label)
@@ -182,6 +196,7 @@ def test_postgres(backend: str, faults: set[str]) -> None:
         await system.send("begin")
         await system.do("a.executemany('insert into jars values (%s)', zip(range(2000)))")
         assert await system.seen("commit") == f"BEGIN, {'INSERT jars+, ' * 2000}COMMIT!"
+        await check_delay(system)
         await check_holds(system, "SELECT jars")
         await check_tls(system, connect % "sslmode=require")
 
@@ -205,6 +220,7 @@ def test_mariadb(backend: str, faults: set[str]) -> None:
         assert await system.seen("set autocommit = 0", insert, "commit") == (
             "SET, INSERT jars+, COMMIT!"
         )
+        await check_delay(system)
         await check_holds(system, "SELECT jars")
         await check_tls(system, connect % "ssl={'verify_mode': False}")
 

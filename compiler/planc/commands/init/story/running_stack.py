@@ -25,6 +25,10 @@ class Touch(NamedTuple):
     aspect: str
     column: str
 
+    @property
+    def adds_rows(self) -> bool:
+        return self.aspect == "ADDED"
+
 
 Effect = frozenset[Touch]
 

@@ -199,15 +199,17 @@ class StoryPlan:
         tested, others, refused = [], [], []
         for request, call in self._printer.calls.items():
             title = f"{request.step.label} ({call})"
+            tables = sorted({touch.table for touch in request.effect})
             if request.refusal:
                 refused.append(f"{title}: {request.refusal}")
             elif call in self._exemptions:
                 others.append(f"{title}: {self._exemptions[call].reason}")
             elif request.purpose is Purpose.WRITE and request.effect:
-                tables = sorted({touch.table for touch in request.effect})
                 tested.append(f"{title} changes {', '.join(tables)}")
             elif request.purpose is Purpose.WRITE:
                 others.append(f"{title}: it changed no table before its answer")
+            elif set(tables).difference(self.story.stores.session_tables):
+                others.append(f"{title}: it changes {', '.join(tables)}, so a run may test it too")
         sections = {
             "the plan tests these writes:": tested,
             "it also sends:": others,

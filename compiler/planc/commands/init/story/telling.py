@@ -151,7 +151,11 @@ def _find_purposes(story: Story, values: PrivateValues) -> None:
     pages = [each for each in story.requests if each.step.is_read and not _may_write(each)]
     records = written - sessions - {touch.table for page in pages for touch in page.effect}
     for request in story.requests:
-        if request.purpose is Purpose.READ and any(e.table in records for e in request.effect):
+        tables = {touch.table for touch in request.effect if touch.adds_rows}
+        # Only a run can tell whether the updates of a link that logs in are more than stamps.
+        if tables.isdisjoint(sessions):
+            tables = {touch.table for touch in request.effect}
+        if request.purpose is Purpose.READ and tables & records:
             request.purpose = Purpose.WRITE
         if request.purpose is not Purpose.READ and request.step.method == "GET":
             request.step.is_writing_link = True

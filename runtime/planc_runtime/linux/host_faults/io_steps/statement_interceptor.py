@@ -41,6 +41,14 @@ class _Held:
     is_refused: bool = False
 
 
+@dataclass(slots=True)
+class _Delay:
+    """A time in which the server does not get the next statement of a connection."""
+
+    end: float
+    read: Call | None = None
+
+
 class StatementInterceptor:
     """The gate of one incarnation. Call `process_events` when it is readable or `timeout` ends."""
 
@@ -57,6 +65,7 @@ class StatementInterceptor:
         self._spots: set[tuple[str, str]] = set()
         self._numbers = itertools.count(1)
         self._held: dict[str, _Held] = {}
+        self._delays: dict[str, _Delay] = {}
         self._epoch = 0
         self._next, broker.gate = broker.gate, self._admit
         hand_over_cpu(broker.fileno())
@@ -65,7 +74,10 @@ class StatementInterceptor:
         return self._poll.fileno()
 
     def timeout(self) -> float | None:
-        return _POLL if self._channel.is_behind else None
+        if self._channel.is_behind:
+            return _POLL
+        ends = (delay.end for delay in self._delays.values())
+        return min((max(0.0, end - time.monotonic()) for end in ends), default=None)
 
     def process_events(self, *, is_readable: bool) -> None:
         self._channel.flush()
@@ -77,6 +89,11 @@ class StatementInterceptor:
             messages = [{"proceed": each.number, "lose": False} for each in self._held.values()]
         for message in messages:
             self._obey(message)
+        for name, delay in list(self._delays.items()):
+            if delay.end <= time.monotonic():
+                del self._delays[name]
+                if delay.read is not None and self._broker.is_waiting(delay.read):
+                    self._admit(delay.read)
 
     def close(self) -> None:
         self._channel.close()
@@ -105,6 +122,9 @@ class StatementInterceptor:
         if name in self._held and not is_read:
             # A signal interrupted the call, and the kernel or the program has repeated it.
             self._held[name].call = call
+            return True
+        if name in self._delays and is_read:
+            self._delays[name].read = call
             return True
         connection = self._connections.of(name, call)
         if connection.obstacle:
@@ -168,6 +188,8 @@ class StatementInterceptor:
             if held.number == message.get("keep") and held.is_begin:
                 self._refuse(held)
             elif held.number == message.get("proceed"):
+                if seconds := message.get("delay"):
+                    self._delays[name] = _Delay(time.monotonic() + seconds)
                 self._proceed(name, lose=message["lose"])
 
     def _refuse(self, held: _Held) -> None:
