@@ -17,6 +17,7 @@ def test_one_job_at_a_time_is_no_lost_update(tmp_path):
     assert "member.recount" in remark
 
 
+@pytest.mark.nightly
 def test_a_second_job_that_overwrites_the_first_is_one(tmp_path):
     summary = explore(tmp_path, ["recount()"], "--calls", "member.recount,member.recount")
 

@@ -62,7 +62,7 @@ def explore(project, calls, *options, mode="racy", setting="ok on 302"):
 @pytest.mark.parametrize(
     ("name", "arguments"),
     [
-        ("ticket", ""),
+        pytest.param("ticket", "", marks=pytest.mark.nightly),
         ("ticket_later", ""),
         pytest.param("declared", "1", marks=pytest.mark.nightly),
     ],

@@ -25,8 +25,9 @@ from planc.commands.init.recording.kept_recording import KeptRecording
 from planc.commands.init.story.dates import relative_date
 from planc.commands.init.story.player import Player
 from planc.commands.init.story.running_stack import Stores, Touch
+from planc.commands.init.story.story import Purpose, Request, Story
 from planc.commands.init.story.story_plan import StoryPlan
-from planc.commands.init.story.telling import tell
+from planc.commands.init.story.telling import _find_purposes, tell
 from planc.commands.init.story_files import StoryFiles
 from planc_formats.compose.loader import load_stack
 from planc_runtime.plan.dates import date_after
@@ -418,3 +419,27 @@ def test_a_replay_awaits_the_job_of_a_write_that_has_begun(has_begun):
     player = Player(MagicMock(), stack)
 
     assert player._has_its_effect(Mock(effect={order, mail}), Mock()) == has_begun
+
+
+@pytest.mark.parametrize(
+    ("of_user", "of_session", "purpose"),
+    [
+        ("CELL", "ADDED", Purpose.READ),
+        ("CELL", "CELL", Purpose.WRITE),
+        ("ADDED", "ADDED", Purpose.WRITE),
+    ],
+)
+def test_a_link_that_logs_in_is_declared_a_write_only_for_a_new_record(
+    of_user, of_session, purpose
+):
+    sign_up = Request(
+        MagicMock(is_read=False), 0, Purpose.WRITE, effect={Touch("users", "ADDED", "")}
+    )
+    link = Request(MagicMock(action="", answer=Mock(status=302)), 0, Purpose.READ)
+    link.effect = {Touch("users", of_user, ""), Touch("sessions", of_session, "")}
+
+    _find_purposes(
+        Story(MagicMock(), [sign_up, link], [], Stores(session_tables=["sessions"])), MagicMock()
+    )
+
+    assert link.purpose is purpose

@@ -77,6 +77,15 @@ def add_once(db):
     return True
 
 
+def welcome(db):
+    is_new = db["accounts"][0]["name"] == "old"
+    yield
+    if is_new:
+        db["accounts"][0]["name"] = "welcomed"
+        db["accounts"][0]["balance"] += 10
+    return True
+
+
 def optimistic(db):
     balance = db["accounts"][0]["balance"]
     yield
@@ -162,6 +171,7 @@ def harms(a, b, relevance=None):
         (save, atomic_deposit, Harm.LOST_UPDATE),
         (tag, tag, Harm.LOST_UPDATE),
         (withdraw, withdraw, Harm.DUPLICATE),
+        (welcome, welcome, Harm.DUPLICATE),
         (add_once, add_once, Harm.DUPLICATE),
         (rewrite, rewrite, Harm.DUPLICATE),
     ],
