@@ -241,6 +241,7 @@ class Search:
         unlike = (alarm for alarm in alarms if alarm.kind is Advisory.NOT_SERIAL)
         harmed |= parts_of(place for alarm in unlike for place in alarm.places) - own
         late = session.slow_work.places | session.slow_work.unawaited
+        late |= {place for write in session.writes for place in write.first_run_only}
         parts = possibly_timed(observer, harmed, session.writes, late)
         parts -= self._watched
         if not parts:
@@ -259,7 +260,7 @@ class Search:
                 observer.relevance.timer_rows[part.table] = marks
                 continue
             ignore_ticks(observer, [part], session.writes)
-            if any(part in parts_of(write.places) for write in session.writes):
+            if any(part in parts_of(each.places) - each.first_run_only for each in session.writes):
                 # A write changes that place too, so the harm is neither proven nor refuted.
                 self.tally.unconfirmed += (e for e in failures if part in parts_of(e.places))
         # The ticks may have hidden another harm, so the repetition must not be left out.

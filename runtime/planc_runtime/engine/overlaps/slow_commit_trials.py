@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from planc_runtime.engine.overlaps.changes import Place
-from planc_runtime.engine.overlaps.oracle import differing, is_missing
+from planc_runtime.engine.overlaps.oracle import differing, exceeds, is_missing
 from planc_runtime.engine.overlaps.points import Point, commits_of_records, points_of
 from planc_runtime.engine.overlaps.repeatability import repeatable_run
 from planc_runtime.engine.overlaps.runs import Run, Runner
@@ -94,6 +94,7 @@ class SlowCommits:
             place
             for place in differing(now, whole)
             if place in whole and (place not in shared or place not in now)
+            if not exceeds(place.part, now, whole)  # A timer or a retry may add rows.
         ]
 
     def _undone(self, run: Run, held: SqlStatement) -> list[Place]:

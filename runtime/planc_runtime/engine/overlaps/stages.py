@@ -70,6 +70,12 @@ class Entry:
         is_harmless = self.call.is_declared_read or not self.change.facts
         return is_harmless and bool(leaves_of(self.reply))
 
+    @property
+    def first_run_only(self) -> set[Place]:
+        """The parts that a repetition has left alone. A timer may have fired in the first run."""
+        tables = self.repeated_tables or self.change.tables
+        return parts_of(place for place in self.change.facts if place.table not in tables)
+
     def note_effects(self, stage: Stage, contents: Contents, observer: Observer) -> None:
         """Attribute to the call all that has happened since a stage."""
         self.change = change_between(stage.contents, contents, stage.fresh)

@@ -367,6 +367,7 @@ def test_a_timer_that_stores_the_same_again_is_no_harm(service, sql, is_of_write
     service.every(10, tick)
     part = Place(Aspect.CELL, "scheduler", column="last_run")
     write = Mock(change=Change({part: "<now>"}), late=LateWork(frozenset([part])))
+    write.first_run_only = set()
     runner = Mock(observer=service.observer)
     runner.session = Mock(writes=[write] if is_of_write else [], slow_work=service.slow_work)
     run = Mock(statements=[statement(sql)])
@@ -403,3 +404,15 @@ def test_a_tick_during_the_first_run_of_a_write_is_not_its_harm(service, table):
     assert asyncio.run(search._without_ticks(Mock(pending=[]), [alarm])) == []
     assert not search.tally.unconfirmed
     assert write.change.tables == {"orders", "totals"}
+
+
+def test_a_tick_before_the_first_response_is_not_the_harm_of_that_write(service):
+    write = asyncio.run(service.study(None))
+    write.change.facts[EVENTS] = 1
+    write.places, write.repeated_tables = list(write.change.facts), {"orders"}
+    service.every(10, insert("events", kind="beat"))
+    session = Mock(writes=[write], slow_work=service.slow_work)
+    search = Search(Mock(observer=service.observer, session=session), None, (), None, None)
+
+    assert asyncio.run(search._without_ticks(Mock(pending=[]), [MagicMock(places=[EVENTS])])) == []
+    assert not search.tally.unconfirmed
