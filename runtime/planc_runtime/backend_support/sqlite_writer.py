@@ -12,6 +12,12 @@ import sqlite3
 import sys
 
 _CLONE_NEWUSER = 0x10000000
+_SETTINGS = (
+    "foreign_keys = off",
+    "ignore_check_constraints = on",
+    "temp_store = memory",
+    "synchronous = off",  # The file ends with the scenario, so it need not reach the disk.
+)
 
 
 def main(folder: str, name: str, view: str) -> None:
@@ -20,7 +26,7 @@ def main(folder: str, name: str, view: str) -> None:
     if view == "node":
         _change_root()
     run = sqlite3.connect(f"./{name}", timeout=timeout, isolation_level=None).execute
-    for setting in ("foreign_keys = off", "ignore_check_constraints = on", "temp_store = memory"):
+    for setting in _SETTINGS:
         run(f"pragma {setting}")
     version = run("pragma data_version").fetchall()
     run("begin immediate")
