@@ -86,7 +86,7 @@ def test_a_second_recording_adds_to_the_plan_of_a_har_file(tmp_path: Path) -> No
     assert "expect reached" not in plan.read_text(), first.stdout
     for file in (plan, plan.with_name("stack_requests.plan")):
         assert "example.com" not in file.read_text()
-        file.write_text(file.read_text().replace("create_pet", "adopt_pet"))
+    plan.write_text(plan.read_text().replace("within 5s", "within 7s"))
 
     terminal, other_end = pty.openpty()
     with subprocess.Popen(command, cwd=tmp_path, stdin=other_end, stdout=other_end) as person:
@@ -96,6 +96,8 @@ def test_a_second_recording_adds_to_the_plan_of_a_har_file(tmp_path: Path) -> No
             shown += os.read(terminal, 4096).decode()
         url = re.search(r"recording at (\S+)", shown)[1]
         kind = {"Content-Type": "application/json"}
+        pet = json.load(urlopen(Request(f"{url}/pets", b'{"name": "Bello"}', kind)))
+        urlopen(f"{url}/pets/{pet['id']}").read()
         urlopen(Request(f"{url}/toys", b'{"label": "Ball"}', kind)).read()
         os.write(terminal, b"\n")
         while "try it" not in shown and person.poll() is None:
@@ -104,4 +106,6 @@ def test_a_second_recording_adds_to_the_plan_of_a_har_file(tmp_path: Path) -> No
 
     assert person.returncode == 0, shown
     selected = re.findall(r"acknowledged \w+\.(\w+)", plan.read_text())
-    assert sorted(set(selected)) == ["adopt_pet", "create_toy"], shown
+    assert sorted(set(selected)) == ["create_pet", "create_toy"], shown
+    assert re.search("create_pet by .* within 7s", plan.read_text())
+    assert "running the updated plans/stack.plan without faults" in shown

@@ -4,13 +4,15 @@ from __future__ import annotations
 
 import itertools
 import re
+import shutil
 from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
 
-from planc.commands.init.printing.merging.load_merge import _percents
+from planc.commands.init.printing.merging.plan_index import PlanIndex
 from planc.commands.init.printing.merging.plan_items import file_item
+from planc.commands.init.printing.merging.topics import checksums_of
 from planc.commands.init.printing.plan_files import PlanFiles
 from planc.commands.init.project_files import StackProject, errors_in, project_settings
 from planc.commands.init.recording_again import record_again
@@ -18,8 +20,9 @@ from planc.tools.format import format_source
 from planc_runtime.results.summary import ExpectationSummary
 from planc_runtime.results.verdict_rule import Result
 
-PATH = "p.plan"
-LEARNED = Path(__file__).parents[2] / "compatibility/seventh_release/learned"
+PATH, SECOND = "p.plan", "p_2.plan"
+RELEASES = Path(__file__).parents[2] / "compatibility"
+LEARNED = RELEASES / "seventh_release/learned"
 COMPOSE = 'services: {api: {image: x, ports: ["80:80"]}, db: {image: postgres}, worker: {image: y}}'
 NO_WRITE = 'expect reached "a checked write (record one: run `planc init` in a terminal)"'
 ROWS = "in call tables.{}() on db within 5s"
@@ -73,52 +76,6 @@ EXPLORED = {
     "update": "call shop.update_order(id, unique_number()) on api",
     "delete": "call shop.delete_order(id, none) on api",
 }
-RELEASED = """\
-plan "The stack recovers from faults"
-
-use "compose.yaml"
-
-client api_client over http on port 80 {
-  add(other n)    POST "/orders" json { item: "{n}" } returns json.id
-  find_add(id, n) GET "/orders/{id}" returns if text contains "{n}" then n else none
-  header Host "localhost"
-  timeout 2s
-}
-
-workload api_writes on api {
-  client  api_client
-  clients 2
-  think   400ms
-  mix     add 100%
-}
-
-let patience = 60s
-
-fault recovery {
-  wait until ready(api) and ready(worker) within patience
-}
-
-scenario "2 of 2 known operations work after faults" {
-  only on docker
-  recovery()
-  for target in [api, worker] {
-    run api_writes for 400ms
-    stop target
-    run api_writes for 500ms
-    start target
-    recovery()
-  }
-
-  # Nothing that was acknowledged is lost, repeated or undone.
-  expect every acknowledged api_client.add by n appears at least once in call api_client.find_add(result, n) on api within 18s
-
-  # Services start while api is down.
-  stop api
-  restart worker
-  start api
-  recovery()
-}
-"""  # noqa: E501
 
 
 @pytest.fixture(autouse=True)
@@ -127,12 +84,14 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     Path("compose.yaml").write_text(COMPOSE)
 
 
-def plan(*names: str, has_login: bool = False, clients: int = 2, has_overlaps: bool = False) -> str:
+def plan(*names: str, has_login: bool = False, has_overlaps: bool = False) -> str:
     """Return a plan in the shape that `planc init` prints. Release 0.8.0 added the overlaps."""
     parts = [PARTS[each] for each in names]
     lines = (line for each in parts for line in each[0])
     operations = "\n".join({e.partition("(")[0]: e for e in sorted(lines, key=len)}.values())
-    mix = ", ".join(map("{} {}".format, [e[1] for e in parts], _percents([1] * len(parts))))
+    shares = [100 // len(parts)] * len(parts)
+    shares[0] += 100 - sum(shares)
+    mix = ", ".join(f"{part[1]} {share}%" for part, share in zip(parts, shares, strict=True))
     checks = "\n".join(f"expect {e[2]} {ROWS.format(e[3])}" for e in parts if e[2])
     tables = dict.fromkeys(each[3] for each in parts if each[3])
     queries = "\n".join(f'{each}() query "select name from {each}"' for each in tables)
@@ -161,7 +120,7 @@ def plan(*names: str, has_login: bool = False, clients: int = 2, has_overlaps: b
         + "auth once call account.log_in()\n"
         * has_login
         + f"timeout 2s\n{operations}\n}}\n\n{reader * bool(tables)}\n\n"
-        f"workload traffic on api {{\n  client shop\nclients {clients}\nmix {mix}\n}}\n\n"
+        f"workload traffic on api {{\n  client shop\nclients 2\nmix {mix}\n}}\n\n"
         "let patience = 30s\n\nsteps recovery {\ntogether {\n"
         f"eventually within patience ready(api)\n{probes}}}\n}}\n\nsteps final_checks {{\n"
         + (f"together {{\n{checks}\n}}" if "\n" in checks else checks or gap)
@@ -179,8 +138,18 @@ def write(files: dict[str, str]) -> None:
         Path(path).write_bytes(text.encode())
 
 
-def learn(text: str) -> None:
-    write(PlanFiles(Path.cwd(), PATH).fresh(text, is_recorded=True))
+def learn(text: str, path: str = PATH) -> None:
+    write(PlanFiles(Path.cwd(), path).fresh(text, is_recorded=True))
+
+
+def files() -> dict[str, bytes]:
+    return {path.name: path.read_bytes() for path in Path().glob("*.plan*")}
+
+
+def story_of(*names: str) -> str:
+    """Return the requests of a recording's own plan."""
+    text = plan(*names)
+    return 'plan "Story"\n' + re.search(r"(?s)client shop .*?\n}\n", text)[0]
 
 
 def saved() -> str:
@@ -193,7 +162,7 @@ def edit(before: str, after: str) -> None:
         path.write_text(re.sub(before, after, re.sub(r"(?<=\S) +", " ", path.read_text())))
 
 
-def record(learned: str, broken: str = "\0") -> str:
+def record(learned: str, broken: str = "\0", story: str = "") -> str:
     """Record twice, and return the report. In a trial, an operation with `broken` in it fails."""
     root, reports, states = Path.cwd(), [], []
 
@@ -214,11 +183,13 @@ def record(learned: str, broken: str = "\0") -> str:
     for _ in range(2):
         project = StackProject(project_settings(root, "docker")[0], PATH, files={PATH: learned})
         project.plan = SimpleNamespace(draft=SimpleNamespace(variables={}))
-        record_again(SimpleNamespace(root=root, run=run), project, lambda _: None)
+        record_again(SimpleNamespace(root=root, run=run), project, lambda _: None, story)
         write(project.replaced)
+        for path, text in project.files.items():
+            learn(text, path)
         reports.append("\n".join(project.report))
         assert project.has_broken_lines == ("does not work" in reports[-1])
-        states.append(saved())
+        states.append(files())
     assert states[0] == states[1]
     return reports[0]
 
@@ -232,14 +203,32 @@ def migrated(text: str) -> str:
     return text.replace("select name", "select title")
 
 
+def assert_second_plan(learned: str, reason: str, story: str = "") -> None:
+    """The files stay untouched, and the second recording creates no third plan."""
+    before = files()
+    report = record(learned, story=story)
+    assert re.search(f"{PATH} is unchanged, because .*{reason}", report), report
+    assert f"the recording is in {SECOND}" in report
+    assert before.items() <= files().items()
+    assert files().keys() - before.keys() == {SECOND, f"{SECOND}.sum", "p_2_requests.plan"}
+
+
 @pytest.mark.sampled(6)
 @pytest.mark.parametrize(("first", "second"), [*itertools.permutations(PARTS, 2)])
-def test_two_recordings_give_the_steps_of_one_with_both(first: str, second: str) -> None:
+def test_a_recording_with_a_further_request_gives_its_steps(first: str, second: str) -> None:
     learn(plan(first))
-    report = record(plan(second))
+    report = record(plan(first, second))
     assert steps(saved()) == steps(plan(first, second)), report
     assert f"mix {PARTS[first][1]} 50%, {PARTS[second][1]} 50%" in saved()
     assert "planc init" not in saved()
+    assert "warning" not in report
+
+
+def test_the_same_recording_changes_no_file() -> None:
+    learn(text := plan("create", "update", "tag", has_login=True))
+    before = files()
+    assert record(text) == f"{PATH} is unchanged"
+    assert files() == before
 
 
 def test_the_requests_are_in_a_second_file_which_a_renamed_plan_keeps() -> None:
@@ -254,7 +243,6 @@ def test_the_requests_are_in_a_second_file_which_a_renamed_plan_keeps() -> None:
     assert files.requests not in files.fresh(plan("tag"), is_recorded=True)
 
 
-@pytest.mark.parametrize("has_checksums", [True, False])
 @pytest.mark.parametrize(
     ("before", "after"),
     [
@@ -264,166 +252,90 @@ def test_the_requests_are_in_a_second_file_which_a_renamed_plan_keeps() -> None:
         ("size: 1 }", "size: 1, unit: 2 }"),
     ],
 )
-@pytest.mark.sampled(4)
-def test_a_change_of_the_application_replaces_its_lines(
-    before: str, after: str, has_checksums: bool
-) -> None:
-    text, earlier = plan("create", "update"), plan("create", "update", has_overlaps=True)
-    learn(earlier) if has_checksums else write({PATH: earlier})
-    edit("(create_order by.*)", r'\1 xfail "T-1" # Ours.')
-    edit(r"(update_order\(id, u.*)", r'\1\n xfail lost-update by shop.update_order "T-2"')
-    expected = saved().replace(before, after)
-    assert "warning" not in record(text.replace(before, after), broken=before)
-    assert saved() == expected
-
-
-def test_a_renamed_field_keeps_the_text_that_its_check_looks_for() -> None:
-    write({PATH: plan("tag")})
-    record(plan("tag").replace("name:", "label:").replace("red{n}", "blue{n}"), broken="name:")
-    assert saved() == squeezed(plan("tag").replace("name:", "label:"))
-
-
-def test_a_mark_follows_its_check_to_another_query() -> None:
-    learn(plan("create"))
-    edit("within 5s", 'within 5s xfail "T-1"')
-    record(re.sub(r"(?<!/)orders", "sales", plan("create")))
-    assert 'tables.sales() on db within 5s xfail "T-1"' in saved()
-    assert "from orders" not in saved()
-
-
-@pytest.mark.parametrize("has_checksums", [True, False])
-def test_an_edited_line_that_no_longer_works_stays_and_is_named(has_checksums: bool) -> None:
-    text = plan("create", "tag")
-    learn(text) if has_checksums else write({PATH: text})
-    edit("from orders", "from orders where live")
-    report = record(migrated(text), broken="select name")
-    assert "select title from tags" in saved()
-    path, line = re.search(r"(\S+):(\d+) (?:has|may have) your edits.*where live", report).groups()
-    assert "name from orders where live" in Path(path).read_text().splitlines()[int(line) - 1]
-
-
-def test_a_write_that_is_gone_leaves_the_plan_with_a_warning() -> None:
-    learn(plan("create", "tag"))
-    assert "shop.create_tag is no longer tested" in record(plan("create"), broken="/tags")
-    assert steps(saved()) == steps(plan("create"))
-
-
-def test_the_overlaps_of_an_earlier_release_stay() -> None:
+def test_a_change_of_the_application_replaces_its_lines(before: str, after: str) -> None:
     learn(plan("create", "update", has_overlaps=True))
-    assert record(plan("create", "update")) == f"{PATH} is unchanged"
-
-
-def test_the_flows_of_new_users_from_an_earlier_release_stay() -> None:
-    learn(plan("tag", has_overlaps=True).replace("shop", "newcomer").replace("traffic", "joins"))
-    before = [line for line in saved().splitlines() if "newcomer" in line]
-    assert "removed" not in record(plan("create"))
-    assert [line for line in saved().splitlines() if "newcomer" in line] == before
-    assert "run joins, traffic for" in saved()
-
-
-def test_the_overlaps_get_the_set_up_of_a_new_login() -> None:
-    learn(plan("create", has_overlaps=True))
-    record(plan("create", has_login=True))
-    assert steps(saved()) == steps(plan("create", has_login=True, has_overlaps=True))
-
-
-def test_a_write_that_is_gone_leaves_the_overlaps() -> None:
-    learn(plan("create", "tag", has_overlaps=True))
-    record(plan("create"), broken="/tags")
-    assert steps(saved()) == steps(plan("create", has_overlaps=True))
-
-
-def test_the_overlaps_go_with_their_last_call() -> None:
-    learn(plan("tag", has_overlaps=True))
-    record(plan("create"), broken="/tags")
-    assert "overlaps" not in saved()
-
-
-def test_a_broken_check_of_an_earlier_recording_is_named() -> None:
-    learn(plan("create", "tag"))
-    report = record(migrated(plan("create")), broken="select name")
-    assert re.search(r"does not work.*create_tag.*\n.*\n  record its request again", report)
-
-
-@pytest.mark.parametrize("has_checksums", [True, False])
-def test_the_users_edits_stay(has_checksums: bool) -> None:
-    text = plan("create", "update", has_overlaps=True)
-    learn(text) if has_checksums else write({PATH: text})
-    edit(r".*update_order by.*\n", "")
-    for before, after in [
-        ("create_order", "buy"),
-        ("shop", "store"),
-        ("traffic", "load"),
-        ("final_checks", "audit"),
-        ("recovery", "healed"),
-        ("patience", "limit"),
-        ("db fails", "our database fails"),
-        ("size: 1", "size: 9, gift: true"),
-        ("timeout 2s", "timeout 7s # Ours is slow."),
-        ("buy 50%, update_flow 50%", "buy 90%, update_flow 10% # As in production."),
-    ]:
-        edit(before, after)
-    before = saved().splitlines()
-    report = record(plan("create", "update", "tag"))
-    after = saved().splitlines()
-    assert [each for each in before if each not in after and "mix" not in each] == []
-    assert [e for e in after if e and "tag" not in e and after.count(e) > before.count(e)] == [
-        "let patience = 30s"
-    ], report
-    assert "mix buy 60%, update_flow 7%, create_tag 33% # As in production." in saved()
-    assert re.search(r"steps audit \{\n together \{\n.*\n.*store\.create_tag", saved())
-
-
-@pytest.mark.parametrize(
-    "deleted",
-    [r'(?s)scenario "db fails".*?\n}\n', r".*shop.create_tag\(u.*\n", r".*update_order by.*\n"],
-)
-def test_what_the_user_has_deleted_stays_away(deleted: str) -> None:
-    learn(text := plan("create", "update", "tag"))
-    edit(deleted, "")
-    expected = migrated(saved())
-    record(migrated(text))
+    edit("(create_order by.*)", r'\1 xfail "T-1" # Ours.')
+    edit(r"(call shop.update_order\(id, u.*)", r'\1\n xfail lost-update by shop.update_order "T-2"')
+    expected = saved().replace(before, after)
+    report = record(plan("create", "update").replace(before, after), broken=before)
+    assert "does not work" not in report
     assert saved() == expected
 
 
-def test_a_new_check_looks_for_the_text_that_the_plan_sends() -> None:
-    learn(plan("update").replace("tea{n}", "coffee {n}!"))
-    record(plan("delete"))
+@pytest.mark.parametrize("field", ["name:", "label:"])
+def test_an_edited_check_still_finds_the_text_of_its_write(field: str) -> None:
+    learn(plan("tag"))
+    edit("within 5s", "within 9s")
+    expected = saved().replace("name:", field)
+    record(plan("tag").replace("name:", field).replace("red{n}", "blue{n}"))
+    assert saved() == expected
+
+
+def test_an_unedited_plan_takes_the_texts_that_were_tried() -> None:
+    learn(plan("tag"))
+    record(plan("tag").replace("red{n}", "{n}@example.com"))
+    assert saved().count('"{n}@example.com"') == 2
+
+
+def test_a_new_check_looks_for_the_text_that_an_edited_write_sends() -> None:
+    learn(plan("update"))
+    edit("tea{n}", "coffee {n}!")
+    record(plan("update", "delete"))
     assert 'delete_order by "coffee {n}!"' in saved()
     assert "tea" not in saved()
 
 
-def test_taken_names_are_avoided() -> None:
-    learn(plan("create").replace("create_order", "create_tag").replace("orders()", "tags()"))
-    record(plan("tag"))
-    assert re.search(r'create_tag_again by "red\{n}".*tables.tags_after_create_tag\(', saved())
-    assert 'tags() query "select name from orders"' in saved()
+def test_an_edited_check_is_not_left_with_a_text_that_nothing_sends() -> None:
+    learn(plan("delete"))
+    edit("within 5s", "within 9s")
+    assert_second_plan(plan("delete").replace("tea{n}", "{n}"), "no longer sends")
 
 
-@pytest.mark.parametrize("has_checksums", [True, False])
-def test_a_login_comes_with_its_set_up(has_checksums: bool) -> None:
-    learn(plan("create")) if has_checksums else write({PATH: plan("create")})
-    record(plan("tag", has_login=True))
-    record(plan("update"))
-    assert "auth once call account.log_in()" in saved()
-    assert steps(saved()) == steps(plan("create", "tag", "update", has_login=True))
-
-
-def test_the_load_keeps_enough_clients_for_each_recording() -> None:
+@pytest.mark.parametrize("ending", ['within 5s xfail "T-1"', "within 9s"])
+def test_an_edit_follows_its_check_to_another_query(ending: str) -> None:
     learn(plan("create"))
-    record(plan("update", clients=7))
-    record(plan("tag"))
-    assert "clients 7" in saved()
+    edit("within 5s", ending)
+    record(re.sub(r"(?<!/)orders", "sales", plan("create")))
+    assert f"tables.sales() on db {ending}" in saved()
+    assert "from orders" not in saved()
 
 
-def test_another_service_gets_a_load_wherever_checks_follow() -> None:
-    own = '\nscenario "mine" {\n  run traffic for 9s\n  expect availability > 99%\n}\n'
+def test_an_edited_query_that_goes_out_of_use_is_named() -> None:
     learn(plan("create"))
-    write({PATH: Path(PATH).read_text() + own})
-    other = plan("create").replace("on api", "on worker").replace("shop", "depot")
-    record(other.replace("traffic", "jobs"))
-    assert saved().count("run traffic, jobs for") == 4
-    assert squeezed(own) in saved()
+    edit("from orders", "from orders where live")
+    report = record(re.sub(r"(?<!/)orders", "sales", plan("create")))
+    assert "tables.orders has your edits, but the plan no longer uses it" in report
+    assert "where live" in saved()
+
+
+def test_an_edited_line_that_no_longer_works_stays_and_is_named() -> None:
+    learn(text := plan("create", "tag"))
+    edit("from orders", "from orders where live")
+    report = record(migrated(text), broken="select name")
+    assert "select title from tags" in saved()
+    path, line = re.search(r"(\S+):(\d+) has your edits.*where live", report).groups()
+    assert "name from orders where live" in Path(path).read_text().splitlines()[int(line) - 1]
+
+
+@pytest.mark.parametrize("change", ["/tags", "/labels"], ids=["unedited", "edited"])
+def test_a_recording_that_lacks_a_write_gets_a_second_plan(change: str) -> None:
+    learn(plan("create", "tag"))
+    edit("/tags", change)
+    assert_second_plan(plan("create"), "lacks shop.create_tag", story_of("create"))
+
+
+def test_a_further_recording_updates_the_second_plan() -> None:
+    learn(plan("tag"))
+    record(plan("create"))
+    assert "added the operation update_order" in record(plan("create", "update"))
+    assert "update_order" in Path(SECOND).read_text()
+    assert not Path("p_3.plan").exists()
+
+
+def test_updates_of_different_fields_are_two_writes() -> None:
+    price = 'update_price(id) PUT "/orders/{id}" json { price: 2 }'
+    learn(plan("update").replace("  update_order(", f"  {price}\n  update_order("))
+    assert_second_plan(plan("update"), "lacks shop.update_price")
 
 
 def test_operations_at_one_path_are_distinguished() -> None:
@@ -433,12 +345,167 @@ def test_operations_at_one_path_are_distinguished() -> None:
         )
 
     learn(mutation("create", "mutation {{ order(item: $item) }}"))
-    assert "added" in record(mutation("tag", "mutation {{ tag(name: $name) }}"))
     assert "added" not in record(mutation("create", "mutation M {{ order(size: 2) }}"))
+    assert_second_plan(
+        mutation("tag", "mutation {{ tag(name: $name) }}"), "lacks shop.create_order"
+    )
 
 
-def test_a_write_that_nothing_checked_gets_its_checks() -> None:
-    write({PATH: re.sub("expect every.*", NO_WRITE, plan("create"))})
+def test_another_route_under_the_same_name_is_named() -> None:
+    learn(plan("create"))
+    report = record(plan("create").replace("/orders", "/admin/orders"))
+    assert "shop.create_order now sends another request" in report
+
+
+def test_unedited_lines_take_the_new_name_of_a_write() -> None:
+    learn(plan("create"))
+    record(renamed := plan("create").replace("create_order", "place_order"))
+    assert steps(saved()) == steps(renamed)
+
+
+@pytest.mark.parametrize(
+    ("before", "after"),
+    [("within 5s", "within 9s"), ("within 5s", 'within 5s xfail "T-1"'), ("size: 1", "size: 2")],
+)
+def test_an_edit_does_not_stay_behind_with_the_former_name(before: str, after: str) -> None:
+    learn(plan("create"))
+    edit(before, after)
+    renamed = plan("create").replace("create_order", "place_order")
+    assert_second_plan(renamed, "shop.create_order, which the recording calls shop.place_order")
+
+
+def test_the_unedited_overlaps_of_an_earlier_release_are_left_to_the_story() -> None:
+    learn(plan("create", "update", has_overlaps=True))
+    assert 'removed scenario "overlaps"' in record(plan("create", "update"))
+    assert steps(saved()) == steps(plan("create", "update"))
+
+
+def only_explored_update() -> str:
+    """Return a plan of 0.8.0 whose load lacks a write of its overlaps."""
+    text = plan("create", "update", has_overlaps=True)
+    text = re.sub(r"(?s)  update_flow\(.*?}\n", "", re.sub(".*update_order by.*\n", "", text))
+    return text.replace("create_order 50%, update_flow 50%", "create_order 100%")
+
+
+def test_edited_overlaps_keep_their_operations_and_results() -> None:
+    learn(only_explored_update())
+    edit(r"(call shop.update_order\(id, u.*)", r'\1\n xfail lost-update by shop.update_order "T-2"')
+    before = saved()
+    record(plan("create"), story=story_of("create", "update"))
+    assert saved() == before
+
+
+def test_overlaps_go_only_if_the_story_has_their_writes() -> None:
+    learn(only_explored_update())
+    assert_second_plan(plan("create"), "lacks shop.update_order", story_of("create"))
+    record(plan("create"), story=story_of("create", "update"))
+    assert "update_order" not in Path(PATH).read_text() + Path("p_requests.plan").read_text()
+
+
+def test_a_recorded_write_that_is_hard_to_repeat_stays_in_the_load() -> None:
+    learn(plan("create", "update"))
+    record(plan("create", "tag"), story=story_of("create", "update", "tag"))
+    assert steps(saved()) == steps(plan("create", "update", "tag"))
+    assert "mix create_order 33.5%, update_flow 33.5%, create_tag 33%" in saved()
+
+
+def test_the_flows_of_new_users_from_an_earlier_release_stay() -> None:
+    joins = "\nworkload joins on api {\n  client newcomer\n  mix join 100%\n}\n"
+    newcomer = '\nclient newcomer over http on port 80 {\n  join() POST "/users"\n}\n'
+    learn(plan("create").replace("run traffic", "run traffic, joins") + joins + newcomer)
+    before = saved()
+    record(plan("create"), story=story_of("create") + newcomer)
+    assert saved() == before
+
+
+def test_the_users_edits_stay() -> None:
+    learn(plan("create", "update"))
+    edit(r".*update_order by.*\n", "")
+    for before, after in [
+        ("= 30s", "= 90s"),
+        ("within 5s", "within 9s"),
+        ("db fails", "our database fails"),
+        ("size: 1", "size: 9, gift: true"),
+        ("timeout 2s", 'timeout 7s # Ours is slow.\n health() GET "/health"'),
+        ("(at 1s restart api)", r"# Ours.\n \1"),
+        ("(let patience)", r'scenario "mine" {\n call shop.health() on api\n}\n\n\1'),
+        ("50%, update_flow 50%", "90%, update_flow 10% # As in production."),
+    ]:
+        edit(before, after)
+    before = saved().splitlines()
+    report = record(plan("create", "update", "tag"))
+    after = [line for line in saved().splitlines() if "tag" not in line]
+    assert after == [line for line in before if "mix" not in line], report
+    assert "mix create_order 60.3%, update_flow 6.7%, create_tag 33% # As in production." in saved()
+    assert re.search(r"steps final_checks \{\n together \{\n.*\n.*shop\.create_tag", saved())
+
+
+@pytest.mark.parametrize(
+    "deleted",
+    [
+        r'(?s)scenario "db fails".*?\n}\n',
+        r".*shop.create_tag\(u.*\n",
+        r".*update_order by.*\n",
+        r".*run traffic for 1s\n",
+        r".*recovery\(\)\n(?= *run)",
+    ],
+)
+def test_what_the_user_has_deleted_stays_away(deleted: str) -> None:
+    learn(text := plan("create", "update", "tag"))
+    edit(deleted, "")
+    expected = migrated(saved())
+    record(migrated(text))
+    assert saved() == expected
+
+
+def test_a_deleted_line_stays_away_after_a_recording_without_it() -> None:
+    learn(text := plan("create"))
+    edit(r'(?s)scenario "db fails".*?\n}\n', "")
+    record(re.sub(r'(?s)scenario "db fails".*?\n}\n', "", text))
+    record(text)
+    assert "db fails" not in saved()
+
+
+def test_moved_lines_stay_where_they_are() -> None:
+    learn(text := plan("create", "tag"))
+    edit(r"(.*create_order by.*\n)(.*create_tag by.*\n)", r"\2\1")
+    expected = migrated(saved())
+    record(migrated(text))
+    assert saved() == expected
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "expected"),
+    [
+        (r" *hit\(api\)\n *recovery\(\)\n", "", "db"),
+        (r"hit\(api\)", "hit(worker)", "worker db"),
+    ],
+)
+def test_each_incident_keeps_its_check_of_the_recovery(
+    before: str, after: str, expected: str
+) -> None:
+    def with_incidents(*services: str) -> str:
+        lines = "".join(f"  hit({service})\n  recovery()\n" for service in services)
+        hit = "steps hit(target) {\n  pause target for 1s\n}\n"
+        return f"{plan('create')}\nsteps incidents {{\n{lines}}}\n\n{hit}"
+
+    learn(with_incidents("api", "db"))
+    edit(before, after)
+    record(with_incidents("api", "db"))
+    assert re.findall(r"hit\((\w+)\)\n recovery", saved()) == expected.split()
+
+
+def test_a_login_comes_with_its_set_up() -> None:
+    learn(plan("create"))
+    record(plan("create", has_login=True))
+    assert "auth once call account.log_in()" in saved()
+    assert steps(saved()) == steps(plan("create", has_login=True))
+    assert saved().count("within patience\n recovery()\n run") == 2
+
+
+def test_a_load_that_checks_no_write_gives_way_to_a_recording() -> None:
+    guessed = re.sub("expect every.*", NO_WRITE, plan("tag"))
+    write(PlanFiles(Path.cwd(), PATH).fresh(guessed, is_recorded=False))
     record(plan("create"))
     assert steps(saved()) == steps(plan("create"))
 
@@ -454,12 +521,15 @@ def test_a_gap_is_added_unless_the_user_has_accepted_it() -> None:
     assert re.findall(r"(\w+) passes", saved()) == ["tags"]
 
 
-def test_waits_for_jobs_precede_the_checks() -> None:
+def test_waits_for_jobs_precede_the_checks_whatever_their_bound() -> None:
     wait = 'expect every acknowledged shop.create_tag by "red{n}" appears at least once '
     wait += ROWS.format("tags").replace("5s", "90s")
     learn(plan("create", "update"))
-    record(plan("create", "tag").replace("checks {\n", f"checks {{\n  {wait}\n"))
+    text = plan("create", "update", "tag").replace("checks {\n", f"checks {{\n  {wait}\n")
+    record(text)
     assert re.search(r"at least once.*\n together \{\n(.*\n){2}.*create_tag.*exactly once", saved())
+    edit("within 90s", "within 3min")
+    assert record(text) == f"{PATH} is unchanged"
 
 
 def test_new_incidents_replace_the_unedited_ones_and_never_run_beside_others() -> None:
@@ -469,13 +539,36 @@ def test_new_incidents_replace_the_unedited_ones_and_never_run_beside_others() -
     assert re.findall(r"at .*|pause.*", saved()) == ["pause api for 1s", "at 2s restart db"]
 
 
-def test_a_plan_of_an_earlier_release_gets_the_new_writes() -> None:
-    write({PATH: RELEASED})
-    assert "keeps its own incidents" in record(plan("create", "delete", "tag"))
-    assert "mix add 34%, delete_flow 33%, create_tag 33%" in saved()
-    assert "let id = call add(n) as setup" in saved()
-    assert 'delete_order by "{n}"' in saved()
-    assert "planc/incidents" not in saved()
+@pytest.mark.parametrize(
+    "folder", ["eighth_release/learned/notes/plans", "ninth_release/learned/ledger/plans"]
+)
+def test_the_topics_are_those_of_the_released_checksums(folder: str) -> None:
+    released = PlanFiles(RELEASES / folder, "service.plan")
+    # A load of 0.8.0 has no topics for the two lines that connect its files.
+    assert checksums_of(PlanIndex(released.existing())).offered >= released.checksums().offered
+
+
+def test_a_load_of_release_0_8_0_follows_a_migration_and_keeps_its_edits() -> None:
+    folder = RELEASES / "eighth_release/learned/notes/plans"
+    for name in ("start.plan", "service_requests.plan"):
+        shutil.copy(folder / name, name)
+    text, requests = (
+        (folder / "service.plan").read_text(),
+        Path("service_requests.plan").read_text(),
+    )
+    Path("service_requests.plan").rename("p_requests.plan")
+    write({PATH: text.replace("service_requests", "p_requests")})
+    shutil.copy(folder / "service.plan.sum", f"{PATH}.sum")
+    learned = re.sub(r'(?s)use "service_r.*?\n|scenario "requests.*?\n}\n\n', "", text)
+    learned += re.sub("library.*|.*get_note.*\n", "", requests).replace("Ritiv fir vudovi", "Gido")
+    edit(r".*agrees with.*\n| *restart_mid_write.*\n.*\n", "")
+    edit("within 5s", "within 9s")
+    edit("(get_note.note_id. on web)", r'\1\n xfail duplicate by web_client.create_note "T-1"')
+    expected = saved().replace("select text", "select body")
+
+    record(learned.replace("select text", "select body"))
+
+    assert saved() == expected
 
 
 @pytest.mark.parametrize("path", sorted(LEARNED.glob("*/plans/*.plan")))
@@ -484,11 +577,14 @@ def test_a_plan_prints_back_unchanged(path: Path) -> None:
 
 
 def test_the_files_own_style_stays() -> None:
-    existing = plan("create").replace("steps final_checks {\n ", "steps final_checks {")
-    write({PATH: "\ufeff" + existing.replace("5s\n}", "5s }").replace("\n", "\r\n")})
-    assert "added" in record(plan("tag"))
+    learn(plan("create"))
+    existing = Path(PATH).read_text().replace("steps final_checks {\n ", "steps final_checks {")
+    existing = existing.replace("5s\n}", "5s }").replace("let patience =", "\n\nlet  patience =")
+    write({PATH: "\ufeff" + existing.replace("\n", "\r\n")})
+    assert "added" in record(plan("create", "tag"))
     text = Path(PATH).read_bytes().decode()
     assert text.startswith("\ufeff")
+    assert "\r\n\r\n\r\nlet  patience" in text
     assert "\n" not in text.replace("\r\n", "")
 
 
@@ -496,22 +592,31 @@ def test_the_files_own_style_stays() -> None:
     ("before", "after", "reason"),
     [
         ("steps recovery {", "steps {", "has an error"),
-        ("run traffic for", "over", "runs no workload"),
-        ('"compose.yaml"', '"compose.yaml" without db', "would have an error"),
-        ('"compose.yaml"', '"compose.yaml" as stack', "would have an error"),
-        ("", "", "the new requests fail beside its own"),
+        ("run traffic for", "over", "no workload would send shop.create_tag"),
+        ("traffic", "load", "no workload would send shop.create_tag"),
+        ("final_checks", "audit", "lacks the block for the new checks of shop.create_tag"),
+        ("patience", "limit", "your edits do not fit"),
+        ('"compose.yaml"', '"compose.yaml" without db', "your edits do not fit"),
+        ('"compose.yaml"', '"compose.yaml" as stack', "your edits do not fit"),
     ],
 )
 def test_a_plan_that_cannot_take_the_recording_says_why(
     before: str, after: str, reason: str
 ) -> None:
-    existing = plan("read").replace("run traffic for 1s", "wait 1s").replace(before, after)
-    write({PATH: existing})
-    assert reason in record(plan("tag"), broken="/tags")
-    assert Path(PATH).read_text() == existing
+    learn(plan("create"))
+    edit("run traffic for 1s", "wait 1s")
+    edit(before, after)
+    assert_second_plan(plan("create", "tag"), reason)
 
 
-@pytest.mark.parametrize("weights", [[1] * 3, [99, 1, 50], [1] * 150, [1000, 0.5, 3]])
-def test_shares_add_up(weights: list[float]) -> None:
-    shares = [float(each.rstrip("%")) for each in _percents(weights)]
-    assert (sum(shares), min(shares) > 0) == (100, True)
+def test_a_renamed_operation_does_not_fit_new_lines_that_call_it() -> None:
+    learn(plan("create"))
+    edit("create_order", "buy")
+    assert_second_plan(plan("create", "update"), "your edits do not fit")
+
+
+@pytest.mark.parametrize("sums", [None, "init 04ec2410\nunknown 0bde9ace\noffered 0459cc57\n"])
+def test_a_plan_of_release_0_7_0_stays_as_it_is(sums: str | None) -> None:
+    """An earlier release may have given it checksums for the lines that it added."""
+    write({PATH: plan("create"), f"{PATH}.sum": sums} if sums else {PATH: plan("create")})
+    assert_second_plan(plan("create", "tag"), "no checksums")

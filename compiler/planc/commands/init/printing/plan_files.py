@@ -10,7 +10,7 @@ from pathlib import Path
 from planc.commands.init.printing.merging.checksums import Checksums
 from planc.commands.init.printing.merging.plan_index import PlanIndex
 from planc.commands.init.printing.merging.plan_items import NotMerged
-from planc.commands.init.printing.merging.plan_merge import topics
+from planc.commands.init.printing.merging.topics import checksums_of
 from planc.syntax import nodes as n
 from planc.syntax.printer import literal
 
@@ -39,11 +39,13 @@ class PlanFiles:
 
     def fresh(self, text: str, *, is_recorded: bool) -> dict[str, str]:
         """Return the files of a new plan. One from guesses is short, and soon replaced."""
-        index = PlanIndex({self.plan: text})
-        checksums = Checksums.of(index.declared(), topics(index).values())
-        is_split = is_recorded and index.declared(n.Client) and self.may_write_requests()
-        files = self.split(text) if is_split else {self.plan: text}
-        return {**files, self.sums: str(checksums)}
+        has_clients = bool(PlanIndex({self.plan: text}).declared(n.Client))
+        is_split = is_recorded and has_clients and self.may_write_requests()
+        return self.with_sums(text, is_split=is_split)
+
+    def with_sums(self, text: str, *, is_split: bool) -> dict[str, str]:
+        texts = self.split(text) if is_split else {self.plan: text}
+        return {**texts, self.sums: str(checksums_of(PlanIndex(texts)))}
 
     def split(self, text: str) -> dict[str, str]:
         """Return a plan without its clients, and the library that has them."""

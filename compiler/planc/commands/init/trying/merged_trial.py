@@ -1,17 +1,12 @@
-"""The runs without faults of a plan that has a user's edits, or the lines of several recordings."""
+"""The run without faults of an updated load that has a user's edits."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
-from planc.commands.init.printing.merging.plan_index import (
-    OperationName,
-    PlanIndex,
-    calls_of,
-    gap_of,
-)
-from planc.commands.init.printing.merging.plan_items import Item, all_of
+from planc.commands.init.printing.merging.plan_index import PlanIndex, calls_of, gap_of
+from planc.commands.init.printing.merging.plan_items import Author, Item, all_of
 from planc.commands.init.starting.stack_session import NotObserved, StackSessions
 from planc.commands.init.trying.plan_trial import failures_of, measured, run_lines
 from planc.syntax import nodes as n
@@ -40,30 +35,27 @@ class MergedTrial:
         self.untried: dict[Item, str] = {}
         """The scenarios without a result, each with the reason."""
 
-    def suspects(self) -> Iterator[OperationName]:
-        """Yield the operations of the lines that failed, except a write whose own probe passed."""
-        plan = self._plan
-        probes = (each for each in plan.items() if isinstance(each.node, n.Eventually))
-        working = {plan.subject(each) for each in probes if each not in self.failures}
-        for line in self.failures:
-            yield from (each for each in plan.sent(line.node) if each not in working)
-
     def run(self, sessions: StackSessions, variables: Mapping[str, str]) -> None:
         # Without their faults, most scenarios are alike.
         scenarios = reversed(self._plan.declared(n.Scenario))
         for scenario in {tuple(self._steps(each)): each for each in scenarios}.values():
             try:
-                while self._ends_early(sessions, variables, scenario):
-                    pass
+                self._try(sessions, variables, scenario)
             except NotObserved as error:
-                # The lines after a `let` that failed do not compile without it.
-                if self.failures.keys().isdisjoint(scenario.walk()):
-                    self.untried[scenario] = str(error)
+                self.untried[scenario] = str(error)
 
-    def _ends_early(
-        self, sessions: StackSessions, variables: Mapping[str, str], scenario: Item
-    ) -> bool:
-        """Run a scenario without the steps that failed. Return whether another one ended it."""
+    def warnings(self) -> Iterator[str]:
+        operations = self._plan.operations
+        for line, problem in self.failures.items():
+            yield f"warning: {line.place} does not work, even without faults: {line.words}"
+            yield f"  {problem}"
+            used = filter(None, map(operations.get, dict.fromkeys(calls_of(line.node))))
+            for item in (item for item in (line, *used) if item.author is Author.USER):
+                yield f"  {item.place} has your edits, so correct it yourself: {item.words}"
+        for scenario, reason in self.untried.items():
+            yield f"warning: could not try {scenario.place} without faults: {reason}"
+
+    def _try(self, sessions: StackSessions, variables: Mapping[str, str], scenario: Item) -> None:
         others = (e for e in self._plan.declared() if not isinstance(e.node, n.Scenario))
         head = ['scenario "without faults" {', "stress off", 'allow idle-faults "it has none"']
         lines: list[str | _Line] = ['plan "Trial"']
@@ -74,20 +66,14 @@ class MergedTrial:
         if not (found or result.has_passed):
             raise NotObserved(result.reason)
         is_excused = any(each.words.startswith("xfail ") for each in scenario.children)
-        is_stopped = False
-        for item, each in found:
+        for item, outcome in found:
             is_known = is_excused or getattr(item.node, "xfail", None)
-            is_bug = each.result is Result.FAILED and each.kind is not ResultKind.STEP
-            if not (gap_of(item.node) or item in self.failures or (is_known and is_bug)):
-                self.failures[item] = measured(each)
-                is_stopped |= each.kind is ResultKind.STEP and isinstance(
-                    item.node, n.CallStatement
-                )
-        return is_stopped
+            is_bug = outcome.result is Result.FAILED and outcome.kind is not ResultKind.STEP
+            if not (gap_of(item.node) or (is_known and is_bug)):
+                self.failures.setdefault(item, measured(outcome))
 
     def _lines(self, item: Item) -> Iterator[_Line]:
-        has_failed = item in self.failures and isinstance(item.node, n.CallStatement)
-        if has_failed or isinstance(item.node, _LEFT_OUT):
+        if isinstance(item.node, _LEFT_OUT):
             return
         head = (
             "explore together for 0s {" if isinstance(item.node, n.ExploreTogether) else item.head

@@ -1,1 +1,1 @@
-"""The parts of `plan_merge`, which adds a new recording to a plan that its user may have edited."""
+"""The parts of `plan_update`, which brings a new recording into a plan that may have edits."""

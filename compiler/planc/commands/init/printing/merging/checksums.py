@@ -7,58 +7,59 @@ from __future__ import annotations
 
 import hashlib
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Container, Iterable
 from dataclasses import dataclass, field
 
 from planc.commands.init.printing.merging.plan_items import Author, Item
 
 _HEADER = "# Checksums by which `planc init` recognizes your edits of the plan. Commit this file."
-_OFFERED = "offered"
 
 
 def digests(
-    declarations: Iterable[Item], key: Callable[[Item], object]
-) -> Iterator[tuple[Item, str]]:
-    """Yield each item with the digest of its key, its declaration, and its rank among equals."""
-    seen: Counter[str] = Counter()
+    declarations: Iterable[Item], key: Callable[[Item], str], first: Container[Item] = ()
+) -> dict[Item, str]:
+    """Return the digest of each item's key, its declaration, and its rank among equals.
+
+    The items in `first` get the lowest ranks.
+    """
+    found, seen = {}, Counter[str]()
     for top in declarations:
-        for each in top.walk():
-            seen[text := f"{top.name or top.words} {key(each)}"] += 1
-            yield each, hashlib.sha256(f"{text} {seen[text]}".encode()).hexdigest()[:8]
+        for item in sorted(top.walk(), key=lambda item: item not in first):
+            seen[text := f"{top.name or top.words} {key(item)}"] += 1
+            found[item] = hashlib.sha256(f"{text} {seen[text]}".encode()).hexdigest()[:8]
+    return found
+
+
+def written_lines(declarations: Iterable[Item]) -> set[str]:
+    """Return the digests of the lines that are not the user's."""
+    found = digests(declarations, lambda item: item.words)
+    return {digest for item, digest in found.items() if item.author is Author.INIT}
 
 
 @dataclass
 class Checksums:
-    authors: dict[str, Author] = field(default_factory=dict)
+    written: set[str] = field(default_factory=set)
     offered: set[str] = field(default_factory=set)
     """What each learned line was about. If the plan has no such line, its user has deleted it."""
-
-    @classmethod
-    def of(cls, declarations: Iterable[Item], offered: Iterable[str]) -> Checksums:
-        found = digests(declarations, lambda each: each.words)
-        return cls({digest: each.author for each, digest in found}, set(offered))
 
     @classmethod
     def read(cls, text: str) -> Checksums:
         """Other lines are ignored, so a file with the marks of a merge conflict is still valid."""
         found = cls()
         for kind, *values in filter(None, map(str.split, text.splitlines())):
-            if kind == _OFFERED:
+            if kind == "init":
+                found.written.update(values)
+            elif kind == "offered":
                 found.offered.update(values)
-            elif kind in (Author.INIT.value, Author.UNKNOWN.value):
-                found.authors |= dict.fromkeys(values, Author(kind))
+            elif kind == "unknown":
+                # An earlier release has extended a plan without checksums, so edits do not show.
+                return cls()
         return found
 
     def attribute(self, declarations: Iterable[Item]) -> None:
-        other = Author.USER if self.authors else Author.UNKNOWN
-        for each, digest in digests(declarations, lambda each: each.words):
-            each.author = self.authors.get(digest, other)
+        for item, digest in digests(declarations, lambda item: item.words).items():
+            item.author = Author.INIT if digest in self.written else Author.USER
 
     def __str__(self) -> str:
-        rows = {
-            author.value: {digest for digest, each in self.authors.items() if each is author}
-            for author in (Author.INIT, Author.UNKNOWN)
-        }
-        rows[_OFFERED] = self.offered
-        lines = (" ".join([kind, *sorted(values)]) for kind, values in rows.items() if values)
-        return "\n".join([_HEADER, *lines, ""])
+        written, offered = " ".join(sorted(self.written)), " ".join(sorted(self.offered))
+        return f"{_HEADER}\ninit {written}\noffered {offered}\n"

@@ -1,12 +1,11 @@
-"""What makes two operations the same request, and what lets one replace the other."""
+"""What makes two operations the same write, and what one may have to take from the other."""
 
 from __future__ import annotations
 
 import re
-from difflib import SequenceMatcher
 from urllib.parse import parse_qsl
 
-from planc.commands.init.printing.merging.plan_items import all_of
+from planc.commands.init.printing.merging.plan_items import Item, all_of
 from planc.syntax import nodes as n
 
 HOLE = "\0"
@@ -29,8 +28,13 @@ def is_write(operation: n.Operation) -> bool:
     return isinstance(operation.action, n.GrpcCall)
 
 
-def is_same_request(first: n.Operation, second: n.Operation) -> bool:
-    """Compare the method and the shape of the path, or else the whole action."""
+def is_same_write(first: n.Operation, second: n.Operation) -> bool:
+    """Requests with no field in common are two, such as the updates of a name and of a price."""
+    fields, others = _fields(first).keys(), _fields(second).keys()
+    return _is_same_route(first, second) and bool(fields & others or not (fields and others))
+
+
+def _is_same_route(first: n.Operation, second: n.Operation) -> bool:
     match first.action, second.action:
         case n.HttpCall() as one, n.HttpCall() as other:
             selected, rivals = _selectors(one), _selectors(other)
@@ -38,9 +42,7 @@ def is_same_request(first: n.Operation, second: n.Operation) -> bool:
             return one.method == other.method and _path(one) == _path(other) and not is_rival
         case n.GrpcCall() as one, n.GrpcCall() as other:
             return one.method == other.method
-        case n.Flow(), _:
-            return False
-    return first.action == second.action
+    return False
 
 
 def _path(call: n.HttpCall) -> list[str]:
@@ -61,34 +63,25 @@ def _selectors(call: n.HttpCall) -> dict[str, str]:
     }
 
 
-def is_interchangeable(first: n.Operation, second: n.Operation) -> bool:
-    """Return whether the callers of one operation could call the other, once both return."""
-    results = (each.returns for each in (first, second) if each.returns)
-    fields = {frozenset(dict(e.fields) if isinstance(e, n.Record) else ()) for e in results}
-    is_alike = type(first.action) is type(second.action)
-    return is_alike and len(first.parameters) == len(second.parameters) and len(fields) <= 1
+def _fields(operation: n.Operation) -> dict[object, n.Expr]:
+    records = all_of(n.Record, operation.action)
+    return {key: value for record in records for key, value in record.fields}
 
 
-def loses_nothing(before: str, after: str) -> bool:
-    """Return whether a text only has other or further words, so that no added clause goes away."""
-    old, new = (re.findall(r"\w+|\S", each) for each in (before, after))
-    edits = SequenceMatcher(None, old, new, autojunk=False).get_opcodes()
-    return all(end - start <= new_end - new_start for _, start, end, new_start, new_end in edits)
-
-
-def rewordings(learned: n.Operation, existing: n.Operation) -> dict[str, str]:
-    """Return the shape that `existing` gives to each numbered field of `learned`."""
-    ours, theirs = _numbered_fields(learned), _numbered_fields(existing)
-    renamed = [text for key, text in theirs.items() if key not in ours]
-    theirs |= zip([key for key in ours if key not in theirs], renamed, strict=False)
-    return {
-        text: theirs[key]
-        for key, text in ours.items()
-        if text.strip(HOLE) and text.count(HOLE) == theirs.get(key, "").count(HOLE)
-    }
-
-
-def _numbered_fields(operation: n.Operation) -> dict[object, str]:
-    fields = (pair for each in all_of(n.Record, operation.action) for pair in each.fields)
-    texts = ((key, shape(each)) for key, each in fields if isinstance(each, n.Text))
+def numbered_fields(operation: n.Operation) -> dict[object, str]:
+    """Return the shape of each field whose text differs from call to call."""
+    fields = _fields(operation).items()
+    texts = ((key, shape(value)) for key, value in fields if isinstance(value, n.Text))
     return {key: text for key, text in texts if HOLE in text and key not in _SELECTORS}
+
+
+def with_result_of(own: Item, item: Item) -> str:
+    """Return the head of `item`, with the `returns` that the callers of `own` may need."""
+    match own.node, item.node:
+        case n.Operation(returns=n.Node() as result), n.Operation(
+            returns=None, action=n.HttpCall() | n.GrpcCall() as action
+        ):
+            start, at = own.node.span.start, action.span.end - item.node.span.start
+            text = own.head[result.span.start - start : result.span.end - start]
+            return f"{item.head[:at]} returns {text}{item.head[at:]}"
+    return item.head

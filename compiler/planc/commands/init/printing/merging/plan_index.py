@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from typing import NamedTuple
 
-from planc.commands.init.printing.merging.operation_shapes import is_write, shape
-from planc.commands.init.printing.merging.plan_items import Item, all_of, awaits_ready, file_item
+from planc.commands.init.printing.merging.operation_shapes import is_same_write, is_write, shape
+from planc.commands.init.printing.merging.plan_items import Item, all_of, file_item
 from planc.syntax import nodes as n
 
 _NO_WRITE = ("a checked write", "a successful request", "a successful write")
@@ -36,10 +36,6 @@ def gap_of(node: n.Node) -> str:
     return text if "planc init" in text else ""
 
 
-def lacks_writes(node: n.Node) -> bool:
-    return gap_of(node).startswith(_NO_WRITE)
-
-
 class PlanIndex:
     """`texts` has the plan, and perhaps the library with its clients. Raises NotMerged."""
 
@@ -52,6 +48,13 @@ class PlanIndex:
             if isinstance(each.node, n.Operation)
         }
         self.blocks = {each.name: each for each in self.declared(n.FaultDeclaration)}
+        has_block = any(isinstance(item.node, n.ExploreTogether) for item in self.items())
+        self.is_story = has_block and not self.declared(n.Workload)
+        self.checks_no_write = any(gap_of(item.node).startswith(_NO_WRITE) for item in self.items())
+
+    @property
+    def texts(self) -> dict[str, str]:
+        return {path: str(file) for path, file in self.files.items()}
 
     def declared(self, kind: type[n.Node] = n.Node) -> list[Item]:
         items = (each for file in self.files.values() for each in file.children)
@@ -65,6 +68,10 @@ class PlanIndex:
         assert isinstance(node, n.Operation)
         return node
 
+    def names_of(self, write: n.Operation) -> list[OperationName]:
+        """Return the operations that send the write of another plan."""
+        return [name for name in self.operations if is_same_write(write, self.operation(name))]
+
     def mix(self, workload: Item) -> list[OperationName]:
         settings = (e.words.split() for e in workload.children if isinstance(e.node, n.Setting))
         client = next((each[-1] for each in settings if each[0] == "client"), "")
@@ -73,12 +80,6 @@ class PlanIndex:
 
     def _steps(self, name: OperationName) -> list[n.FlowCall]:
         return all_of(n.FlowCall, self.operation(name)) if name in self.operations else []
-
-    def sent(self, node: n.Node) -> list[OperationName]:
-        """Return the declared operations that a statement calls, with the steps of their flows."""
-        found = calls_of(node)
-        found += [e._replace(name=step.operation.id) for e in found for step in self._steps(e)]
-        return [each for each in found if each in self.operations]
 
     def purpose(self, name: OperationName) -> OperationName:
         """Return the last write of a flow, whose other steps only prepare or await it."""
@@ -105,11 +106,24 @@ class PlanIndex:
             found += {self.blocks[name] for name in names if name in self.blocks} - {*found}
         return tuple(each.node for each in found)
 
-    def job(self, block: Item) -> str:
-        """Return what a block does in a learned plan, by which it is known under any name."""
-        nodes = self.reached(block)
-        if all_of(n.ExploreTogether, nodes):
-            return "overlaps"
-        if all_of(n.OperationSelection, nodes) or any(map(gap_of, all_of(n.Expect, nodes))):
-            return "checks"
-        return "probes" if awaits_ready(block.node) else ""
+    def used_names(self) -> set[str]:
+        return {name for item in self.items() for name in item.names - {item.name}}
+
+    def exercised(self) -> set[OperationName]:
+        """Return the operations that have a check or a probe."""
+        lines = (line for block in self.blocks.values() for line in block.walk())
+        return set(filter(None, map(self.subject, lines)))
+
+    def lines_for(self, writes: Collection[OperationName]) -> Iterator[Item]:
+        """Yield the lines with which a load sends or checks some writes."""
+        workloads = {
+            workload.name
+            for workload in self.declared(n.Workload)
+            if any(self.purpose(name) in writes for name in self.mix(workload))
+        }
+        for top in (top for top in self.declared() if not all_of(n.ExploreTogether, top.node)):
+            for line in top.walk():
+                is_mix = isinstance(line.node, n.Mix) and top.name in workloads
+                is_run = isinstance(line.node, n.Run) and line.names & workloads
+                if is_mix or is_run or self.subject(line) in writes:
+                    yield line

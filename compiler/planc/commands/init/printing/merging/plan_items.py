@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from enum import Enum
+from functools import cached_property
 from typing import TypeVar
 
 from planc.source.load import from_text
@@ -26,8 +27,6 @@ class NotMerged(Exception):
 class Author(Enum):
     INIT = "init"
     USER = "user"
-    UNKNOWN = "unknown"
-    """The plan had no checksums when it was first recorded again."""
 
 
 @dataclass(eq=False)
@@ -54,6 +53,20 @@ class Item:
         return name.id if isinstance(name, n.Name) else ""
 
     @property
+    def place(self) -> str:
+        return f"{self.node.span.path}:{self.node.span.line}"
+
+    @cached_property
+    def names(self) -> set[str]:
+        """Those that its head declares or uses, as it was read."""
+        end = self.children[0].node.span.start if self.children else self.node.span.end
+        return {name.id for name in all_of(n.Name, self.node) if name.span.start < end}
+
+    @cached_property
+    def is_check(self) -> bool:
+        return not self.children and bool(all_of(n.OperationSelection, self.node))
+
+    @property
     def is_unedited(self) -> bool:
         return all(each.author is Author.INIT and not each.mark for each in self.walk())
 
@@ -61,6 +74,17 @@ class Item:
         yield self
         for each in self.children:
             yield from each.walk()
+
+    def set_children(self, lines: list[Item]) -> None:
+        """A line may have shared its row with a brace, which a further line cannot do."""
+        lines = [line for line in lines if line.children or not isinstance(line.node, n.Together)]
+        if lines != self.children:
+            for item in lines[0 if self.head else 1 :]:
+                line = item if item.head else item.children[0]
+                line.lead = line.lead if re.search("[\n;]", line.lead) else "\n  "
+            if self.head and "\n" not in self.tail:
+                self.tail = f"\n{self.tail.strip()}"
+        self.children = lines
 
     def __str__(self) -> str:
         body = "".join(map(str, self.children))
