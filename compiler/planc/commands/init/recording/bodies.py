@@ -1,16 +1,15 @@
-"""Decoding of recorded bodies, within a limit of size."""
+"""Decoding of recorded bodies as the client of plans does it, within a limit of size."""
 
 from __future__ import annotations
 
-import zlib
-from contextlib import suppress
 from email.message import Message
 
 from planc.commands.init.recording.exchanges import Headers, header
+from planc_runtime.clients.http_body import content_of, fields_of
+from planc_runtime.clients.http_parser import HttpResponse
 
 MAX_BODY = 4 * 10**6
 READABLE_CODINGS = ("gzip", "deflate")
-_ANY_WRAPPER, _NO_WRAPPER = 32 + zlib.MAX_WBITS, -zlib.MAX_WBITS
 
 
 def media_type(headers: Headers) -> str:
@@ -25,37 +24,13 @@ def type_parameter(headers: Headers, name: str) -> str:
     return found if isinstance(found, str) else ""
 
 
-def inflated(data: bytes, limit: int) -> bytes | None:
-    """Decompress gzip or deflate to at most one byte past `limit`. Return None for other data."""
-    for window in (_ANY_WRAPPER, _NO_WRAPPER):
-        rest, whole = data, bytearray()
-        with suppress(zlib.error):
-            while True:
-                stream = zlib.decompressobj(window)
-                whole += stream.decompress(rest, limit + 1 - len(whole))
-                if len(whole) > limit or (stream.eof and not stream.unused_data):
-                    return bytes(whole)
-                if not stream.eof:
-                    break
-                rest = stream.unused_data
-    return None
-
-
 def uncompressed(data: bytes, headers: Headers) -> bytes | None:
     """Remove the content codings of a body. Return None if it is unreadable or too large."""
     codings = ",".join(value for name, value in headers if name == "content-encoding")
-    for coding in reversed(codings.lower().replace(",", " ").split() if data else []):
-        if coding != "identity":
-            is_known = coding.removeprefix("x-") in READABLE_CODINGS
-            if not is_known or (plain := inflated(data, MAX_BODY)) is None:
-                return None
-            data = plain
-    return data if len(data) <= MAX_BODY else None
+    content = content_of(HttpResponse(200, {"content-encoding": codings}, data))
+    return content if isinstance(content, bytes) and len(content) <= MAX_BODY else None
 
 
 def as_text(data: bytes, headers: Headers) -> str:
-    try:
-        text = data.decode(type_parameter(headers, "charset") or "utf-8", "replace")
-    except (LookupError, ValueError):
-        text = data.decode("utf-8", "replace")
-    return text.removeprefix("\ufeff")
+    response = HttpResponse(200, {"content-type": header(headers, "content-type")}, data)
+    return str(fields_of(response, frozenset({"text"}))["text"]).removeprefix("\ufeff")

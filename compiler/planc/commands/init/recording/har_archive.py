@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import gzip
+import io
 import json
 import re
 import zipfile
@@ -12,7 +14,7 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
-from planc.commands.init.recording.bodies import MAX_BODY, inflated
+from planc.commands.init.recording.bodies import MAX_BODY
 from planc.errors import UsageError
 
 MAX_BYTES = 200 * 10**6
@@ -41,7 +43,10 @@ def open_har(path: Path) -> Iterator[HarArchive]:
         with path.open("rb") as file:
             if not file.peek(2).startswith(b"PK"):
                 data = file.read(path.stat().st_size or MAX_BYTES + 1)
-                yield _parsed(path, inflated(data, MAX_BYTES) or data, partial(_beside, path))
+                if data.startswith(b"\x1f\x8b"):
+                    with suppress(gzip.BadGzipFile, EOFError, zlib.error):
+                        data = gzip.GzipFile(fileobj=io.BytesIO(data)).read(MAX_BYTES + 1)
+                yield _parsed(path, data, partial(_beside, path))
                 return
             try:
                 archive = zipfile.ZipFile(file)
