@@ -14,7 +14,7 @@ from planc.cli.main import main
 from planc.commands.hunt.plans.syntax_node_helpers import has_upgrade
 from planc.commands.hunt.scenarios.base_scenario import Load
 from planc.commands.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.commands.init.guessing import guessed_session, operation_trials, visitor
+from planc.commands.init.guessing import operation_trials, visitor
 from planc.commands.init.learning import learner, write_trials
 from planc.commands.init.learning.stores.footprints import Mark, Query, Reader
 from planc.commands.init.printing.stack_plan import StackPlan
@@ -61,7 +61,7 @@ VERDICTS = {
 @pytest.fixture(autouse=True)
 def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
-    for module in (guessed_session, operation_trials, learner, write_trials):
+    for module in (operation_trials, learner, write_trials):
         monkeypatch.setattr(module, "time", Clock())
     Path("compose.yaml").write_text("services: {api: {image: x}}\n")
 

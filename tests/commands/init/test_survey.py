@@ -540,6 +540,65 @@ def test_the_survey_knows_the_learners_names_for_an_id(serve: Serve) -> None:
     assert "returns json.pk" in surveyed(serve(app))[1]
 
 
+class Product(BaseModel):
+    title: str
+    category_id: int
+
+
+class Member(BaseModel):
+    name: str
+    member_id: int
+
+
+def shop() -> FastAPI:
+    """Return an API with a write that works once, and one that works once for each product."""
+    app, products, prices, owners = FastAPI(), list[Product](), dict[int, Memo](), list[Memo]()
+    members = dict[int, Member]()
+
+    @app.post("/setup")
+    def set_up(owner: Memo) -> Any:
+        if owners:
+            raise HTTPException(409)
+        owners.append(owner)
+        return {"id": 1}
+
+    @app.post("/members")
+    def add_member(member: Member) -> Any:
+        if members.setdefault(member.member_id, member) is not member:
+            raise HTTPException(409)
+        return {"id": len(members) - 1}
+
+    @app.post("/products")
+    def add_product(product: Product) -> Any:
+        products.append(product)
+        return {"id": len(products)}
+
+    @app.post("/products/{key}/price")
+    def set_price(key: int, price: Memo) -> None:
+        if prices.setdefault(key, price) is not price:
+            raise HTTPException(409)
+
+    @app.get("/products/{key}/price")
+    def get_price(key: int) -> Any:
+        return prices.get(key) or Response(status_code=404)
+
+    app.get("/products")(lambda: products)
+    app.get("/members")(lambda: list(members.values()))
+    return app
+
+
+def test_only_writes_that_a_load_can_repeat_are_recorded(serve: Serve) -> None:
+    plan, text, summary = surveyed(serve(shop()), http_to(serve(shop())))
+
+    assert read_backs(plan) == {
+        "POST /members": "/members",
+        "POST /products": "/products",
+        "POST /products/{id}/price": "/products/{id}/price",
+    }, summary
+    assert "got 409: POST /setup" in summary
+    assert "category_id: 1 }" in text
+
+
 def library() -> FastAPI:
     """Return an API whose records have their ids in different places, and refer to each other."""
     app, rows = FastAPI(), dict[Any, Any]()

@@ -17,9 +17,9 @@ from planc.commands.init.guessing.visitor import Response, Visitor
 from planc.commands.init.recording.plan_client import new_jar
 from planc.commands.init.recording.survey.entries import NEEDS_LOGIN
 from planc.commands.init.recording.survey.request_templates import (
-    FIRST_NUMBER,
     FORM,
     KEY,
+    NUMBERS,
     Request,
     filled,
     numbered,
@@ -52,11 +52,11 @@ def logged_in(guest: Visitor, candidates: Sequence[Candidate]) -> tuple[Visitor,
 
     If no login unlocks an operation, it is the guest, with an empty account.
     """
-    usable = [e for e in candidates if e.forms[0].is_harmless and not e.forms[0].has(KEY)]
-    posts = [each for each in usable if each.forms[0].method == "POST"]
-    if not (logins := [each for each in posts if LOG_IN.search(each.forms[0].path)]):
+    usable = [e for e in candidates if e.request.is_harmless and not e.request.has(KEY)]
+    posts = [each for each in usable if each.request.method == "POST"]
+    if not (logins := [each for each in posts if LOG_IN.search(each.request.path)]):
         return guest, {}
-    for candidate in (each for each in posts if SIGN_UP.search(each.forms[0].path)):
+    for candidate in (each for each in posts if SIGN_UP.search(each.request.path)):
         if not (sign_up := _accepted(guest, candidate, new_jar(), _USER)):
             continue
         # A field `username` often takes the email address.
@@ -68,7 +68,7 @@ def logged_in(guest: Visitor, candidates: Sequence[Candidate]) -> tuple[Visitor,
             if jar:
                 members.append(replace(guest, cookies=jar))
             if member := next((each for each in members if _unlocks(guest, each, usable)), None):
-                return member, {candidate.forms[0].label: sign_up, login.forms[0].label: response}
+                return member, {candidate.request.label: sign_up, login.request.label: response}
     return guest, {}
 
 
@@ -81,7 +81,7 @@ def _accepted(guest: Visitor, candidate: Candidate, jar: CookieJar, user: str) -
 
 
 def _unlocks(guest: Visitor, member: Visitor, candidates: Sequence[Candidate]) -> bool:
-    probes = [numbered(each.forms[0], FIRST_NUMBER - 1) for each in candidates]
+    probes = [numbered(each.request, next(NUMBERS)) for each in candidates]
     probes = [each for each in probes if not changes_account(each) and not each.is_removal]
     return any(
         guest.send(each).status in NEEDS_LOGIN and member.send(each).status not in (0, *NEEDS_LOGIN)
@@ -90,7 +90,7 @@ def _unlocks(guest: Visitor, member: Visitor, candidates: Sequence[Candidate]) -
 
 
 def _forms(candidate: Candidate) -> list[Request]:
-    first = candidate.forms[0]
+    first = candidate.request
     own = [e for e in candidate.forms if re.search("(?i)pass", f"{e.json}{e.text}")][:2]
     usual = [replace(first, json=[each], text=None, headers={}) for each in _USUAL_BODIES]
     form = replace(first, json=[], text="username=&password=", headers={"Content-Type": FORM})

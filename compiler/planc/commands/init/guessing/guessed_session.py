@@ -1,81 +1,50 @@
 """Recorder of one session at an entry point, in which each write that works has a record's life.
 
-The trials come between its requests, but use records of their own, and are not recorded.
-
-An update or a deletion is left out if a new record cannot be found at once, as when a queue stores
-it.
+It keeps the requests that succeed. Later stages find out what they do, as for any recording.
 """
 
 from __future__ import annotations
 
 import re
-import time
 from collections.abc import Sequence
 from dataclasses import replace
 
 from planc.commands.init.binding.steps import JsonField
-from planc.commands.init.guessing import operation_trials
 from planc.commands.init.guessing.account_login import Account
 from planc.commands.init.guessing.body_repairs import repairing
-from planc.commands.init.guessing.operation_trials import (
-    Key,
-    OperationTrials,
-    Record,
-    Write,
-    needs,
-    placed,
-    succeeded,
-)
+from planc.commands.init.guessing.operation_trials import OperationTrials, polls
 from planc.commands.init.guessing.path_search import Candidate
-from planc.commands.init.guessing.plain_words import PlainWords
+from planc.commands.init.guessing.record_creation import Creation, Key
 from planc.commands.init.guessing.record_references import (
+    created_noun,
     names_record,
+    needs,
     noun_of,
     owners,
     within,
 )
 from planc.commands.init.guessing.visitor import NO_RESPONSE, Response, Sender
 from planc.commands.init.recording.survey.entries import MAX_READS, MAX_WRITES, Entry
-from planc.commands.init.recording.survey.request_templates import (
-    HEALTH,
-    KEY,
-    Request,
-    leaves,
-    numbered,
-    part_at,
-)
+from planc.commands.init.recording.survey.request_templates import HEALTH, KEY, Request, leaves
 
 _JOB = re.compile(r"(?i)task|job|status|result")
-_MAX_STEPS, _MAX_FORMS, _MAX_ATTEMPTS = 4, 4, 6
+_MAX_STEPS, _MAX_FORMS = 4, 4
 _SMALLEST_PAGE = 10
 _USER_IDS = ("id", "_id", "user_id", "userId")
 
 
 class GuessedSession:
     def __init__(
-        self,
-        entry: Entry,
-        sender: Sender,
-        candidates: Sequence[Candidate],
-        words: PlainWords,
-        account: Account,
+        self, entry: Entry, sender: Sender, candidates: Sequence[Candidate], account: Account
     ) -> None:
-        self._entry = entry
-        self._candidates = candidates
-        self._words = words
-        self._scope: dict[str, object] = {}
+        self._entry, self._candidates = entry, candidates
+        self._trials = OperationTrials(entry, sender, candidates)
+        self._records: list[Creation] = []
         for label, response in account.items():
-            self._keep(label, response)
+            self._trials.keep(label, response)
             ids = response.ids().items()
             if users := [value for key, value in ids if _field_of(key) in _USER_IDS]:
-                self._scope["user"] = users[0]
-        self._trials = OperationTrials(sender, candidates, dict(self._scope))
-        self._keys = {"0", "1", *map(str, self._scope.values())}
-        """The ids so far, and the numbers that bodies and responses have anyway."""
-        self._kept: list[tuple[Write, object]] = []
-        self._pending: list[Candidate] = []
-        self._fresh: dict[str, Response] = {}
-        """The response to each plain read before the first write, by its path."""
+                self._trials.scope["user"] = users[0]
 
     def record(self, *, may_write: bool, is_fresh: bool) -> None:
         """Add to the entry. Unless `is_fresh`, a record may exist only because of the survey."""
@@ -85,215 +54,195 @@ class GuessedSession:
         if may_write:
             self._add_writes()
         # If no read works any more, the writes have broken the service.
-        plain = [each for each in trials.reads if not each.guesses_key]
-        if plain and not any(trials.send(each).is_ok for each in plain):
+        plain = [read for read, _ in trials.reads if not read.guesses_key]
+        if plain and not any(trials.send(read).is_ok for read in plain):
             entry.doubts.append(f"an answer to {plain[0].label} after a write")
             entry.exchanges, entry.exercised = before
-        for candidate in (each for each in self._candidates if each.is_documented):
-            trials.statuses.setdefault(candidate.forms[0].label, (candidate.forms[0], -1))
         for label, (request, status) in trials.statuses.items():
-            if label in entry.exercised:
-                continue
-            if status < 0:
-                entry.omitted.append(f"{label} (not tried)")
-            elif 200 <= status < 300:
+            if label not in entry.exercised and 200 <= status < 300:
                 entry.omitted.append(f"{label} (left out to keep the plan short and repeatable)")
-            else:
+            elif label not in entry.exercised:
                 entry.rejected.append((request, status))
+        tried = {*entry.exercised, *trials.statuses}
+        documented = [known.request.label for known in self._candidates if known.is_documented]
+        entry.omitted += (f"{label} (not tried)" for label in documented if label not in tried)
 
-    def _keep(self, label: str, response: Response) -> None:
-        self._entry.exchanges += response.exchanges
-        self._entry.exercised.add(label)
-
-    def _propose(self, request: Request, key: object, step: Candidate | None = None) -> Response:
-        """Send a request for a record, as `GET /notes/7` for the key 7. Record it if it works."""
-        concrete = within(self._scope, request, key)
-        response = self._trials.send(self._words.worded(concrete) if step else concrete, step)
+    def _propose(self, key: object, form: Request, step: Candidate | None = None) -> Response:
+        """Send a request for a record, and record it if it works."""
+        response = self._trials.send_for(key, form, step)
         if response.is_ok:
-            self._keep(request.label, response)
+            self._trials.keep(form.label, response)
         return response
 
     def _add_reads(self, *, is_fresh: bool) -> None:
-        trials, working = self._trials, []
+        trials, reads = self._trials, self._trials.reads
         for candidate in self._candidates:
-            read = within(self._scope, candidate.forms[0])
-            is_known = is_fresh or {*owners(candidate.forms[0])} <= {*self._scope}
-            if read.is_read and not read.has(KEY) and is_known and trials.has_time():
-                response = trials.send(read, candidate)
-                working += [(read, response)] if response.is_ok else []
+            read = within(trials.scope, candidate.request)
+            is_known = is_fresh or {*owners(read)} <= {*trials.scope}
+            is_tried = read.is_read and is_known and trials.has_time()
+            if is_tried and (response := trials.send(read, candidate)).is_ok:
+                reads.append((read, response))
         # Data tests more of a stack than a page does, and that more than a health check.
-        working.sort(key=lambda e: (bool(HEALTH.search(e[0].path)), e[1].json is None))
-        trials.reads = [read for read, _ in working]
-        self._fresh = {read.path: response for read, response in working}
-        for read, response in working[:MAX_READS]:
-            self._keep(read.label, response)
+        reads.sort(key=lambda pair: (bool(HEALTH.search(pair[0].path)), pair[1].json is None))
+        for read, response in reads[:MAX_READS]:
+            trials.keep(read.label, response)
 
     def _add_writes(self) -> None:
-        writes = [e for e in self._candidates if not e.forms[0].is_read]
-        writes = [each for each in writes if not each.forms[0].is_removal]
-        writes.sort(key=lambda each: len(owners(each.forms[0])))
+        writes = [write for write in self._candidates if not write.request.is_read]
+        writes = [write for write in writes if not write.request.is_removal]
+        writes.sort(key=lambda write: len(owners(write.request)))
         # A rejection may name a field for a record that only a later write creates.
         for _ in range(2):
-            count, self._pending = len(self._kept), list(writes)
-            while self._pending:
-                self._add_write(self._pending.pop(0))
-            if len(self._kept) == count:
+            pending = list(writes)
+            while pending:
+                self._add_after_parents(pending.pop(0), pending)
+            if not self._records:
                 break
-        for write, key in reversed(self._kept):
-            self._add_deletion(write, key)
+        for record in reversed(self._records):
+            self._add_deletion(record)
 
-    def _add_write(self, candidate: Candidate) -> None:
-        first, trials = candidate.forms[0], self._trials
-        wanted = {noun for each in candidate.forms for noun in needs(each)} - {noun_of(first)}
-        while parent := next((e for e in self._pending if noun_of(e.forms[0]) in wanted), None):
-            self._pending.remove(parent)
-            wanted.remove(noun_of(parent.forms[0]))
-            self._add_write(parent)
-        is_nested = self._is_nested(first)
-        alike = [each for each, _ in self._kept if self._is_nested(each.request) == is_nested]
-        is_step = any(candidate in each.steps for each, _ in self._kept)
-        if len(alike) >= MAX_WRITES or first.label in self._entry.exercised or is_step:
-            return
-        if not (write := trials.working_form(candidate)) or not (sent := self._create(write)):
-            return
-        if write.is_lost:
-            self._entry.doubts.append(f"a read that finds a record of {first.label}")
-        key = sent.id_at(write.key)
-        record = self._add_look_ups(write, key)
-        self._add_job(write, sent.response, has_record=record.is_ok)
-        if key is not None:
-            key = self._add_steps(write, key, record)
-            if write.noun not in self._scope:
-                self._scope[write.noun], trials.creations[write.noun] = key, write
-        self._kept.append((write, key))
+    def _add_after_parents(self, candidate: Candidate, pending: list[Candidate]) -> None:
+        """First add the writes of the records that a write names, as a board before a card."""
+        for noun in dict.fromkeys(noun for form in candidate.forms for noun in needs(form)):
+            parents = [write for write in pending if noun_of(write.request) == noun]
+            if parents and noun != noun_of(candidate.request):
+                pending.remove(parents[0])
+                self._add_after_parents(parents[0], pending)
+        is_nested = self._is_nested(candidate.request)
+        alike = [record for record in self._records if self._is_nested(record.form) == is_nested]
+        is_done = candidate.request.label in self._entry.exercised
+        is_step = any(candidate in record.steps() for record in self._records)
+        creation = Creation(self._trials, candidate)
+        if len(alike) < MAX_WRITES and not is_done and not is_step and creation.find_form():
+            self._add_life(creation)
 
     def _is_nested(self, write: Request) -> bool:
-        return any(each != noun_of(write) and each in self._scope for each in owners(write))
+        return bool(({*owners(write)} - {noun_of(write)}) & {*self._trials.scope})
 
-    def _create(self, write: Write) -> Record | None:
-        """Record a write. Its id differs from all earlier ones, or it could not be traced."""
-        found = None
-        for attempt in range(_MAX_ATTEMPTS):
-            template = placed(self._scope, write.request)
-            request = self._words.worded(template)
-            if attempt and not found:
-                # The server may demand a digit, or more characters.
-                request = numbered(template, next(operation_trials.NUMBERS))
-            sent = Record(request, self._trials.send(request), self._scope)
-            if not succeeded(request, sent.response):
-                if attempt:
-                    break
-                continue
-            found, key = sent, str(sent.id_at(write.key))
-            if not write.steps or not key.isdigit() or key not in self._keys:
-                self._keys.add(key)
-                break
-        if found:
-            self._keep(write.request.label, found.response)
-        return found
+    def _add_life(self, record: Creation) -> None:
+        """Record the creation of a record, the reads that may show it, and its updates."""
+        shown = record.find_read()
+        if not shown and self._is_lost(record):
+            # The stack may lose only some of its writes.
+            record.write(record.form)
+            if not (shown := record.find_read()) and self._is_lost(record):
+                self._entry.doubts.append(f"a read that finds a record of {record.form.label}")
+        self._trials.keep(record.form.label, record.response)
+        if shown:
+            self._trials.keep(shown[0].label, shown[1])
+        page = self._add_own_read(record)
+        self._add_list(record)
+        self._add_job(record, has_page=page.is_ok)
+        if record.id is not None:
+            self._add_steps(record, page)
+            self._trials.scope.setdefault(created_noun(record.form), record.id)
+        self._records.append(record)
 
-    def _add_look_ups(self, write: Write, key: object) -> Response:
-        """Record the reads of a new record and of its list. Return the response to the first."""
-        own = [e.forms[0] for e in write.steps if e.forms[0].is_read and names_record(e.forms[0])]
-        lists, shown, deadline = self._trials.lists_of(write.request), NO_RESPONSE, 0.0
-        if write.read:
-            (own if write.is_read_by_key else lists).insert(0, write.read)
-            deadline = time.monotonic() + operation_trials.VISIBLE_WITHIN
-        if own and key is not None:
-            while not (shown := self._propose(own[0], key)).is_ok and time.monotonic() < deadline:
-                time.sleep(0.1)
-        for read in lists[:1]:
-            response = self._propose(read, None)
-            if _stays_short(write.request, read, self._fresh.get(read.path), response):
-                self._entry.doubts.append(f"a record of {write.request.label} in {read.label}")
-        return shown
+    def _is_lost(self, record: Creation) -> bool:
+        """Return whether the documented read finds a new record by none of its ids."""
+        reads = [step.request for step in _own_reads(record) if step.is_documented]
+        pages = [self._trials.send_for(key, read) for read in reads for key in record.ids.values()]
+        statuses = {page.status for page in pages}
+        return record.form.is_unique and 404 in statuses and 200 not in statuses
 
-    def _add_job(self, write: Write, response: Response, *, has_record: bool) -> None:
-        reads = [each.forms[0] for each in self._trials.keyed if each not in write.steps]
-        reads = [e for e in reads if e.is_read and _JOB.search(e.path) and e != write.read]
-        for source, value in response.ids().items():
+    def _add_own_read(self, record: Creation) -> Response:
+        if record.id is None or not (reads := _own_reads(record)):
+            return NO_RESPONSE
+        return self._propose(record.id, reads[0].request)
+
+    def _add_list(self, record: Creation) -> None:
+        for read in record.lists()[:1]:
+            fresh = next((page for plain, page in self._trials.reads if plain == read), NO_RESPONSE)
+            if _must_grow(record.form, read, fresh):
+                pages = (self._trials.send_for(None, read) for _ in polls())
+                if all(page.text == fresh.text for page in pages):
+                    self._entry.doubts.append(f"a record of {record.form.label} in {read.label}")
+            self._propose(None, read)
+
+    def _add_job(self, record: Creation, *, has_page: bool) -> None:
+        others = [keyed.request for keyed in self._trials.keyed if keyed not in record.steps()]
+        reads = [read for read in others if read.is_read and _JOB.search(read.path)]
+        for source, value in record.response.ids().items():
             is_named = isinstance(source, JsonField) and _JOB.search(str(source.place))
             # The serial number of a record may also be that of an unrelated job.
-            is_job = is_named or response.status == 202 or (type(value) is str and not has_record)
-            if is_job and any(self._propose(read, value).is_ok for read in reads):
+            is_own = type(value) is str and not has_page
+            is_job = is_named or is_own or record.response.status == 202
+            if is_job and any(self._propose(value, read).is_ok for read in reads):
                 return
 
-    def _add_steps(self, write: Write, key: object, record: Response) -> object:
-        """Record the updates of a record and its other reads. Return the id that it then has."""
-        steps = [each for each in write.steps if not each.forms[0].is_removal]
-        steps = [e for e in steps if e.forms[0].label not in self._entry.exercised]
-        if write.request.chosen_key:
-            steps.insert(0, Candidate([write.request]))
+    def _add_steps(self, record: Creation, page: Response) -> None:
+        """Record the updates of a record and its other reads."""
+        steps = [step for step in record.steps() if not step.request.is_removal]
+        steps = [step for step in steps if step.request.label not in self._entry.exercised]
+        if record.form.chosen_key:
+            steps.insert(0, Candidate([record.form]))
         count = 0
         for step in steps:
-            first = step.forms[0]
-            if count >= _MAX_STEPS and not names_record(first):
-                continue
-            if not (response := self._step(write, step, key, record)):
-                continue
-            count += 1
-            if first.is_read:
-                continue
-            if isinstance(write.key, JsonField) and names_record(first):
-                # An update of a title may change the slug.
-                moved = response.read(write.key, {})
-                key = moved if isinstance(moved, str) else key
-            if write.read:
-                self._propose(write.read, key if write.is_read_by_key else None)
-        return key
+            is_own = names_record(step.request)
+            if (is_own or count < _MAX_STEPS) and (response := self._add_step(record, step, page)):
+                count += 1
+                if is_own and isinstance(record.key, JsonField) and not step.request.is_read:
+                    # An update of a title may change the slug.
+                    moved = response.read(record.key, {})
+                    if isinstance(moved, str) and moved != record.id:
+                        record.ids[record.key] = moved
+                        self._add_own_read(record)
 
-    def _step(
-        self, write: Write, step: Candidate, key: object, record: Response
-    ) -> Response | None:
+    def _add_step(self, record: Creation, step: Candidate, page: Response) -> Response | None:
         def send(form: Request) -> Response:
-            return self._propose(_as_update(form, write.key, record), key, step)
+            return self._propose(record.id, _as_update(form, record.key, page), step)
 
-        forms, body = step.forms[:_MAX_FORMS], write.request.json
-        if step.is_guessed or (not step.is_documented and forms[0].json and body):
+        forms, body = step.forms[:_MAX_FORMS], record.form.json
+        if step.is_guessed or (not step.is_documented and step.request.json and body):
             # The body that has created a record is the best guess at one that updates it.
-            forms.insert(0, replace(forms[0], json=body))
-        responses = (repairing(each, send)[1] for each in forms)
-        return next((each for each in responses if each.is_ok), None)
+            forms.insert(0, replace(step.request, json=body))
+        responses = (repairing(form, send)[1] for form in forms)
+        return next((response for response in responses if response.is_ok), None)
 
-    def _add_deletion(self, write: Write, key: object) -> None:
-        steps = [each for each in write.steps if each.forms[0].is_removal and key is not None]
-        for step in [each for each in steps if names_record(each.forms[0])][:1]:
-            response = self._propose(step.forms[0], key, step)
-            if response.is_ok or response.status in (404, 405):
-                return
-            # Another record may still refer to this one.
-            count, other = len(self._entry.exchanges), self._create(write)
-            if other and not self._propose(step.forms[0], other.id_at(write.key), step).is_ok:
-                del self._entry.exchanges[count:]
-
-
-def _stays_short(write: Request, read: Request, fresh: Response | None, now: Response) -> bool:
-    """Return whether the list at a write's own path has not grown, although it has room."""
-    paths = {each.path.partition("?")[0].rstrip("/") for each in (write, read)}
-    if fresh is None or len(paths) > 1 or not write.is_unique:
-        return False
-    rows = _row_count(fresh.json)
-    is_short = fresh.text.strip() == "null" or (rows is not None and rows < _SMALLEST_PAGE)
-    return is_short and now.text == fresh.text
+    def _add_deletion(self, record: Creation) -> None:
+        steps = [step for step in record.steps() if step.request.is_removal]
+        step = next((step for step in steps if names_record(step.request)), None)
+        if step is None or record.id is None:
+            return
+        response = self._propose(record.id, step.request, step)
+        if response.is_ok or response.status in (404, 405):
+            return
+        # Another record may still refer to this one.
+        record.write(record.form)
+        if (response := self._trials.send_for(record.id, step.request, step)).is_ok:
+            self._trials.keep(record.form.label, record.response)
+            self._trials.keep(step.request.label, response)
 
 
-def _row_count(value: object) -> int | None:
-    """Return the length of the longest list in an envelope, or None if it has no list."""
+def _own_reads(record: Creation) -> list[Candidate]:
+    return [step for step in record.steps() if step.request.is_read and names_record(step.request)]
+
+
+def _must_grow(write: Request, read: Request, fresh: Response) -> bool:
+    """Return whether a list is at a write's own path, and has room for its record."""
+    paths = {request.path.partition("?")[0].rstrip("/") for request in (write, read)}
+    rows = max(_list_lengths(fresh.json), default=_SMALLEST_PAGE)
+    has_room = fresh.text.strip() == "null" or rows < _SMALLEST_PAGE
+    return write.is_unique and len(paths) == 1 and has_room
+
+
+def _list_lengths(value: object) -> list[int]:
+    """A list may be inside an envelope."""
     if isinstance(value, dict):
-        return max((n for n in map(_row_count, value.values()) if n is not None), default=None)
-    return len(value) if isinstance(value, list) else None
+        return [length for field in value.values() for length in _list_lengths(field)]
+    return [len(value)] if isinstance(value, list) else []
 
 
-def _as_update(request: Request, key: Key | None, record: Response) -> Request:
+def _as_update(request: Request, key: Key, page: Response) -> Request:
     """Return a request that keeps a record's id. Without a text, it flips flags such as `done`."""
-    if not isinstance(body := part_at(request.json, (0,)), dict):
+    if not request.json or not isinstance(body := request.json[0], dict):
         return request
     changes: dict[object, object] = {}
     if not request.is_unique:
-        changes |= {at[-1]: not e for at, e in leaves(record.json) if at and type(e) is bool}
-    changes |= {"id": KEY, "key" if isinstance(key, int) else _field_of(key): KEY}
-    return replace(request, json=[{name: changes.get(name, each) for name, each in body.items()}])
+        changes = {at[-1]: not flag for at, flag in leaves(page.json) if at and type(flag) is bool}
+    changes |= {"id": KEY, _field_of(key): KEY}
+    return replace(request, json=[{name: changes.get(name, body[name]) for name in body}])
 
 
-def _field_of(key: Key | None) -> object:
+def _field_of(key: Key) -> object:
     return key.place[-1] if isinstance(key, JsonField) and key.place else key

@@ -20,8 +20,8 @@ from planc.commands.init.recording.exchanges import header
 from planc.commands.init.recording.survey.openapi_requests import with_varied_bodies
 from planc.commands.init.recording.survey.request_templates import (
     DISRUPTIVE,
-    FIRST_NUMBER,
     KEY,
+    NUMBERS,
     Request,
     numbered,
 )
@@ -46,6 +46,11 @@ class Candidate:
     """False if a 404 means only that the guess was wrong."""
     is_guessed: bool = False
     """Whether the bodies are guesses, although the operation is documented."""
+
+    @property
+    def request(self) -> Request:
+        """The likeliest form, which stands for the operation."""
+        return self.forms[0]
 
 
 class PathProbe:
@@ -73,7 +78,7 @@ class PathProbe:
         """Send a write, and return whether the server has a route for it."""
         self.has_written = True
         # The example's own values would create the record that the example of a read names.
-        write = numbered(with_varied_bodies(write)[0], FIRST_NUMBER - 2)
+        write = numbered(with_varied_bodies(write)[0], next(NUMBERS))
         status = self.sender.send(write).status
         unknown = replace(write, path=f"/{_UNKNOWN}")
         return status not in (0, *NO_ROUTE) and status != self.sender.send(unknown).status
@@ -109,7 +114,7 @@ def search_paths(probe: PathProbe, hints: SourceHints, known: Sequence[str]) -> 
     targets = [each for each in targets if each[1].count(KEY) < 3]
     logins = [e for e in targets[_MAX_WRITES:] if LOG_IN.search(e[1]) or SIGN_UP.search(e[1])]
     for method, path in (*targets[:_MAX_WRITES], *logins[:_MAX_WRITES]):
-        if not any(each.forms[0].label == f"{method} {path}" for each in forms):
+        if not any(form.request.label == f"{method} {path}" for form in forms):
             listing = probe.get(path).json if path in live else None
             guesses = guessed_writes(_request(method, path), listing, hints)
             found.append(Candidate(list(guesses), is_documented=False))

@@ -9,7 +9,6 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from dataclasses import replace
-from typing import Any
 from urllib.parse import quote
 
 from planc.commands.init.recording.exchanges import GRPC
@@ -18,7 +17,6 @@ from planc.commands.init.recording.survey.request_templates import (
     KEY,
     Place,
     Request,
-    is_unique,
     leaves,
     replaced,
 )
@@ -54,6 +52,16 @@ def references(request: Request) -> dict[Place, str]:
     return found
 
 
+def created_noun(write: Request) -> str:
+    return owners(write)[-1] if write.chosen_key else noun_of(write)
+
+
+def needs(write: Request) -> list[str]:
+    """Return the kinds of records that a write names."""
+    above = owners(write)[: -1 if write.chosen_key else None]
+    return [*above, *(noun for noun in references(write).values() if noun != noun_of(write))]
+
+
 def names_record(request: Request) -> bool:
     """Return whether a request goes to a record itself, and not to a path below it."""
     return request.method == GRPC or request.route.partition("?")[0].rstrip("/").endswith(KEY)
@@ -76,12 +84,8 @@ def within(scope: Scope, request: Request, key: object = None) -> Request:
         path, *parts = request.route.split(KEY)
         examples = [*request.parameters.values()] or [KEY] * len(parts)
         for noun, example, part in zip(owners(request), examples, parts, strict=True):
-            path += (_segment(scope[noun]) if noun in scope else example) + part
+            path += (quote(str(scope[noun]), safe="@") if noun in scope else example) + part
     return replace(request, path=path, json=body)
-
-
-def _segment(key: Any) -> str:
-    return key if is_unique(key) else quote(str(key), safe="@")
 
 
 def _last_noun(path: str) -> str:

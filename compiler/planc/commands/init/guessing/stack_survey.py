@@ -22,7 +22,6 @@ from planc.commands.init.guessing.path_search import (
     described,
     search_paths,
 )
-from planc.commands.init.guessing.plain_words import PlainWords
 from planc.commands.init.guessing.source_hints import read_source_hints
 from planc.commands.init.guessing.visitor import Sender, Visitor
 from planc.commands.init.recording.survey.entries import MAX_ENTRIES, NEEDS_LOGIN, Entry, Guesses
@@ -73,7 +72,6 @@ class StackSurvey:
         self._networks = networks
         self._hints = read_source_hints(order.sources)
         self._notes: list[str] = []
-        self._words = PlainWords()
         self._has_written = False
         self._unused = dict.fromkeys(order.documents)
         self._served: dict[tuple[str, int], tuple[str, Document] | None] = {}
@@ -161,22 +159,22 @@ class StackSurvey:
     def _try(
         self, entry: Entry, sender: Sender, account: Account, candidates: Sequence[Candidate]
     ) -> None:
-        firsts = [each.forms[0] for each in candidates]
+        firsts = [each.request for each in candidates]
         entry.omitted += (
             f"{each.label} (a stream, or it may stop the service)"
             for each in firsts
             if not each.is_harmless
         )
-        harmless = [each for each in candidates if each.forms[0].is_harmless]
+        harmless = [each for each in candidates if each.request.is_harmless]
         if account:
-            risky = [each for each in harmless if changes_account(each.forms[0])]
+            risky = [each for each in harmless if changes_account(each.request)]
             harmless = [each for each in harmless if each not in risky]
-            labels = [each.forms[0].label for each in risky if each.is_documented]
+            labels = [each.request.label for each in risky if each.is_documented]
             entry.omitted += (
                 f"{e} (it may change the account)" for e in labels if e not in account
             )
         may_write = self._may_write(entry)
-        session = GuessedSession(entry, sender, harmless, self._words, account)
+        session = GuessedSession(entry, sender, harmless, account)
         session.record(may_write=may_write, is_fresh=not self._has_written)
         self._has_written |= may_write and not all(each.is_read for each in firsts)
         # A login refuses any guess, which says nothing about it.

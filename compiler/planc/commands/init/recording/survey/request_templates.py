@@ -7,6 +7,8 @@ values, and the printer with expressions.
 from __future__ import annotations
 
 import copy
+import itertools
+import json
 import re
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
@@ -18,6 +20,10 @@ id of something that an earlier request has created."""
 DIGITS_BASE = 100_000_000_000
 FIRST_NUMBER = 1_000_001
 """A number as long as any that a run of the plan sends."""
+NUMBERS = itertools.count(6 * FIRST_NUMBER)
+"""Those of the survey, which no run reaches. All entry points may lead to one database."""
+_WORDS = ("apricot", "blossom", "caramel", "dolphin", "emerald", "feather", "granite", "harvest")
+"""They are as long as "example", which has met the server's minimum."""
 FORM = "application/x-www-form-urlencoded"
 DISRUPTIVE = re.compile(
     r"(?i)shutdown|crash|restart|reboot|chaos|log_?out|sign_?out|heapdump|pprof"
@@ -143,8 +149,14 @@ def filled(template: Any, number: int) -> Any:
 
 
 def numbered(request: Request, number: int) -> Request:
-    """Return a request with a number in place of its marks. `KEY` stays."""
-    path, text, body = filled([request.path, request.text, request.json], number)
+    """Return a request with a number in place of its marks. `KEY` stays.
+
+    Its fields get different words, so that a later request shows which of them it repeats.
+    """
+    words = itertools.cycle(_WORDS)
+    parts = json.dumps([request.path, request.text, request.json], ensure_ascii=False)
+    parts = re.sub(f"(example|string)(?={NUMBER})", lambda _: next(words), parts)
+    path, text, body = filled(json.loads(parts), number)
     return replace(request, path=path, text=text, json=body)
 
 
