@@ -208,8 +208,8 @@ class GuessedSession:
         if response.is_ok or response.status in (404, 405):
             return
         # Another record may still refer to this one.
-        record.write(record.form)
-        if (response := self._trials.send_for(record.id, step.request, step)).is_ok:
+        is_new = record.write(record.form).is_ok
+        if is_new and (response := self._trials.send_for(record.id, step.request, step)).is_ok:
             self._trials.keep(record.form.label, record.response)
             self._trials.keep(step.request.label, response)
 
