@@ -274,6 +274,8 @@ def test_a_recording_that_lacks_a_write_gets_its_own_plan():
 
     assert files.path == "plans/stack_recording.plan"
     assert "lacks web_client.create_card" in files.notes[0]
+    assert "delete both and record again" in files.notes[1]
+    assert saved("1/boards").path == files.path
 
 
 def test_a_kept_recording_is_whole_and_private():
