@@ -40,6 +40,8 @@ class Options:
     """The hosts that the backend `external` may reach."""
     run_id: str = ""
     """The identity of the session, whose scenarios share their builds and pulls."""
+    setup_copies: Path | None = None
+    """The folder for the results of `setup once` in a sandbox, if other scenarios may use them."""
     stop_at: int | None = None
     """A line of the plan. The scenario ends as soon as the check on that line has failed.
     See also `ANY_CHECK`."""

@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from contextlib import AbstractAsyncContextManager
 from dataclasses import dataclass
 from enum import StrEnum
 from pathlib import Path
+from typing import Protocol, runtime_checkable
+
+from planc_runtime.interfaces.node import Launch
 
 
 class Reuse(StrEnum):
@@ -30,3 +34,36 @@ class SetupStep:
     """Called if a copy has replaced the command."""
     remark: Callable[[str], None]
     """Adds a remark to the scenario's result."""
+
+
+@dataclass(frozen=True, slots=True)
+class SharedSetup:
+    """The first `setup once` commands of a sandboxed node, which may change other nodes too."""
+
+    folder: Path
+    """The place for the results, which the scenarios of one run share."""
+    files_folder: Path
+    """The folder of this scenario in which its programs may save files."""
+    host: str
+    launch: Launch
+    steps: Sequence[SetupStep]
+    arguments: Sequence[str]
+    """Those of all commands."""
+    dependencies: Mapping[str, Launch]
+    """The nodes that run already, by their hosts."""
+    facts: str
+    """Whatever else decides the result."""
+    obstacle: str
+    """The reason why no result may be kept or used, if there is one."""
+    execute: Callable[[], Awaitable[None]]
+    """Runs the commands. Raises CannotRun."""
+    loss_in_restart: Callable[[str], Awaitable[str]]
+    """Says why the directory of a host's node may lack some of its state, or returns nothing."""
+    hiding_restart: Callable[[str], AbstractAsyncContextManager[None]]
+    """Surrounds a restart that the scenario must not notice, and awaits the node's readiness."""
+
+
+@runtime_checkable
+class SharesSetups(Protocol):
+    async def share_setup(self, setup: SharedSetup) -> None:
+        """Execute the commands, or copy their result from another scenario. Raises CannotRun."""

@@ -261,6 +261,7 @@ def options_of(item: pytest.Function, declaration: ScenarioDeclaration) -> Optio
     assert plan is not None
     request = request_of(item.config, plan.root)
     control = request.control_for(f"{declaration.plan.source}::{test_name(item)}")
+    shares_setups = request.backend == "local" and _may_share_setup(item, declaration)
     return Options(
         backend=(uses_compose(declaration.clusters) and request.stack_backend) or request.backend,
         lacks_opt_in=request.backend in _NEED_OPT_IN and not names_backend(item.config),
@@ -276,6 +277,7 @@ def options_of(item: pytest.Function, declaration: ScenarioDeclaration) -> Optio
         progress=session.listener(item.nodeid),
         allow_hosts=tuple(request.allow_hosts),
         run_id=session.run_id,
+        setup_copies=session.setup_copies if shares_setups else None,
         verdict_only=request.verdict_only,
         stop_at=request.stop_at,
         watch=request.watch,
@@ -290,6 +292,22 @@ def options_of(item: pytest.Function, declaration: ScenarioDeclaration) -> Optio
         ignore_xfail=bool(item.config.getoption("runxfail", False)),
         has_xfail_mark=item.get_closest_marker("xfail") is not None,
     )
+
+
+def _may_share_setup(item: pytest.Item, declaration: ScenarioDeclaration) -> bool:
+    """A scenario that is the only one with such a `setup` must not pay for a copy."""
+    others = (declaration_of(other) for other in item.session.items if other is not item)
+    return _has_setup_to_share(declaration) and any(map(_has_setup_to_share, filter(None, others)))
+
+
+def _has_setup_to_share(declaration: ScenarioDeclaration) -> bool:
+    from planc_runtime.interfaces.setups import Reuse
+    from planc_runtime.plan.scenario import ScenarioDeclaration
+
+    if not isinstance(declaration, ScenarioDeclaration):
+        return True  # It comes from an index, which does not list the services.
+    services = (member.service for cluster in declaration.clusters for member in cluster.members)
+    return any(service.sandbox and Reuse.ONCE in service.setup_reuse[:1] for service in services)
 
 
 def _parameters(item: pytest.Function, declaration: ScenarioDeclaration) -> dict[str, Any]:

@@ -249,6 +249,12 @@ class Session:
         if node.workerinput["workercount"] > 1 and not is_simulated:
             node.workerinput[_SHARED] = self._shared_folder
 
+    @property
+    def setup_copies(self) -> Path:
+        """A folder that all processes of the run share, and that is removed with it."""
+        shared = self._request.shared_folder or shared_folder_of_workers(self._config)
+        return Path(shared or self._shared_folder, "setups")
+
     @cached_property
     def _shared_folder(self) -> str:
         from planc_host.shared_folder import new_shared_folder

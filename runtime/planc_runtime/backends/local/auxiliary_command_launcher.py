@@ -136,9 +136,14 @@ class CommandLauncher:
         if "slow_disk" not in self._control.capabilities:
             return "this host does not let planc observe system calls"
         # Such a process would keep the files of the directory that a copy replaces.
-        if self._ends[host] and (await asyncio.wait(self._ends[host], timeout=_LAST_EXIT))[1]:
+        if await self.has_left_process(host):
             return "an earlier command has left a process"
         return ""
+
+    async def has_left_process(self, host: str) -> bool:
+        """Return whether a command that has ended on a host still has a process."""
+        ends = self._ends[host]
+        return bool(ends and (await asyncio.wait(ends, timeout=_LAST_EXIT))[1])
 
     async def _relay_syncs(self, command: Incarnation, record_sync: RecordSync) -> None:
         while True:

@@ -60,6 +60,7 @@ from planc_vocabulary.disk_outcomes import ChosenOutcome
 if TYPE_CHECKING:
     from planc_runtime.backends.local.sandbox import LocalSandbox
     from planc_runtime.interfaces.sandboxes import SandboxHolder
+    from planc_runtime.interfaces.setups import SharedSetup
 
 ON_ANY_NETWORK = frozenset(
     {"crash", "stop", "restart", "pause", "signal", "crash_child", "probe", "hang_up"}
@@ -231,6 +232,16 @@ class LocalWorld(InterceptedWorld):
         proxy = self._network.proxy_config(host)
         root = await self._files_of(command.launch)
         return await self._commands.run(host, command, clock, proxy, record_sync, root)
+
+    async def share_setup(self, setup: SharedSetup) -> None:
+        """See `SharesSetups`."""
+        from planc_runtime.backends.local.setups.shared_runner import SharedRunner
+
+        assert self._sandbox is not None
+        has_left_process = self._commands.has_left_process
+        await SharedRunner(
+            setup, self._settings, self._nodes, self._sandbox, self.calls, has_left_process
+        ).run()
 
     def open_socket_channel(self) -> int | None:
         """See `CanExec`."""

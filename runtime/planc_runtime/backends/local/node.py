@@ -8,10 +8,13 @@ import asyncio
 import os
 import signal
 import time
-from collections.abc import Awaitable, Callable, Hashable
+from collections.abc import AsyncIterator, Awaitable, Callable, Hashable
+from contextlib import asynccontextmanager
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from planc_runtime.atomic_files import discard
 from planc_runtime.backend_support.launch import command_line, node_coverage
 from planc_runtime.backend_support.launch.config_files import write_files
 from planc_runtime.backend_support.local_storage import LocalFiles, LocalLog
@@ -28,6 +31,9 @@ from planc_runtime.linux.supervisor.client import Exit, Incarnation, SupervisorC
 
 if TYPE_CHECKING:
     from planc_runtime.interfaces.stack_dumps import StackDump
+
+_CLEAN_SHUTDOWN = 300.0
+"""The seconds for a shutdown that must complete, even if the disk is busy."""
 
 
 class LocalNode:
@@ -172,6 +178,23 @@ class LocalNode:
         end = await asyncio.shield(incarnation.ended)
         took = "SIGKILL" if end.forced else number.name
         return self._ended(end, took)
+
+    @asynccontextmanager
+    async def shut_down_cleanly(self, launch: Launch) -> AsyncIterator[None]:
+        """Keep the node down while its directory is copied or replaced. Raises CannotRun."""
+        self._policy = replace(self._policy, kill_after=_CLEAN_SHUTDOWN)
+        await self.stop()
+        if self.exit_status != 0:
+            raise CannotRun(
+                f"node {self._placement.name!r} ended with {self.exit_status} when planc shut it "
+                "down to copy the result of `setup once`",
+                help="a plain `setup` needs no copy",
+            )
+        yield
+        # As at the first start, a power cut keeps all that the directory has by now.
+        if self._files is not None and self.is_journaled:
+            discard(self._files["store"])
+        await self.start(replace(launch, files={}))
 
     async def kill(self) -> Evidence:
         """Send SIGKILL to all processes of the node; see `Node.kill`."""

@@ -48,7 +48,8 @@ class LocalSandbox:
         self.holder = SandboxHolder(*holder)
         self.root, store = (Path(f"/proc/self/fd/{each}") for each in self._descriptors)
         """The root of the view, which this process can read even while all nodes are down."""
-        self._changes = {point: store / layer for point, layer in layers.items()}
+        self.layers = {point: store / layer for point, layer in layers.items()}
+        """The folder with the changes below each mount point."""
         self.inspections = InspectionServer(directory.absolute(), self._inspect)
 
     def forward(self, node: str, targets: Mapping[int, str], log: Path) -> None:
@@ -67,5 +68,5 @@ class LocalSandbox:
         discard(str(self._store))
 
     async def _inspect(self, node: str, operation: Callable[..., Any], arguments: list[Any]) -> Any:
-        subject = InspectedNode(self._pid_of(node), {"/": self.root}, self._changes)
+        subject = InspectedNode(self._pid_of(node), {"/": self.root}, self.layers)
         return await asyncio.to_thread(operation, subject, *arguments)

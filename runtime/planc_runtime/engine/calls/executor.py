@@ -111,7 +111,9 @@ class CallExecutor:
         return self.context.now()
 
     async def close(self) -> None:
-        for connections in self._idle.values():
+        """Close the idle connections. A later call opens a new one."""
+        pools, self._idle = self._idle, {}
+        for connections in pools.values():
             for connection in connections:
                 await connection.close()
 

@@ -42,13 +42,19 @@ class Observer:
     def __post_init__(self) -> None:
         self._period = SIMULATED_PERIOD if traits_of(self.world.name).simulated else REAL_PERIOD
         self._tasks: dict[ClusterNode, asyncio.Task[None]] = {}
+        self._rounds: dict[ClusterNode, asyncio.Lock] = {}
         self._closed = False
 
     def watch(self, node: ClusterNode) -> None:
         """Start polling a node, unless it is already being polled."""
         if node not in self._tasks:
             name = f"observe {node.display_name}"
+            self._rounds[node] = asyncio.Lock()
             self._tasks[node] = asyncio.create_task(self._watch(node), name=name)
+
+    def unwatched(self, node: ClusterNode) -> contextlib.AbstractAsyncContextManager[None]:
+        """Return a block during which nothing is recorded about a node that has been started."""
+        return self._rounds[node]
 
     async def close(self) -> None:
         # A user's status function may swallow the cancellation, and the loop must still end.
@@ -100,11 +106,12 @@ class Observer:
         clock = self.world.now
         while not self._closed:
             began = clock()
-            if node.running:
-                await self.poll(node)
-            self.log_timestamps.record_size(node)
-            self.exits.check(node)
-            self.observations.note(node)
+            async with self._rounds[node]:
+                if node.running:
+                    await self.poll(node)
+                self.log_timestamps.record_size(node)
+                self.exits.check(node)
+                self.observations.note(node)
             # A condition may also depend on files, logs or time, so it is evaluated after every
             # poll.
             self.observations.polled.notify_all()

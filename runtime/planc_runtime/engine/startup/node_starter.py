@@ -5,11 +5,10 @@ from __future__ import annotations
 import asyncio
 import shlex
 from collections.abc import Iterator, Sequence
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
 from functools import partial
-from itertools import zip_longest
-from typing import TYPE_CHECKING
+from itertools import takewhile, zip_longest
 
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -20,17 +19,16 @@ from planc_runtime.engine.probes.node_commands import NodeCommands
 from planc_runtime.engine.probes.readiness import log_tail
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.launch_settings import template_variables, with_user
+from planc_runtime.engine.startup.setup_sharing import SetupSharing
 from planc_runtime.engine.startup.start_waiter import StartWaiter
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.errors import CannotRun, NotSupported, PlancError, StepFailed
 from planc_runtime.interfaces.backend import HasImages
+from planc_runtime.interfaces.setups import Reuse, SetupStep
 from planc_runtime.plan.excerpts import excerpt, long_excerpt
 from planc_runtime.plan.lifecycle_settings import Dependency
 from planc_runtime.plan.scope import Scope
-
-if TYPE_CHECKING:
-    from planc_runtime.interfaces.setups import SetupStep
 
 SETUP_TIMEOUT = 1200.0
 """The time limit of each setup command in seconds. No other limit has started yet."""
@@ -50,6 +48,7 @@ class NodeStarter:
     context: EvalContext
     commands: NodeCommands
     waiter: StartWaiter
+    sharing: SetupSharing
 
     async def start_nodes(
         self,
@@ -123,15 +122,37 @@ class NodeStarter:
                 self.topology.world.name, f"run the setup command of service {node.service.name!r}"
             )
         scope = self.context.scope().with_names(**template_variables(node, node.launch.info))
-        from planc_runtime.interfaces.setups import Reuse, SetupStep
-
+        commands: dict[SetupStep, object] = {}
         lines = zip_longest(commands_in(node.service.setup), node.service.setup_reuse, fillvalue="")
         for number, (command, word) in enumerate(lines, start=1):
             report_copy = partial(node.copied_setups.append, Reuse(word))
             remark = node.setup_remarks.append
             step = SetupStep(number, Reuse(word), self.config.root.absolute(), report_copy, remark)
-            must_run = is_under_test or step.reuse is Reuse.NEVER
-            await self._run_setup(node, command, scope, None if must_run else step)
+            commands[step] = command
+        shared = []
+        if self.sharing.applies_to(node) and not is_under_test:
+            # After any other command, the state may differ between scenarios.
+            shared = list(takewhile(lambda step: step.reuse is Reuse.ONCE, commands))
+
+        async def execute_shared() -> None:
+            for step in shared:
+                await self._run_setup(node, commands[step], scope, None)
+
+        if shared:
+            texts = [shlex.join(self._arguments(node, commands[step], scope)) for step in shared]
+            await self.sharing.share(node, shared, texts, execute_shared)
+        for step, command in commands.items():
+            if step not in shared:
+                must_run = is_under_test or step.reuse is Reuse.NEVER
+                await self._run_setup(node, command, scope, None if must_run else step)
+
+    def _arguments(self, node: ClusterNode, command: object, scope: Scope) -> tuple[str, ...]:
+        with suppress(ValueError):
+            if argv := render_argv(command, scope):
+                return argv
+        where = self.config.line(node.service.location)
+        subject = f"the setup command of node {node.display_name}"
+        raise CannotRun(f"{where}: {subject} is empty or has an unclosed quote", help="correct it")
 
     @contextmanager
     def _reporting_slow_setup(self, line: str) -> Iterator[None]:
@@ -147,11 +168,7 @@ class NodeStarter:
         assert node.launch is not None
         subject = f"the setup command of node {node.display_name}"
         where = self.config.line(node.service.location)
-        try:
-            program, *rest = render_argv(command, scope)
-        except ValueError:
-            message = f"{where}: {subject} is empty or has an unclosed quote"
-            raise CannotRun(message, help="correct it") from None
+        program, *rest = self._arguments(node, command, scope)
         shown = f"`{excerpt(shlex.join((program, *rest)))}`"
         try:
             if node.launch.container is None and not self._uses_image(node):

@@ -17,6 +17,7 @@ from planc_runtime.engine.startup.image_preparation import progress_reporter
 from planc_runtime.engine.startup.launch_settings import LaunchBuilder
 from planc_runtime.engine.startup.node_placement import NodePlacer
 from planc_runtime.engine.startup.node_starter import NodeStarter
+from planc_runtime.engine.startup.setup_sharing import SetupSharing
 from planc_runtime.engine.startup.start_waiter import StartWaiter
 from planc_runtime.engine.upgrades.rollouts import Rollouts
 from planc_runtime.engine.upgrades.upgrader import Upgrader
@@ -66,7 +67,11 @@ def build_launcher(
     group_names = GroupNames(topology)
     listener = _node_listener(run, monitoring, requests.certificates, group_names)
     placer = NodePlacer(topology, context, listener, config.folder.absolute() / "logs", config)
-    node_starter = NodeStarter(config, topology, context, monitoring.commands, startup.waiter)
+    waiter = startup.waiter
+    sharing = SetupSharing(
+        config, topology, monitoring.user_code, monitoring.observer, requests.executor, waiter
+    )
+    node_starter = NodeStarter(config, topology, context, monitoring.commands, waiter, sharing)
     return ClusterLauncher(
         topology,
         context,
@@ -78,7 +83,7 @@ def build_launcher(
         placer,
         startup.launch_builder,
         ClusterStarter(topology, monitoring.observer, injectors, node_starter),
-        startup.waiter,
+        waiter,
         group_names,
         EarlierDataReader(config, topology, run.oplog, requests.client_factory),
     )

@@ -25,6 +25,9 @@ A copy keeps owners, modes, extended attributes, links and holes, and its file t
 the age of the result. `write_back` syncs it, so `initdb` runs without its own syncs, which are
 serial.
 
+A node with a `sandbox` is not observed in this way. `shared_runner` passes the result of its
+`setup once`, such as a migration, to the other scenarios of the same run, and to no later run.
+
 Containers prepare nothing. The entrypoint of a database's image initialises its volume and starts
 the server in one process, so no moment is known at which the volume is complete and still unused.
 A job such as a migration writes into another node.

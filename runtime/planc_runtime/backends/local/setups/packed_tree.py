@@ -49,12 +49,19 @@ class NotCopyable(Exception):
     """The message ends the sentence "it ..." about the command that made the tree."""
 
 
-def scan(root: Path, limit: int, texts: Collection[str] = (), pack: int | None = None) -> Tree:
+def scan(
+    root: Path,
+    limit: int,
+    texts: Collection[str] = (),
+    pack: int | None = None,
+    only: Collection[str] = (),
+) -> Tree:
     """Read a tree, and write its contents to the descriptor `pack`, if there is one.
 
+    `only` limits it to some entries of the root.
     Raises OSError, and NotCopyable for a special file or more than `limit` bytes.
     """
-    found = list(_walk(root, "."))
+    found = list(_walk(root, ".", only))
     if sum(status.st_blocks * 512 for _, status in found) > limit:
         raise NotCopyable(f"leaves more than {limit >> 20} MiB")
     reader, entries = _Reader(texts, pack), []
@@ -79,10 +86,12 @@ def scan(root: Path, limit: int, texts: Collection[str] = (), pack: int | None =
     return Tree(entries, reader.digest.hexdigest(), reader.mentions)
 
 
-def _walk(root: Path, path: str) -> Iterator[tuple[str, os.stat_result]]:
+def _walk(
+    root: Path, path: str, only: Collection[str] = ()
+) -> Iterator[tuple[str, os.stat_result]]:
     yield path, (status := os.lstat(root / path))
     if stat.S_ISDIR(status.st_mode):
-        for name in sorted(os.listdir(root / path)):
+        for name in sorted(only or os.listdir(root / path)):
             yield from _walk(root, name if path == "." else f"{path}/{name}")
 
 

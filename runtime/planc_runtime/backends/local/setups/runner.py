@@ -20,6 +20,8 @@ from planc_runtime.backends.local.setups.configuration import Configuration
 from planc_runtime.backends.local.setups.store import Record, Store
 from planc_runtime.backends.local.setups.write_back import write_back
 from planc_runtime.interfaces.backend import RunningCommand
+from planc_runtime.interfaces.node import Launch
+from planc_runtime.interfaces.setups import SetupStep
 from planc_runtime.linux.syscalls.access_observer import Report
 from planc_vocabulary.result_kinds import Routine
 
@@ -59,7 +61,7 @@ class SetupRunner:
         """Run the command to its end. An `obstacle` is a reason against reuse."""
         status = await self._run(obstacle)
         if status == 0 and (self._is_copied or self._config.is_asked_for):
-            await _in_thread(write_back, self._config.data, self._faults)
+            await in_thread(write_back, self._config.data, self._faults)
         return _Finished(status)
 
     async def _run(self, obstacle: str) -> int:
@@ -68,15 +70,15 @@ class SetupRunner:
         if (store := Store.of_user()) is None:
             return await self._run_plainly("planc's cache is not writable")
         try:
-            tree = await _in_thread(packed_tree.scan, self._config.data, judgement.MAX_RESULT)
+            tree = await in_thread(packed_tree.scan, self._config.data, judgement.MAX_RESULT)
         except (OSError, packed_tree.NotCopyable):
             return await self._run_plainly(_NOT_COPYABLE)
         self._before, self._key = tree.digest, self._config.key(tree.digest)
         self._times_before = {each.path: each.modified for each in tree.entries}
-        record = await _in_thread(self._restore, store)
+        record = await in_thread(self._restore, store)
         if record is None and self._config.is_asked_for:
             async with store.turn(self._key):
-                if (record := await _in_thread(self._restore, store)) is None:
+                if (record := await in_thread(self._restore, store)) is None:
                     return await self._observe(store)
         if record is None:
             return await self._measure(store)
@@ -145,7 +147,7 @@ class SetupRunner:
         started = time.time()
         if (status := await self._finish(None)) == 0:
             record = Record(started, time.time(), {}, {}, {}, self._config.seed)
-            self._log(await _in_thread(self._learn, store, record))
+            self._log(await in_thread(self._learn, store, record))
         return status
 
     async def _observe(self, store: Store) -> int:
@@ -153,7 +155,7 @@ class SetupRunner:
             data = self._config.data
             try:
                 pack = stack.enter_context(tempfile.TemporaryFile(dir=data.parent)).fileno()
-                before = await _in_thread(packed_tree.scan, data, judgement.MAX_RESULT, (), pack)
+                before = await in_thread(packed_tree.scan, data, judgement.MAX_RESULT, (), pack)
             except (OSError, packed_tree.NotCopyable):
                 return await self._run_plainly(_NOT_COPYABLE)
             started = time.time()
@@ -162,18 +164,18 @@ class SetupRunner:
             if report and judgement.is_distorted(report, status):
                 if judgement.effect_of(report):
                     self._log("was disturbed by planc's observer, and cannot be repeated")
-                elif await _in_thread(self._replace_directory, before.entries, pack):
+                elif await in_thread(self._replace_directory, before.entries, pack):
                     self._log("began again, because planc's observer had disturbed it")
                     status = await self._finish(None)
                 else:
                     report = None
         if status == 0 and report:
-            record = await _in_thread(
+            record = await in_thread(
                 judgement.record_of, report, self._config, started, time.time()
             )
             if record and has_failed:
                 record = replace(record, objection="fails while planc observes it")
-            self._log(await _in_thread(self._learn, store, record))
+            self._log(await in_thread(self._learn, store, record))
         elif status == 0:
             self._log("ran, and planc could not observe it")
         return status
@@ -229,14 +231,17 @@ class SetupRunner:
             )
 
     def _log(self, sentence: str) -> None:
-        # A node's own log is not the place, because probes and checks search it.
-        info, number = self._config.launch.info, self._config.step.number
-        path = self._config.scenario / LOG
-        with contextlib.suppress(OSError), path.open("a", -1, "utf-8", "replace") as file:
-            file.write(f"setup {number} of {info.cluster}.{info.name}: {sentence}\n")
+        log(self._config.scenario, self._config.launch, self._config.step, sentence)
 
 
-async def _in_thread(function: Callable[..., T], *arguments: object) -> T:
+def log(scenario: Path, launch: Launch, step: SetupStep, sentence: str) -> None:
+    """Say what became of a command. Probes and checks would find that in the node's own log."""
+    info = launch.info
+    with contextlib.suppress(OSError), (scenario / LOG).open("a", -1, "utf-8", "replace") as file:
+        file.write(f"setup {step.number} of {info.cluster}.{info.name}: {sentence}\n")
+
+
+async def in_thread(function: Callable[..., T], *arguments: object) -> T:
     """Call a function in a thread, which must not write into a scenario that has been closed."""
     task = asyncio.ensure_future(asyncio.to_thread(function, *arguments))
     try:

@@ -97,11 +97,12 @@ class Store:
         self._prune()
 
     @contextlib.asynccontextmanager
-    async def turn(self, key: str) -> AsyncIterator[None]:
+    async def turn(self, key: str, patience: float = _PATIENCE) -> AsyncIterator[None]:
         """Wait until no other run prepares a key. This saves work, and nothing relies on it."""
         path, held = self._folder / f"{key}.lock", None
         with contextlib.suppress(OSError):
-            async with asyncio.timeout(_PATIENCE):
+            self._folder.mkdir(0o700, exist_ok=True)
+            async with asyncio.timeout(patience):
                 while (held := _try_lock(path)) is None:  # noqa: ASYNC110 (another process)
                     await asyncio.sleep(_POLL)
         try:
