@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 import socket
 import threading
@@ -146,6 +147,7 @@ def test_the_library_is_a_stack_for_the_survey(capsys):
     Path("plans/start.plan").write_text(library.text())
 
     assert main(["check"]) == 0, capsys.readouterr().out
+    assert re.findall(r'setup +once "(\w+)"', library.text()) == ["migrate", "seed"]
     stack = library_stack(Path.cwd(), "plans/start.plan", {})
     assert len(long_running(stack)) == 5
     assert [each["target"] for each in stack.services["web"].settings["ports"]] == [3000, 9100]

@@ -257,11 +257,11 @@ def test_a_token_that_comes_with_its_scheme_is_taken_from_the_login(monkeypatch)
     ],
 )
 def test_a_secret_leaves_a_command(line: str, hidden: str, value: str) -> None:
-    library = f'library "Start"\nservice web {{\n  setup {literal(line)}\n}}\n'
+    library = f'library "Start"\nservice web {{\n  setup once {literal(line)}\n}}\n'
 
     text, variables = without_secrets(library, {"KEY": "Wal nut$7", "WHO": "admin"})
 
-    assert (text.splitlines()[2], list(variables.values())) == (f'  setup "{hidden}"', [value])
+    assert (text.splitlines()[2], list(variables.values())) == (f'  setup once "{hidden}"', [value])
 
 
 def test_another_recording_does_not_change_what_a_variable_means() -> None:

@@ -48,7 +48,7 @@ class StartLibrary:
         yield "sandbox  # It works on a copy of the project's files."
         if name == self.names[0]:
             yield from (f"build command {_program(each)}" for each in options.builds)
-            yield from (f"setup {_program(each)}" for each in options.setups)
+            yield from (f"setup once {_program(each)}" for each in options.setups)
         yield f"command {_program(command)}"
         yield from (f"env from {literal(each)}" for each in self.wiring.env_files)
         variables = {**self.wiring.variables, **options.variables}
