@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import shlex
 import subprocess
 import sys
@@ -15,9 +16,10 @@ from planc_runtime.backends.local.setups import view_changes
 from support import launch, stores
 
 pytestmark = [pytest.mark.system, pytest.mark.only_on("Linux")]
-folder, user = sandboxes.folder, sandboxes.user
+folder = sandboxes.folder
 
 NOBODY = 65534
+"""An ordinary user with a name, on which initdb insists."""
 KEPT, COPIED = "the other scenarios of this run get a copy", "copied the result"
 SERVERS = {
     "postgres": """use "planc/postgres" as pg
@@ -98,9 +100,11 @@ def kinds(said: list[str]) -> list[str]:
     return [next((kind for kind in (KEPT, COPIED) if kind in line), line) for line in said]
 
 
+@pytest.mark.parametrize("user", [None, pytest.param(NOBODY, marks=pytest.mark.nightly)])
 def test_a_run_migrates_once_and_every_scenario_finds_the_result(folder, user):
     stores.program("postgres"), stores.program("redis-server")
-    user = user and NOBODY  # initdb insists on a user with a name.
+    if user is not None and os.geteuid() != 0:
+        pytest.skip("only root can change the user")
     root, count = folder / "project", folder / "count"
     stack = "\n".join(SERVERS.values()) + TABLES
     # The change of a real file makes planc withhold the build, so each sandbox begins with it.
