@@ -9,6 +9,7 @@ from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass
 from functools import partial
 from itertools import takewhile, zip_longest
+from typing import TYPE_CHECKING
 
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -19,16 +20,18 @@ from planc_runtime.engine.probes.node_commands import NodeCommands
 from planc_runtime.engine.probes.readiness import log_tail
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.launch_settings import template_variables, with_user
-from planc_runtime.engine.startup.setup_sharing import SetupSharing
 from planc_runtime.engine.startup.start_waiter import StartWaiter
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.errors import CannotRun, NotSupported, PlancError, StepFailed
 from planc_runtime.interfaces.backend import HasImages
-from planc_runtime.interfaces.setups import Reuse, SetupStep
 from planc_runtime.plan.excerpts import excerpt, long_excerpt
 from planc_runtime.plan.lifecycle_settings import Dependency
 from planc_runtime.plan.scope import Scope
+
+if TYPE_CHECKING:
+    from planc_runtime.engine.startup.setup_sharing import SetupSharing
+    from planc_runtime.interfaces.setups import SetupStep
 
 SETUP_TIMEOUT = 1200.0
 """The time limit of each setup command in seconds. No other limit has started yet."""
@@ -48,7 +51,8 @@ class NodeStarter:
     context: EvalContext
     commands: NodeCommands
     waiter: StartWaiter
-    sharing: SetupSharing
+    sharing: SetupSharing | None
+    """None unless other scenarios of the run may use the result of a `setup once`."""
 
     async def start_nodes(
         self,
@@ -122,6 +126,8 @@ class NodeStarter:
                 self.topology.world.name, f"run the setup command of service {node.service.name!r}"
             )
         scope = self.context.scope().with_names(**template_variables(node, node.launch.info))
+        from planc_runtime.interfaces.setups import Reuse, SetupStep
+
         commands: dict[SetupStep, object] = {}
         lines = zip_longest(commands_in(node.service.setup), node.service.setup_reuse, fillvalue="")
         for number, (command, word) in enumerate(lines, start=1):
@@ -130,7 +136,7 @@ class NodeStarter:
             step = SetupStep(number, Reuse(word), self.config.root.absolute(), report_copy, remark)
             commands[step] = command
         shared = []
-        if self.sharing.applies_to(node) and not is_under_test:
+        if self.sharing is not None and self.sharing.applies_to(node) and not is_under_test:
             # After any other command, the state may differ between scenarios.
             shared = list(takewhile(lambda step: step.reuse is Reuse.ONCE, commands))
 
@@ -138,7 +144,7 @@ class NodeStarter:
             for step in shared:
                 await self._run_setup(node, commands[step], scope, None)
 
-        if shared:
+        if self.sharing is not None and shared:
             texts = [shlex.join(self._arguments(node, commands[step], scope)) for step in shared]
             await self.sharing.share(node, shared, texts, execute_shared)
         for step, command in commands.items():

@@ -34,12 +34,8 @@ class SetupSharing:
     waiter: StartWaiter
 
     def applies_to(self, node: ClusterNode) -> bool:
-        return (
-            self.config.options.setup_copies is not None
-            and isinstance(self.topology.world, SharesSetups)
-            and node.service.sandbox
-            and not node.spare
-        )
+        world = self.topology.world
+        return isinstance(world, SharesSetups) and node.service.sandbox and not node.spare
 
     async def share(
         self,

@@ -17,7 +17,6 @@ from planc_runtime.engine.startup.image_preparation import progress_reporter
 from planc_runtime.engine.startup.launch_settings import LaunchBuilder
 from planc_runtime.engine.startup.node_placement import NodePlacer
 from planc_runtime.engine.startup.node_starter import NodeStarter
-from planc_runtime.engine.startup.setup_sharing import SetupSharing
 from planc_runtime.engine.startup.start_waiter import StartWaiter
 from planc_runtime.engine.upgrades.rollouts import Rollouts
 from planc_runtime.engine.upgrades.upgrader import Upgrader
@@ -67,10 +66,13 @@ def build_launcher(
     group_names = GroupNames(topology)
     listener = _node_listener(run, monitoring, requests.certificates, group_names)
     placer = NodePlacer(topology, context, listener, config.folder.absolute() / "logs", config)
-    waiter = startup.waiter
-    sharing = SetupSharing(
-        config, topology, monitoring.user_code, monitoring.observer, requests.executor, waiter
-    )
+    waiter, sharing = startup.waiter, None
+    if config.options.setup_copies is not None:
+        from planc_runtime.engine.startup.setup_sharing import SetupSharing
+
+        sharing = SetupSharing(
+            config, topology, monitoring.user_code, monitoring.observer, requests.executor, waiter
+        )
     node_starter = NodeStarter(config, topology, context, monitoring.commands, waiter, sharing)
     return ClusterLauncher(
         topology,
