@@ -65,5 +65,8 @@ class SharedSetup:
 
 @runtime_checkable
 class SharesSetups(Protocol):
+    def reserve_addresses(self, hosts: Sequence[str]) -> None:
+        """Give the next addresses to some hosts that are about to be created, in this order."""
+
     async def share_setup(self, setup: SharedSetup) -> None:
         """Execute the commands, or copy their result from another scenario. Raises CannotRun."""

@@ -117,8 +117,9 @@ def test_a_run_migrates_once_and_every_scenario_finds_the_result(folder, user):
     power_cut += 'expect call tables.names() on db has value == "ada,bob"'
     head = 'use "start.plan"\nuse "planc/postgres" as pg\nuse "planc/redis" as rd\n'
     files = {
+        # The two plans name their clusters in different orders.
         "plans/start.plan": f'library "Start"\n{stack}',
-        "plans/one.plan": f'plan "One"\n{head}{scenarios(CHECKS, 1)}',
+        "plans/one.plan": f'plan "One"\n{head}scenario "s" {{\nexpect cache.running\n{CHECKS}}}',
         "plans/two.plan": f'plan "Two"\n{head}{scenarios(CHECKS + power_cut)}',
         "migrate.sh": MIGRATE.replace("COUNT", str(count)),
     }

@@ -233,6 +233,12 @@ class LocalWorld(InterceptedWorld):
         root = await self._files_of(command.launch)
         return await self._commands.run(host, command, clock, proxy, record_sync, root)
 
+    def reserve_addresses(self, hosts: Sequence[str]) -> None:
+        """See `SharesSetups`."""
+        if isinstance(self._network, NetnsNetwork):
+            for host in hosts:
+                self._network.place(host)
+
     async def share_setup(self, setup: SharedSetup) -> None:
         """See `SharesSetups`."""
         from planc_runtime.backends.local.setups.shared_runner import SharedRunner

@@ -43,6 +43,8 @@ class NodePlacer:
         # Hand-written code may compute the name of a cluster, which its declaration then lacks.
         names = {*self.topology.clusters, *(each.name for each in clusters)}
         self.topology.has_several_clusters = len(names | self.config.declaration.cluster_names) > 1
+        if self.config.options.setup_copies is not None:
+            self._reserve_addresses(clusters)
         if not isinstance(self.topology.world, AttachesClusters):
             for cluster in sorted(clusters, key=lambda each: each.network_of is not None):
                 self.topology.clusters[cluster.name] = await self._place_cluster(cluster)
@@ -55,6 +57,15 @@ class NodePlacer:
         # A release may need another one in order to start.
         await run_concurrently(map(place_one, clusters))
         self.topology.clusters |= {cluster.name: placed[cluster.name] for cluster in clusters}
+
+    def _reserve_addresses(self, clusters: Sequence[Cluster]) -> None:
+        """Scenarios share a `setup` only at equal addresses, but name clusters in any order."""
+        from planc_runtime.interfaces.setups import SharesSetups
+
+        if isinstance(world := self.topology.world, SharesSetups):
+            scope = self.context.scope()
+            names = {name for cluster in clusters for name, _ in _node_names(cluster, scope)}
+            world.reserve_addresses(sorted(names))
 
     async def _place_cluster(self, cluster: Cluster) -> list[ClusterNode]:
         named = list(_node_names(cluster, self.context.scope()))

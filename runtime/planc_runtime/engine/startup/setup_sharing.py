@@ -52,7 +52,7 @@ class SetupSharing:
         waiting = self.topology.dependants_of(node.cluster) - {node.cluster}
         others = [
             other
-            for other in self.topology.nodes()
+            for other in sorted(self.topology.nodes(), key=lambda other: other.machine)
             if other is not node and not other.spare and other.cluster not in waiting
         ]
         builds = sorted(self.config.builds.services.values())
