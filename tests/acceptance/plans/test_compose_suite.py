@@ -76,6 +76,5 @@ def test_the_generated_plan_finds_data_outside_a_volume(stack: Path) -> None:
     output, _ = planc(stack, "init")
     assert "api -> cache, api -> db, gateway -> api, worker -> cache, worker -> db" in output
     assert "is shown by GET /orders/{id} as it is stored" in output
-    assert "`docker compose down` loses it" in output
     output, verdicts = planc(stack, "run", "plans/stack.plan", "-k", "services")
     assert verdicts == ["failed"], output

@@ -18,7 +18,6 @@ from typing import Any
 
 from planc.commands.init.learning.stores.footprints import Replays
 from planc.commands.init.learning.stores.system_stores import SystemStores
-from planc_formats.compose.stack import Stack
 
 
 @dataclass(frozen=True)
@@ -347,7 +346,7 @@ def learn(kind: str, file: str, nodes: Any, apps: Any) -> bool:
 
 
 def learn_by_lines(file: str, *groups: Any) -> bool:
-    """Pickle the footprint and the warnings of each service, which stores the lines of a port."""
+    """Pickle the footprint of each service, which stores the lines of a port."""
     found, numbers = {}, (7_310_001, 7_310_002, 7_310_003)
     for (node,) in groups:
         name = node.service.name.rpartition(".")[2]
@@ -357,8 +356,7 @@ def learn_by_lines(file: str, *groups: Any) -> bool:
                 for number in numbers:
                     connection.sendall(b"tea%d\n" % number)
                     connection.recv(9)
-            footprint = stores.footprint(Replays(numbers), before, [], stores.snapshot(numbers))
-            found[name] = footprint, stores.volume_warnings(Stack(), numbers)
+            found[name] = stores.footprint(Replays(numbers), before, [], stores.snapshot(numbers))
     Path(file).write_bytes(pickle.dumps(found))
     return True
 

@@ -1,4 +1,4 @@
-"""Databases inside containers: their files, their logins, and the volumes that hold them."""
+"""Databases inside containers: their files are found and read, in any kind of volume."""
 
 from __future__ import annotations
 
@@ -54,7 +54,6 @@ PLACES = {
     "layer": ("/srv/app/app.db", ""),
     "anonymous": ("/var/store/app.db", "/var/store, other:/var/stor"),
     "plain": ("/var/store/", "/var/store"),
-    "safe": ("/var/store/", "files:/var/store"),
 }
 
 
@@ -64,7 +63,7 @@ def test_sqlite_files_are_found_and_read_in_containers(tmp_path: Path) -> None:
         SERVICE.format(name=name, image=python_image(), path=path, volume=volume)
         for name, (path, volume) in PLACES.items()
     )
-    volumes = "volumes: {data: {}, other: {}, files: {}}\n"
+    volumes = "volumes: {data: {}, other: {}}\n"
     (tmp_path / "compose.yaml").write_text(f"services:{services}{volumes}")
     (tmp_path / "server.py").write_text(SERVER)
     file, groups = tmp_path / "found.pickle", ", ".join(f"nodes({each})" for each in PLACES)
@@ -72,27 +71,11 @@ def test_sqlite_files_are_found_and_read_in_containers(tmp_path: Path) -> None:
     run(tmp_path, 'use "compose.yaml"', [step], "docker")
     found = pickle.loads(file.read_bytes())
 
-    assert {name: [*map(label, each.marks)] for name, (each, _) in found.items()} == {
+    assert {name: [*map(label, each.marks)] for name, each in found.items()} == {
         name: ["a row in orders"] * (not path.endswith("/")) for name, (path, _) in PLACES.items()
     }
-    lost = "so `docker compose down` loses it"
-    assert {name: warnings for name, (_, warnings) in found.items() if warnings} == {
-        "layer": [
-            f"layer keeps its data in /srv/app/app.db, which is in the container's own layer, "
-            f"{lost}: add `layer-data:/srv/app` to its `volumes`, and `layer-data:` to the "
-            "top-level `volumes`"
-        ],
-        "anonymous": [
-            f"anonymous keeps its data in /var/store/app.db, which is in an anonymous volume, "
-            f"{lost}: mount a named volume at /var/store; the one at /var/stor does not hold it"
-        ],
-        "plain": [
-            f"plain keeps its data in /var/store, which is in an anonymous volume, {lost}: add "
-            "`plain-data:/var/store` to its `volumes`, and `plain-data:` to the top-level `volumes`"
-        ],
-    }
 
-    mark = found["db"][0].marks[0]
+    mark = found["db"].marks[0]
     declaration, checks = printed(mark, "tables", {1000001: True, 1000002: False})
     steps = [
         'call lines.send("tea1000001") on db',

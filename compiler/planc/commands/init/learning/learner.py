@@ -39,10 +39,6 @@ class Learner:
         self._reaches = {each.index: self._reached_by(each) for each in self._fitter.writes}
         self._find_reads()
 
-    @property
-    def numbers(self) -> list[int]:
-        return self._replayer.used
-
     def _find_reads(self) -> None:
         plain = {
             step.label: step

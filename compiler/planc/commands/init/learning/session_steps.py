@@ -96,7 +96,6 @@ class _Learning:
             self.learner.conclude()
             facts.lesson = self.learner.lesson
             facts.notes += self._stores.notes
-            facts.warnings += self._stores.volume_warnings(order.stack, self.learner.numbers)
             earlier = networks.sample()
             for _ in range(5):
                 time.sleep(_QUIET_SECONDS / 5)

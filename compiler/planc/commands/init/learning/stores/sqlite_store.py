@@ -43,7 +43,6 @@ class SqliteStore(SqlStore):
         reader = Reader(host.service, "tables", f'sql "{sqlite_copy.__name__}"', (setting,))
         connect = partial(sqlite_copy.Connection, host.inspector, path)
         super().__init__(partial(SqliteDatabase, host, path), connect, reader)
-        self.path = path
 
     def _describe(self, tables: Collection[catalog.Table]) -> Mapping[catalog.Table, Table]:
         columns = defaultdict[str, dict[str, Column]](dict)

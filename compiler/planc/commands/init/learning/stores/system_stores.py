@@ -7,7 +7,6 @@ from collections.abc import Collection, Mapping, Sequence
 from importlib import import_module
 from typing import Any
 
-from planc.commands.init.learning.stores import volume_checks
 from planc.commands.init.learning.stores.footprint_search import FootprintSearch
 from planc.commands.init.learning.stores.footprints import Footprint, Replays
 from planc.commands.init.learning.stores.selections import Condition
@@ -16,14 +15,8 @@ from planc.commands.init.learning.stores.sqlite_store import SqliteStore
 from planc.commands.init.learning.stores.store import Store
 from planc.commands.init.learning.stores.tables import Row, Table
 from planc.commands.init.printable_text import printable
-from planc_formats.compose.stack import Stack
 from planc_runtime.databases.discovery import Discovery
-from planc_runtime.databases.servers import (
-    Host,
-    Login,
-    Server,
-    Unreadable,
-)
+from planc_runtime.databases.servers import Host, Login, Server, Unreadable
 
 _SEARCH_SECONDS, _SEARCH_SHARE = 2.0, 0.1
 """The time for finding a database that the first write creates: a grant, and then a share."""
@@ -37,8 +30,6 @@ class SystemStores(Discovery[Store]):
         started = {name: [each for each in group if each.launch] for name, group in nodes.items()}
         super().__init__(started)
         self._stores: dict[int, Store] = {}
-        self._places: dict[int, tuple[Host, str | None]] = {}
-        """The node of each database, and the path of its data."""
         self._job_states: set[tuple[Table, Condition]] = set()
         self._began = time.time()
         self._searching = 0.0
@@ -59,7 +50,7 @@ class SystemStores(Discovery[Store]):
         found = self._snapshot(numbers)
         now = time.time()
         has_time = self._searching < _SEARCH_SECONDS + _SEARCH_SHARE * (now - self._began)
-        if has_time and not all(self._lasting(found, [each]) for each in numbers):
+        if has_time and not all(_is_kept(found, number) for number in numbers):
             has_more = self.discover()
             self._searching += time.time() - now
             return self._snapshot(numbers) if has_more else found
@@ -74,25 +65,6 @@ class SystemStores(Discovery[Store]):
         )
         return search.footprint(replays)
 
-    def volume_warnings(self, stack: Stack, numbers: Collection[int]) -> list[str]:
-        """Return a warning for each place with these numbers that is outside the volumes."""
-        serials = self._lasting(self.snapshot(numbers), numbers)
-        serials = [each for each in serials if not self._stores[each].is_secondary] or serials
-        places = [(host, [path]) for host, path in map(self._places.__getitem__, serials) if path]
-        if numbers and not serials:
-            hosts = (group[0] for group in self._hosts.values() if group[0].is_container)
-            places = [
-                (e, volume_checks.written_folders(e, numbers, self._began - 1)) for e in hosts
-            ]
-        files = [each.path for each in self._stores.values() if isinstance(each, SqliteStore)]
-        found = (
-            warning
-            for host, paths in places
-            if host.is_container and paths
-            for warning in volume_checks.warnings_about(stack, host, paths, files)
-        )
-        return list(dict.fromkeys(found))
-
     def close(self) -> None:
         for store in self._stores.values():
             store.close()
@@ -106,12 +78,6 @@ class SystemStores(Discovery[Store]):
             except Unreadable:
                 answered[serial] = False
         return Snapshot(numbers, rows, answered)
-
-    @staticmethod
-    def _lasting(snapshot: Snapshot, numbers: Collection[int]) -> list[int]:
-        """Return the databases that keep a number."""
-        rows = (row for each in numbers for row in snapshot.rows_with(each))
-        return [*dict.fromkeys(e.table.store for e in rows if not (e.table.passing or e.expires))]
 
     def _databases_of(self, server: Server, login: Login) -> Mapping[str, Store]:
         module = import_module(f"{__package__}.{server.product.name}_store")
@@ -132,4 +98,7 @@ class SystemStores(Discovery[Store]):
                 f"{host.service} was read without {name} ({reason}): {fix}"
             )
         self._stores[database.serial] = database
-        self._places[database.serial] = host, path
+
+
+def _is_kept(snapshot: Snapshot, number: int) -> bool:
+    return any(not (row.table.passing or row.expires) for row in snapshot.rows_with(number))
