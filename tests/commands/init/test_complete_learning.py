@@ -30,7 +30,7 @@ from planc.commands.init.printing.verdict_gaps import NO_WRITE
 from planc.commands.init.recording.exchanges import Answer, Exchange, Recording, SentRequest
 from planc.syntax.printer import printed
 
-WRITES = ["posts", "posts/delete", "posts/import"]
+WRITES = ["posts", "posts/import"]
 
 
 @pytest.fixture(autouse=True)
@@ -79,7 +79,8 @@ def test_a_load_takes_the_writes_that_repeat_and_names_the_others(style: str) ->
 
     assert sorted(e.step.route.removeprefix("/api")[1:] for e in plan.facts.writes) == WRITES, text
     lesson = plan.facts.lesson
-    assert [label.rpartition("/")[2] for label, _ in lesson.left_out] == ["follow", "profile"]
+    left_out = sorted(label.rpartition("/")[2] for label, _ in lesson.left_out)
+    assert left_out == ["delete", "follow", "profile"], "the deletion needs two posts"
     assert not re.search(f"annabel|benedict|Older|{PASSWORD}|env[.]", text)
     assert "explore together" not in plan.text('use "compose.yaml"')
     assert not re.search(r"open_session\(\) flow [^}]*sign_up", text)

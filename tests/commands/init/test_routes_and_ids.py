@@ -116,19 +116,21 @@ def test_the_id_of_the_owner_is_not_taken_for_that_of_the_record() -> None:
     assert "returns json.objectId" in text
 
 
-def test_a_number_within_a_new_parent_still_needs_its_creation() -> None:
+def test_a_write_whose_id_the_story_has_not_traced_is_named() -> None:
+    """Without restores, nothing tells the first list from the first card within it."""
+
     def use(person: Person) -> None:
         person.api("POST", "lists", {"title": "My garden"})
         person.api("POST", "lists/1/cards", {"title": "Dig it"})
         person.api("GET", "lists/1/cards/1")
         person.api("DELETE", "lists/1/cards/1")
 
-    lesson, text = learned(use)
-    deletion = lesson.writes[-1]
+    lesson, _ = learned(use)
 
-    assert "returns json.number" in text
-    assert deletion.step.label == "DELETE /api/lists/{id}/cards/{id}"
-    assert deletion.reads
+    assert [write.step.route for write in lesson.writes] == ["/api/lists", "/api/lists/{id}/cards"]
+    [(label, reason)] = lesson.left_out
+    assert label == "DELETE /api/lists/{id}/cards/{id}"
+    assert reason.startswith("it got 404")
 
 
 def test_a_reply_needs_only_the_creation_of_its_parent() -> None:
@@ -152,7 +154,7 @@ def test_another_field_of_one_form_is_another_write() -> None:
         ("PUT /notes/1", '{"title": "", "remark": "All done"}', "{}"),
     )
 
-    assert script.repeats == {3}
+    assert script.omitted == {3}
 
 
 def test_ids_without_an_underscore_come_from_the_creation() -> None:

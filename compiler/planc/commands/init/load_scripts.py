@@ -6,7 +6,6 @@ the learner can bring a private value back.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from copy import deepcopy
 from dataclasses import replace
 
@@ -15,13 +14,12 @@ from planc.commands.init.binding.binder import unfolded_script
 from planc.commands.init.binding.credentials import Credentials
 from planc.commands.init.binding.made_up_values import MadeUpValues
 from planc.commands.init.binding.repetitions import fold_repetitions
-from planc.commands.init.binding.shapes import is_trivial, shape_of
+from planc.commands.init.binding.shapes import shape_of
 from planc.commands.init.binding.steps import (
     Credential,
     Fixed,
     Given,
     MadeUp,
-    Origin,
     Repeat,
     Script,
     Slot,
@@ -59,7 +57,7 @@ def script_of_story(story: Story) -> Script:
             for slot in step.slots
         )
         for slot in step.slots:
-            slot.options = list(_public_options(slot, story))
+            _keep_own_options(slot, story)
             is_kept = slot.is_choice or isinstance(slot.origin, Credential)
             if not (is_kept and isinstance(slot.proposed, Unique)):
                 _vary(slot)
@@ -70,29 +68,23 @@ def script_of_story(story: Story) -> Script:
     return script
 
 
-def _public_options(slot: Slot, story: Story) -> Iterator[Origin | Repeat]:
-    """Yield the origin that the story has chosen, and the others that give nothing away."""
-    chosen = slot.origin
-    for option in slot.options:
-        match option:
-            case Given() if option.step not in story.script.omitted:
-                yield story.templates.get(option, option)
-            case _ if option == chosen:
-                yield option
-            case Fixed() if is_trivial(str(option.value)):
-                yield option
-            case Repeat() if isinstance(option.slot.origin, Unique):
-                yield option
-            case Unique() if option.shape == INTEGER:
-                yield option
-            case Unique() if isinstance(chosen, Fixed) and (shape := shape_of(str(chosen.value))):
-                yield replace(option, shape=shape)
+def _keep_own_options(slot: Slot, story: Story) -> None:
+    """Keep the story's origin, and the earlier text that the slot mentions if that now varies."""
+    own = slot.origin
+    mentions = (option for option in slot.options if isinstance(option, Repeat))
+    slot.options = [
+        story.templates.get(own, own) if isinstance(own, Given) else own,
+        *(mention for mention in mentions if isinstance(mention.slot.origin, Unique)),
+    ]
 
 
 def _vary(slot: Slot) -> None:
     """Put a number into a typed text, and into each later mention of that text."""
-    if isinstance(slot.proposed, Given) and isinstance(slot.origin, Given):
-        return
-    for option in slot.options:
-        if isinstance(option, Unique if isinstance(slot.proposed, Unique) else Repeat):
-            slot.choose(option)
+    own, proposed = slot.origin, slot.proposed
+    if not isinstance(proposed, Unique):
+        if not (isinstance(proposed, Given) and isinstance(own, Given)):
+            slot.choose(slot.options[-1])
+    elif proposed.shape == INTEGER:
+        slot.choose(proposed)
+    elif isinstance(own, Fixed) and (shape := shape_of(str(own.value))):
+        slot.choose(replace(proposed, shape=shape))

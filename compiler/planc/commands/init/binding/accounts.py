@@ -76,19 +76,8 @@ class AccountFinder:
             script.sign_ups |= {step.index, (first or step).index}
         elif self._has_written and not first:
             return False
-        is_anonymous = first.session is None if first else step.index in script.logins
-        if passwords and is_inside and is_anonymous:
-            self._leave_session(step)
         script.visits |= {step.index} if step.session is None else set()
         return True
-
-    def _leave_session(self, step: Step) -> None:
-        """A login that follows another user's sign-up in one browser does not depend on it."""
-        needed = (self._script.steps[each] for each in self._script.closure(step.needs))
-        pages = [each for each in needed if each.is_read]
-        if all(each.session == step.session for each in pages):
-            for each in (*pages, step):
-                each.session = None
 
 
 def share_account(script: Script) -> None:
@@ -107,10 +96,7 @@ def share_account(script: Script) -> None:
     for slot in reversed(script.slots):
         slot.options = [option for option in slot.options if not _varies_account(script, option)]
     for step in script.steps:
-        step.path = [
-            part if isinstance(part, str) or part.options[1:] else as_constant(part)
-            for part in step.path
-        ]
+        step.path = [as_constant(part) for part in step.path]
 
 
 def _varies_account(script: Script, option: Origin | Repeat) -> bool:

@@ -76,7 +76,11 @@ def _has_failed(step: Step, recorded: Any, found: Any, depth: int) -> bool:
         return False  # It is no batch, but a list that had one row in the recording.
     lost = [key for key in old if old[key] is not None and new.get(key) is None]
     has_more = any(new[key] and not old.get(key) for key in new)
-    typed = [e.recorded for e in step.slots if any(isinstance(o, Unique) for o in e.options)]
+    typed = [
+        slot.recorded
+        for slot in step.slots
+        if any(isinstance(option, Unique) for option in (slot.origin, *slot.options))
+    ]
     if own := [key for key in old if isinstance(old[key], str) and old[key] in typed]:
         # The other fields of a record may depend on the records before it.
         return set(own) <= set(lost)

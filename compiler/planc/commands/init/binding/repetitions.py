@@ -14,13 +14,15 @@ from planc.commands.init.binding.steps import (
     Step,
     TextPart,
     Unique,
-    anchor_of,
 )
 from planc.commands.init.recording.survey.request_templates import leaves
 
 
 def fold_repetitions(script: Script) -> None:
-    """Mark each repeated step, and let later steps use its first occurrence instead."""
+    """Omit each repeated step, and let later steps use its first occurrence instead.
+
+    A load thus has one user, and each of its flows has one record of each kind.
+    """
     firsts: dict[object, Step] = {}
     pages: dict[object, Step] = {}
     same: dict[int, int] = {}
@@ -28,11 +30,8 @@ def fold_repetitions(script: Script) -> None:
     for step in script.steps:
         if step.index in script.omitted:
             continue
-        records = [same.get(index, index) for index in script.records(step)]
-        # A transfer needs two accounts.
-        if len(set(records)) == len(records):
-            for slot in step.slots:
-                slot.options = [_folded(option, same, twins) for option in slot.options]
+        for slot in step.slots:
+            slot.options = [_folded(option, same, twins) for option in slot.options]
         signature = _signature(script, step)
         if step.is_read:
             # A page that is read again may show what was written in between.
@@ -40,26 +39,12 @@ def fold_repetitions(script: Script) -> None:
             first = pages.setdefault((signature, len(firsts), step.session, origins), step)
         else:
             first = firsts.setdefault(signature, step)
-        if first is step:
-            continue
-        script.repeats.add(step.index)
-        _type_alike(step, first)
-        # A user may not change the record of another.
-        authors = [{same.get(e, e) for e in script.author(each)} for each in (first, step)]
-        if authors[0] == authors[1] or step.index in script.account:
+        if first is not step:
+            script.omitted.add(step.index)
             same[step.index] = first.index
             twins |= zip(step.slots, first.slots, strict=True)
-    script.account = [index for index in script.account if index not in script.repeats]
-    script.sign_ups -= script.repeats
-
-
-def _type_alike(step: Step, first: Step) -> None:
-    """Give a request the templates of its first occurrence, so that both are one operation."""
-    for slot, model in zip(step.body_slots, first.body_slots, strict=False):
-        is_typed = any(isinstance(each, Unique) for each in slot.options)
-        is_given = isinstance(slot.options[0], Given)
-        if is_typed and not is_given and isinstance(shape := model.options[0], Unique):
-            slot.choose(replace(shape, step=step.index))
+    script.account = [index for index in script.account if index not in same]
+    script.sign_ups -= same.keys()
 
 
 def _folded(
@@ -70,7 +55,7 @@ def _folded(
         return Repeat(twin) if isinstance(twin.origin, Unique) else option
     if not isinstance(option, Given):
         return option
-    if isinstance(option.source, TextPart) and (anchor := anchor_of(option)) is not None:
+    if isinstance(option.source, TextPart) and (anchor := option.source.anchor) is not None:
         option = replace(option, source=replace(option.source, anchor=same.get(anchor, anchor)))
     return replace(option, step=same.get(option.step, option.step))
 

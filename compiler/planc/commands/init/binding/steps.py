@@ -369,13 +369,11 @@ class Script:
     visits: set[int] = field(default_factory=set)
     """Those that a browser sent outside any session."""
     omitted: set[int] = field(default_factory=set)
-    """The steps that a load must not send, because no replay may have tried their values."""
+    """The steps that a load does not send: repetitions, and those that the story does without."""
     is_recorded: bool = False
     """Whether its requests are a user's, and not guessed."""
     may_sign_up_again: bool = False
     """Whether it updates a plan with a session, which 0.8.0 and earlier opened by a sign-up too."""
-    repeats: set[int] = field(default_factory=set)
-    """The steps that only do again what an earlier one did."""
 
     @property
     def slots(self) -> list[Slot]:
@@ -414,13 +412,6 @@ class Script:
         is_shared = first is not step and any(first.index in each.needs for each in members)
         if first.session is None and not is_shared:
             first.headers.setdefault("cookie", [])
-
-    def author(self, step: Step) -> set[int]:
-        """Return the steps that have given a request its cookies and its tokens."""
-        origins = (e.origin for pieces in step.headers.values() for e in slots_of(pieces))
-        givers = {each.step for each in origins if isinstance(each, Given)}
-        entries = set(self.account)
-        return givers & entries or {each for each in entries if each == step.session}
 
     def subject(self, step: Step) -> int | None:
         """Return the write that creates the record which a step names."""

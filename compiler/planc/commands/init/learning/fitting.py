@@ -1,37 +1,26 @@
 """Selection of the writes that a load can repeat, by replays against a fresh system.
 
-A refused write gets a few variants, with fewer new texts or with another source for an id. A write
-that needs more, such as a full cart or another role, is left out.
+A refused write is tried with fewer unique texts, and with nothing else, because the story has
+already found where its ids come from. A write that needs more, such as a full cart or another
+role, is left out.
 """
 
 from __future__ import annotations
 
-import itertools
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import ExitStack
 
 from planc.commands.init.binding.nouns import USER
+from planc.commands.init.binding.offers import Page
 from planc.commands.init.binding.replay import Refusal, Replayer, Visit
-from planc.commands.init.binding.steps import (
-    Credential,
-    Fixed,
-    Origin,
-    Repeat,
-    Slot,
-    Step,
-    Unique,
-    as_constant,
-    slots_of,
-)
+from planc.commands.init.binding.steps import Repeat, Slot, Step, Unique, as_constant, slots_of
 from planc.commands.init.learning.lessons import Obstacle
 from planc.commands.init.recording.survey.request_templates import DISRUPTIVE
 from planc_host.secret_variables import PASSWORD_FIELD
 
 MAX_WRITES = 30
-_MAX_VARIANTS, _MAX_SECONDS = 20, 300.0
-
-_Variant = dict[Slot, Origin | Repeat]
+_MAX_SINGLES, _MAX_SECONDS = 8, 300.0
 
 
 class Fitter:
@@ -44,7 +33,7 @@ class Fitter:
         """The writes that succeed each time, and that leave a trace which can be sought."""
         self.left_out: dict[Step, str] = {}
         """The other writes, each with the reason."""
-        self._unusable: set[int] = set()
+        self._unusable = set(self._script.omitted)
 
     def fit(self) -> None:
         script = self._script
@@ -52,16 +41,15 @@ class Fitter:
         self._log_in()
         needed = {index for step in script.steps for index in step.needs}
         for step in script.steps:
-            if step.is_read or step.index in (*script.account, *script.omitted, *self._unusable):
+            if step.is_read or step.index in (*script.account, *self._unusable):
                 continue
-            is_first = step.index not in script.repeats
-            is_tried = step.index in needed or (is_first and self._is_traceable(step))
+            is_tried = step.index in needed or self._is_traceable(step)
             if is_tried and (reason := self._obstacle(step) or self._fit(step)):
                 self._leave_out(step, reason)
-            # The variant that was accepted may have given up the only unique text.
-            elif is_first and self._is_traceable(step):
+            # The attempt that was accepted may have given up the only unique text.
+            elif self._is_traceable(step):
                 self.writes.append(step)
-            elif is_first:
+            else:
                 self.left_out[step] = Obstacle.UNTRACEABLE
         for step in script.steps:
             step.path = [as_constant(part) for part in step.path]
@@ -136,25 +124,26 @@ class Fitter:
         )
 
     def _fit(self, step: Step) -> str | None:
-        """Keep the first variant with which a step repeats. Without one, return the reason."""
-        if (first := self._attempt(step, {})) is None:
+        """Keep the first texts with which a step repeats. Without any, return the reason."""
+        if (refusal := self._attempt(step, [])) is None:
             return None
-        ids = {slot: slot.origin for slot in slots_of(step.path)}
-        for variant in itertools.islice(_variants(step, first), _MAX_VARIANTS):
-            if (refusal := self._attempt(step, variant)) is None:
-                self._share_ids(ids)
+        if refusal.step is not step:
+            return f"{refusal.step.label} failed: {refusal}"
+        if refusal.page is None:
+            return Obstacle.NEEDS_SET_UP if step.needs & self._script.sign_ups else str(refusal)
+        for constants in _fewer_unique_texts(step, refusal.page):
+            if (latest := self._attempt(step, constants)) is None:
                 return None
-            if time.monotonic() > self._deadline or (refusal.page and refusal.page.status == 429):
+            if time.monotonic() > self._deadline or (latest.page and latest.page.status == 429):
                 break
-        if first.missing and first.step.needs & self._script.sign_ups:
-            return Obstacle.NEEDS_SET_UP
-        return str(first) if first.step is step else f"{first.step.label} failed: {first}"
+        return str(refusal)
 
-    def _attempt(self, step: Step, variant: _Variant) -> Refusal | None:
-        """Send a variant twice, and undo it if it is refused."""
+    def _attempt(self, step: Step, constants: Sequence[Slot]) -> Refusal | None:
+        """Send a step twice with some constant texts, which vary again if it is refused."""
         with ExitStack() as undo:
-            for slot, option in variant.items():
-                slot.try_out(option, undo)
+            for slot in constants:
+                others = (other for other in slot.options if not isinstance(other, Unique | Repeat))
+                slot.try_out(next(others), undo)
             for _ in range(2):
                 _, refusal = self._replayer.repeat(step)
                 if refusal:
@@ -162,39 +151,15 @@ class Fitter:
             undo.pop_all()
         return None
 
-    def _share_ids(self, proposals: dict[Slot, Origin]) -> None:
-        """Correct the same ids in the paths of the reads, which are never fitted themselves."""
-        reads = (step for step in self._script.steps if step.is_read)
-        for other in (slot for read in reads for slot in slots_of(read.path)):
-            for slot, proposed in proposals.items():
-                is_same = (other.name, other.origin) == (slot.name, proposed)
-                if is_same and slot.origin in other.options:
-                    other.choose(slot.origin)
 
-
-def _variants(step: Step, refusal: Refusal) -> Iterator[_Variant]:
-    """Yield the ways to change a refused step, with the likeliest first."""
-    if refusal.missing:
-        yield from ({refusal.missing: option} for option in refusal.missing.options[1:])
-        return
-    if refusal.page and refusal.page.status in (0, 502, 503, 504):
-        yield {}  # A server that has just started may still be busy.
-    constants: _Variant = {
-        slot: option
-        for slot in step.slots
-        for option in reversed(slot.options)
-        if slot.is_typed and isinstance(option, Fixed | Credential)
-    }
-    # A text with a number may be too long, or no member of an enumeration.
-    complaint = refusal.page.text if refusal.page and refusal.page.json else ""
-    groups = [tuple(slot for slot in constants if slot.name in complaint)]
-    groups += [(slot,) for slot in constants]
-    groups += [tuple(slot for slot in constants if slot is not free) for free in constants]
-    for group in dict.fromkeys(groups):
-        if 0 < len(group) < len(constants):
-            yield {slot: constants[slot] for slot in group}
-    # In a fresh system, the ids of several records are equal.
-    for slot in step.slots:
-        yield from ({slot: option} for option in slot.options[1:] if option != constants.get(slot))
-    if constants:
-        yield constants
+def _fewer_unique_texts(step: Step, refusal: Page) -> Iterator[list[Slot]]:
+    """Yield the texts to keep constant. One with a number may be too long, or no known word."""
+    typed = [slot for slot in step.slots if slot.is_typed]
+    named = [slot for slot in typed if refusal.json and slot.name in refusal.text]
+    # Without a named text, this is a second attempt. A server that has just started may be busy.
+    if named != typed:
+        yield named
+    if len(typed) > 1:
+        for unique in typed[:_MAX_SINGLES]:
+            yield [slot for slot in typed if slot is not unique]
+    yield typed

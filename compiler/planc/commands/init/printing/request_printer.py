@@ -57,13 +57,8 @@ class RequestPrinter:
     value: Callable[[Given], n.Expr]
     secret: Callable[[Credential], n.Expr]
 
-    def action(
-        self, step: Step, shared: Collection[str] = (), query: str = "", *end: n.Expr
-    ) -> n.Action:
-        """`shared` are the client's own headers. `query` replaces the fields that it has.
-
-        `end` completes its last field, as `name("at")` does for `page=`.
-        """
+    def action(self, step: Step, shared: Collection[str] = (), query: str = "") -> n.Action:
+        """`shared` are the client's own headers. `query` replaces the fields that it has."""
         if step.method == GRPC:
             message = value_node(self._body(step.body or {}, is_typed=True))
             return n.GrpcCall(GENERATED, text(step.route), message)
@@ -76,7 +71,7 @@ class RequestPrinter:
             fields["body"] = body if isinstance(body, n.Text) else text(body)
         elif step.encoding is not Encoding.NONE:
             fields[_BODY_FIELDS[step.encoding]] = body
-        return n.HttpCall(GENERATED, step.method, text(*url, query, *end), headers, **fields)
+        return n.HttpCall(GENERATED, step.method, text(*url, query), headers, **fields)
 
     def text(self, pieces: Iterable[str | Slot | Base64]) -> n.Text:
         return text(*(part for each in pieces for part in self._parts(each)))

@@ -64,25 +64,17 @@ class SessionPrinter(FlowValues):
                 found.setdefault(name, set()).add(text)
         return {k: text for k, texts in found.items() if len(texts) == 1 and (text := texts.pop())}
 
-    def action(self, step: Step, query: str = "", *end: n.Expr) -> n.Action:
-        return self.printer(step).action(step, self._shared_headers(step.door), query, *end)
+    def action(self, step: Step, query: str = "") -> n.Action:
+        return self.printer(step).action(step, self._shared_headers(step.door), query)
 
     def operation(self, step: Step) -> str:
         """Declare the operation for a step, and return its name."""
         if step not in self._operations:
-            write = self._checked_like(step)
+            write = self.writes.get(step.index)
             unknown = doubt(step, write.acknowledgement) if write else None
             client, action = self.client(step.door), self.action(step)
             self._operations[step] = self.declare(client, step, action, unknown_when=unknown)
         return self._operations[step]
-
-    def _checked_like(self, step: Step) -> Write | None:
-        """The creation of a second record is another step, but the same operation."""
-        is_copy = step.index in self.script.repeats
-        writes = self.lesson.writes
-        return next(
-            (e for e in writes if e.step is step or (is_copy and e.step.form == step.form)), None
-        )
 
     def flow(
         self,
@@ -107,7 +99,7 @@ class SessionPrinter(FlowValues):
         lines = []
         for step in steps:
             # The checks of a write must not see the records that a flow goes on to change.
-            role = " as setup" if self._checked_like(step) else ""
+            role = " as setup" if step.index in self.writes else ""
             lines.append(self.call_step(step, self.operation(step), last) + role)
         is_late = any(self.writes[e.index].is_late for e in steps if e.index in self.writes)
         pause = _AFTER_JOB if is_late else _PAUSE
