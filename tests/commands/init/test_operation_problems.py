@@ -1,4 +1,4 @@
-"""A problem with one operation costs that operation, and never the recording."""
+"""A plan that does not compile is never saved, and a failed check is found by its line."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from tests.commands.init.test_learning import CARDS, plan_of
+from tests.commands.init.test_learning import plan_of
 
 from planc.commands.init import project_files
 from planc.commands.init.learning import write_trials
@@ -14,11 +14,10 @@ from planc.commands.init.learning.file_facts import file_facts
 from planc.commands.init.learning.stack_facts import StackFacts
 from planc.commands.init.learning.stack_observer import StackObserver
 from planc.commands.init.printing.draft import Moment
-from planc.commands.init.printing.plan_summary import summary_lines
 from planc.commands.init.printing.stack_plan import StackPlan
 from planc.commands.init.recording.survey.entries import Guesses
 from planc.commands.init.recording.survey.request_templates import Request
-from planc.commands.init.starting.stack_session import SessionResult, StackSessions
+from planc.commands.init.starting.stack_session import NotObserved, SessionResult, StackSessions
 from planc.commands.init.trying.plan_trial import prune
 from planc.execution.runner.pytest_supervisor import SilentObserver
 from planc_runtime.results.summary import ExpectationSummary
@@ -46,21 +45,18 @@ def written(facts: StackFacts, monkeypatch: pytest.MonkeyPatch) -> StackPlan:
 
 
 @pytest.mark.parametrize("method", ["M-SEARCH", "FROBNICATE"])
-def test_an_operation_that_does_not_compile_is_left_out(
+def test_a_load_that_does_not_compile_is_refused(
     method: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The parser refuses the first method, and the analysis the second."""
     facts = plan_of("basic").facts
     facts.writes[-1].step.method = method
 
-    plan = written(facts, monkeypatch)
-
-    assert [each.step.label for each in plan.facts.writes] == CARDS[:-1]
-    reason = f"{method} /api/1/boards/{{id}}/cards/{{id}}: a plan cannot express it: "
-    assert reason in "\n".join(summary_lines(plan))
+    with pytest.raises(NotObserved, match="its plan does not compile"):
+        written(facts, monkeypatch)
 
 
-def test_a_request_from_the_files_that_does_not_compile_is_left_out(
+def test_a_request_from_the_files_that_does_not_compile_prevents_no_recording(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     def with_bad_request(*arguments: object) -> StackFacts:
@@ -73,8 +69,8 @@ def test_a_request_from_the_files_that_does_not_compile_is_left_out(
     project = project_files.stack_project(Path.cwd(), "compose.yaml")
 
     assert not project.errors
-    assert 'GET "/"' in project.files[project.plan_path]
-    assert "M-SEARCH / is left out, because a plan cannot express" in project.plan.facts.notes[-1]
+    assert "M-SEARCH" not in project.files[project.plan_path]
+    assert project.plan.facts.notes[-1].startswith("no request is taken from the files, because")
 
 
 def test_a_failure_is_that_of_the_check_on_its_line() -> None:

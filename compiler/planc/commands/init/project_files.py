@@ -27,7 +27,6 @@ from planc.commands.init.starting.stack_facts import has_containers, long_runnin
 from planc.commands.init.starting.stack_session import NotObserved, StackSessions
 from planc.commands.init.story.story import Story
 from planc.commands.init.story.story_session import StorySession
-from planc.commands.init.trying.compiling_operations import without_broken_operations
 from planc.commands.init.trying.plan_trial import try_plan
 from planc.config import CONFIG, CONFIGS, FOLDERS, Config, ConfigError, load_config
 from planc.diagnostics import Diagnostics, Severity
@@ -129,8 +128,22 @@ def stack_project(root: Path, compose_file: str, *more: str) -> StackProject:
             raise UsageError(f"{compose_file}: {stack.errors[0].message}", stack.errors[0].help)
     else:
         project.files = files
-        _set_plan(root, project, stack, file_facts(root, stack))
+        _set_plan_from_files(root, project, stack)
     return project
+
+
+def _set_plan_from_files(root: Path, project: StackProject, stack: Stack) -> None:
+    """A faulty description of an API must not prevent a recording, which does not need it."""
+    facts = file_facts(root, stack)
+    try:
+        _set_compiling_plan(root, project, stack, facts)
+    except NotObserved as error:
+        notes = [*facts.notes, f"no request is taken from the files, because {error}"]
+        _set_plan(root, project, stack, replace(facts, assumed=[], notes=notes))
+        if project.errors:
+            # The stack itself has the error, and its user needs the requests once that is fixed.
+            with suppress(Unprintable):
+                _set_plan(root, project, stack, facts)
 
 
 def _remainder(root: Path, project: StackProject, whole: Stack) -> Stack:
@@ -225,10 +238,8 @@ def observe_project(
         facts.notes.append(
             "no service connected to another, so the dependencies come from the files"
         )
-    plan_of = partial(_set_plan, sessions.root, observed, stack)
+    plan_of = partial(_set_compiling_plan, sessions.root, observed, stack)
     plan = plan_of(facts)
-    if observed.errors:
-        raise NotObserved(f"its plan does not compile: {next(iter(observed.errors)).message}")
     announce("running the plan without faults on a fresh stack")
     try_plan(sessions, observed.use, plan, plan_of)
     project.plan, project.files, project.left_out = observed.plan, observed.files, observed.left_out
@@ -236,25 +247,28 @@ def observe_project(
 
 
 def _set_plan(root: Path, project: StackProject, stack: Stack, facts: StackFacts) -> StackPlan:
-    """Give a project the plan for some facts, without the operations that do not compile."""
+    """Give a project the plan for some facts, and the errors of that plan. Raises Unprintable."""
+    project.plan = plan = StackPlan(stack, facts)
+    try:
+        text = plan.text(project.use)
+    except NotFormatted:
+        text = plan.unformatted(project.use)
+    project.files = {**project.files, project.plan_path: text}
+    _compile(root, project, text)
+    return plan
 
-    def error_of(some: StackFacts) -> str:
-        try:
-            project.plan = plan = StackPlan(stack, some)
-        except Unprintable as error:
-            return str(error)
-        try:
-            text = plan.text(project.use)
-        except NotFormatted:
-            text = plan.unformatted(project.use)
-        project.files = {**project.files, project.plan_path: text}
-        _compile(root, project, text)
-        return next((each.message for each in project.errors), "")
 
-    if error_of(facts):
-        error_of(without_broken_operations(facts, error_of))
-    assert project.plan is not None
-    return project.plan
+def _set_compiling_plan(
+    root: Path, project: StackProject, stack: Stack, facts: StackFacts
+) -> StackPlan:
+    """Raises NotObserved."""
+    try:
+        plan = _set_plan(root, project, stack, facts)
+    except Unprintable as error:
+        raise NotObserved(f"a plan cannot express a request: {error}") from error
+    if project.errors:
+        raise NotObserved(f"its plan does not compile: {next(iter(project.errors)).message}")
+    return plan
 
 
 def _left_out(root: Path, stack: Stack) -> dict[str, str]:
