@@ -282,6 +282,13 @@ class Step:
         return [*slots_of(self.path), *(e for _, e in self.query), *headers, *self.body_slots]
 
     @property
+    def givens(self) -> list[Given]:
+        """The values that it takes from earlier responses, except those in its cookie jar."""
+        origins = dict.fromkeys(slot.origin for slot in self.slots)
+        givens = (origin for origin in origins if isinstance(origin, Given))
+        return [given for given in givens if not isinstance(given.source, JarCookie)]
+
+    @property
     def has_number(self) -> bool:
         """Whether it sends a unique value that the application may store."""
         stored = [*slots_of(self.path), *(e for _, e in self.query), *self.body_slots]

@@ -5,9 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 
 from planc.commands.init.binding.steps import (
-    Credential,
     Given,
-    JarCookie,
     Step,
     TextPart,
     Unique,
@@ -25,7 +23,7 @@ from planc.commands.init.printing.operation_names import (
 from planc.commands.init.printing.request_printer import RequestPrinter, chosen_match
 from planc.syntax import nodes as n
 from planc.syntax.printer import printed
-from planc.syntax.printer.generated_nodes import call, member, value_node
+from planc.syntax.printer.generated_nodes import member, value_node
 from planc.syntax.printer.generated_nodes import name as name_node
 
 Value = Given | int
@@ -49,7 +47,7 @@ class FlowValues:
         self._flows = [set(script.closure([each])) for each in ends]
         for step in (*self.repeated, *self.once):
             self._name_values(step)
-        tokens = (e for step in self.repeated for e in _givens_of(step) if e.step in script.account)
+        tokens = (e for step in self.repeated for e in step.givens if e.step in script.account)
         self.tokens = list(dict.fromkeys(tokens))
         """The values that the login returns."""
 
@@ -57,7 +55,7 @@ class FlowValues:
         flows = [*self._flows, {each.index for each in self.once}]
         for slot in step.slots:
             given = slot.origin
-            if isinstance(given, Given) and given in _givens_of(step) and given not in self._names:
+            if isinstance(given, Given) and given in step.givens and given not in self._names:
                 # A value that is found beside a record's text belongs to that record.
                 anchor = anchor_of(given)
                 owner = self.script.steps[given.step if anchor is None else anchor]
@@ -90,7 +88,7 @@ class FlowValues:
     def _sent(self, step: Step, *, is_check: bool = False) -> list[Value]:
         """Return what a request needs. A read that checks a write returns none of its values."""
         once, is_repeated = self.script.account, step in self.repeated
-        found: list[Value] = [e for e in _givens_of(step) if e.step not in once or not is_repeated]
+        found: list[Value] = [e for e in step.givens if e.step not in once or not is_repeated]
         found += (e.origin.step for e in step.slots if isinstance(e.origin, Unique))
         anchors = () if is_check else map(anchor_of, self.gives(step))
         found += (each for each in anchors if each is not None)
@@ -170,7 +168,7 @@ class FlowValues:
 
     def _sought(self, step: Step) -> str:
         """Return the noun of the record that a step finds in a list, or else nothing."""
-        is_list = step.is_read and not _givens_of(step)
+        is_list = step.is_read and not step.givens
         anchors = [each for each in map(anchor_of, self.gives(step)) if each is not None]
         return noun_of(self.script.steps[max(anchors)]) if is_list and anchors else ""
 
@@ -204,25 +202,13 @@ class FlowValues:
             return None if index in self.script.account else self.name(step, index)
 
         def value(given: Given) -> n.Expr:
-            if isinstance(given.source, JarCookie):
-                return call("cookie", given.source.name)
             if given not in self.tokens or is_account:
                 return name_node(self.name(step, given))
             return self._part("token", given, self.tokens)
 
-        return RequestPrinter(number, value, self._secret)
-
-    def _secret(self, credential: Credential) -> n.Expr:
-        self.draft.variables[credential.variable] = credential.recorded
-        return member(name_node("env"), [credential.variable])
+        return RequestPrinter(number, value, self.draft.variables)
 
 
 def _ordinal(earlier: int) -> str:
     words = ("", "second_", "third_", "fourth_", "fifth_", "sixth_", "seventh_", "eighth_")
     return words[earlier] if earlier < len(words) else f"no{earlier + 1}_"
-
-
-def _givens_of(step: Step) -> list[Given]:
-    """Return the values of responses that a step sends, except those from its cookies."""
-    origins = (each.origin for each in step.slots)
-    return [e for e in origins if isinstance(e, Given) and not isinstance(e.source, JarCookie)]

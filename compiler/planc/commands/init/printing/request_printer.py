@@ -19,6 +19,7 @@ from planc.commands.init.binding.steps import (
     Given,
     HeaderPart,
     InPath,
+    JarCookie,
     JsonField,
     RelativeDate,
     Slot,
@@ -54,8 +55,9 @@ class RequestPrinter:
 
     number: Callable[[int], str | None]
     """Returns the name of a step's number, or None if the step sends its texts as recorded."""
-    value: Callable[[Given], n.Expr]
-    secret: Callable[[Credential], n.Expr]
+    parameter: Callable[[Given], n.Expr]
+    variables: dict[str, str]
+    """Collects the secrets that the plan reads, each with its recorded value."""
 
     def action(self, step: Step, shared: Collection[str] = (), query: str = "") -> n.Action:
         """`shared` are the client's own headers. `query` replaces the fields that it has."""
@@ -95,12 +97,21 @@ class RequestPrinter:
             case Unique(step, shape) if number := self.number(step):
                 return numbered_text(shape, number, encode).parts
             case Given():
-                return [self.value(origin)]
+                return [self._given(origin)]
             case RelativeDate():
                 return [call("today", origin.days, origin.format)]
             case Credential():
-                return [self.secret(origin)]
+                return [self._secret(origin)]
         return [encode(str(origin.value if isinstance(origin, Fixed) else piece.recorded))]
+
+    def _given(self, given: Given) -> n.Expr:
+        if isinstance(given.source, JarCookie):
+            return call("cookie", given.source.name)
+        return self.parameter(given)
+
+    def _secret(self, credential: Credential) -> n.Expr:
+        self.variables[credential.variable] = credential.recorded
+        return member(name("env"), [credential.variable])
 
     def _body(self, value: object, *, is_typed: bool) -> object:
         """Return a body with nodes for its slots. `is_typed` says that 7 differs from "7"."""
@@ -123,11 +134,11 @@ class RequestPrinter:
             case Unique(step, _) if is_integer and (number := self.number(step)):
                 return call("int", name(number))
             case Given() if not is_typed or is_integer != origin.is_text:
-                return self.value(origin)
+                return self._given(origin)
             case Given() if is_integer:
-                return call("int", self.value(origin))
+                return call("int", self._given(origin))
             case Credential():
-                kind, secret = type(slot.recorded), self.secret(origin)
+                kind, secret = type(slot.recorded), self._secret(origin)
                 return secret if kind is str else call(kind.__name__, secret)
             case RelativeDate():
                 date = call("today", origin.days, origin.format)

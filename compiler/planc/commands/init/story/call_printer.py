@@ -10,7 +10,7 @@ from dataclasses import replace
 from planc.commands.init.binding.acknowledgements import Acknowledgement, State, acknowledgement_of
 from planc.commands.init.binding.offers import Page
 from planc.commands.init.binding.shapes import is_plain
-from planc.commands.init.binding.steps import Credential, Given, JarCookie, Unique, slots_of
+from planc.commands.init.binding.steps import Given, Unique, slots_of
 from planc.commands.init.printable_text import printable
 from planc.commands.init.printing.draft import Client
 from planc.commands.init.printing.operation_names import (
@@ -23,9 +23,8 @@ from planc.commands.init.printing.request_printer import RequestPrinter, doubt
 from planc.commands.init.recording.exchanges import Door
 from planc.commands.init.starting.stack_names import StackNames
 from planc.commands.init.story.story import Purpose, Request, Story, words_of
-from planc.syntax import nodes as n
 from planc.syntax.printer import comment, literal, printed
-from planc.syntax.printer.generated_nodes import binary, call, member, name, value_node
+from planc.syntax.printer.generated_nodes import binary, name, value_node
 from planc_formats.compose.stack import plan_name
 
 _ORDINALS = ("first", "second", "third", "fourth", "fifth", "sixth")
@@ -47,7 +46,7 @@ class CallPrinter:
         self._private_words = story.private_words.union(*varied_words)
         for request in story.requests:
             for slot in request.step.slots:
-                if isinstance(given := slot.origin, Given) and given in request.givens:
+                if isinstance(given := slot.origin, Given) and given in request.step.givens:
                     giver, is_in_path = story.script.steps[given.step], slot in request.step.path
                     self._proposals.setdefault(
                         given, value_name(slot, giver, is_in_path=is_in_path)
@@ -117,22 +116,13 @@ class CallPrinter:
 
     def _arguments(self, request: Request) -> list[Given]:
         requests = [*map(self._story.request_at, request.own_pages), request]
-        givens = dict.fromkeys(given for each in requests for given in each.givens)
+        givens = dict.fromkeys(given for each in requests for given in each.step.givens)
         return [given for given in givens if given.step not in request.own_pages]
 
     def _printer(
         self, parameters: Mapping[Given, str], numbers: Mapping[int, str]
     ) -> RequestPrinter:
-        def value(given: Given) -> n.Expr:
-            if isinstance(given.source, JarCookie):
-                return call("cookie", given.source.name)
-            return name(parameters[given])
-
-        def secret(credential: Credential) -> n.Expr:
-            self.variables[credential.variable] = credential.recorded
-            return member(name("env"), [credential.variable])
-
-        return RequestPrinter(numbers.get, value, secret)
+        return RequestPrinter(numbers.get, lambda given: name(parameters[given]), self.variables)
 
     def _of_same_client(self, request: Request) -> list[Request]:
         owner = request.user, request.step.door
@@ -178,7 +168,8 @@ class CallPrinter:
         }
 
     def _declare(self, request: Request) -> str:
-        step, script, parameters = request.step, self._story.script, self._named(request.givens)
+        step, script = request.step, self._story.script
+        parameters = self._named(step.givens)
         numbers = self._numbers_of(request)
         printer = self._printer(parameters, numbers)
         fields = {
@@ -210,7 +201,7 @@ class CallPrinter:
         for at, each in enumerate(
             [*map(self._story.request_at, request.own_pages), request], start=1
         ):
-            arguments = [known[given] for given in each.givens]
+            arguments = [known[given] for given in each.step.givens]
             arguments += (numbers[index] for index in self._numbers_of(each))
             line = f"call {self._operations[each]}({', '.join(arguments)})"
             variable = f"answer_{at}" if self._results(each) else ""

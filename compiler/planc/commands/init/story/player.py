@@ -102,7 +102,7 @@ class Player:
 
     def token_pages(self, request: Request) -> list[Request]:
         """Return the reads since the last write of its user that give a write its values."""
-        givers, pages = {given.step for given in request.givens}, list[Request]()
+        givers, pages = {given.step for given in request.step.givens}, list[Request]()
         for earlier in self._story.requests[: self._story.requests.index(request)]:
             if earlier.user == request.user and not earlier.step.is_read:
                 pages.clear()

@@ -14,7 +14,7 @@ from planc.commands.init.story.story import Request, Story
 
 def missing_giver(story: Story, request: Request) -> str:
     """Return the reason why a request cannot be sent, or an empty string."""
-    givers = (story.request_at(given.step) for given in request.givens)
+    givers = (story.request_at(given.step) for given in request.step.givens)
     refused = next((giver for giver in givers if giver.refusal), None)
     return f"it needs the response to {refused.step.label}" if refused else ""
 

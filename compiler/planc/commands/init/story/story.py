@@ -10,7 +10,6 @@ from planc.commands.init.binding.offers import Page
 from planc.commands.init.binding.steps import (
     Credential,
     Given,
-    JarCookie,
     MadeUp,
     Script,
     Slot,
@@ -48,16 +47,6 @@ class Request:
     """The reads that go with each attempt, because their tokens work only once."""
     bound_path: list[str | Slot] = field(default_factory=list)
     """The path before its constants were spelled out. A load varies some of them."""
-
-    @property
-    def givens(self) -> list[Given]:
-        """The values that it takes from earlier responses, except those in its cookie jar."""
-        origins = dict.fromkeys(slot.origin for slot in self.step.slots)
-        return [
-            origin
-            for origin in origins
-            if isinstance(origin, Given) and not isinstance(origin.source, JarCookie)
-        ]
 
 
 @dataclass
