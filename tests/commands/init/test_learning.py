@@ -433,3 +433,22 @@ def test_one_record_of_a_write_is_unread_when_its_footprint_is_taken(
 
     # Four replays have fitted the write and measured it, and the fifth is the first trial.
     assert "board/5" in unread[-1]
+
+
+@pytest.mark.parametrize("complaint", ["", "sign and mark are too long"])
+def test_texts_that_a_number_makes_too_long_stay_constant(complaint: str) -> None:
+    class Narrow(Shop):
+        def api(self, method, path, headers, body):
+            if method == "POST" and len(body["sign"] + body["mark"]) > 10:
+                return 422, {"error": complaint}
+            return super().api(method, path, headers, body)
+
+    person = Person()
+    person.headers["x-api-key"] = API_KEY
+    person.api("POST", "1/boards", {"sign": "tulip", "title": "Plans", "mark": "daisy"})
+    person.api("GET", "1/boards/1")
+
+    text = learned(person.exchanges, Narrow()).text('use "compose.yaml"')
+
+    assert re.findall(r'(\w+): "\w+{n}"', text) == ["title"]
+    assert not re.search("tulip|daisy", text)
