@@ -44,6 +44,14 @@ class ReadBack:
 
 
 @dataclass(frozen=True)
+class Pages:
+    """The field of a query that selects a page, and its values for the first pages."""
+
+    name: str
+    values: range
+
+
+@dataclass(frozen=True)
 class Listing:
     """A read without a key that lists the records of a write."""
 
@@ -61,6 +69,7 @@ class Listing:
     is_removed: bool = False
     has_room: bool = False
     """Whether it does so at least on a fresh system."""
+    pages: Pages | None = None
 
     @property
     def is_probed(self) -> bool:

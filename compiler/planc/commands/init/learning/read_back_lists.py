@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
@@ -10,7 +11,7 @@ from planc.commands.init.binding.nouns import path_noun
 from planc.commands.init.binding.offers import Page
 from planc.commands.init.binding.replay import Replayer, Visit
 from planc.commands.init.binding.steps import Script, Step, slots_of
-from planc.commands.init.learning.lessons import Listing
+from planc.commands.init.learning.lessons import Listing, Pages
 from planc.commands.init.recording.survey.request_templates import NUMBER, Place, leaves
 
 MIN_LISTED = 110
@@ -19,6 +20,7 @@ _ENDS, _MAX_LISTS = 5, 4
 _ROOM, _SHORT_PAGE = 8, 5
 """The most records that the start of a scenario adds to a list, and the shortest usual page."""
 _PAGE_SIZES = ("limit", "size", "per_page", "page_size", "pageSize", "perPage", "take")
+_MAX_PAGES, _PAGED_ROWS = 20, 300
 
 
 def is_creation(script: Script, write: Step) -> bool:
@@ -57,7 +59,8 @@ def find_listing(
                 return replace(listing, query=query, is_whole=True, shows_latest=shows_latest)
         if widens and column is not None:
             query = max(pages, key=lambda each: len(_rows(pages[each], column)))
-            return replace(listing, query=query)
+            size = len(_rows(pages[query], column))
+            return replace(listing, query=query, pages=_pages(replayer, listing, query, size))
         if listing.is_probed:
             return listing
     return None
@@ -94,6 +97,21 @@ def _has_room(page: Page, column: Place | None, numbers: Sequence[int]) -> bool:
     length = len(_rows(page, column)) if column is not None else _SHORT_PAGE
     is_short = length < _ROOM and length != _SHORT_PAGE
     return is_short or sum(str(each) in page.text for each in numbers) >= _ROOM
+
+
+def _pages(replayer: Replayer, listing: Listing, query: str, size: int) -> Pages | None:
+    """Return the way to read the further pages of a list, if they do not overlap."""
+    count, column = min(-(-_PAGED_ROWS // max(size, 1)), _MAX_PAGES), listing.column or ()
+    ways = (("page", 0, 1), ("page", 1, 1), ("offset", 0, size), ("skip", 0, size))
+    for name, start, step in ways if size and listing.step.method == "GET" else ():
+        values = range(start, start + count * step, step)
+        queries = (f"{query}&{name}={e}".lstrip("&") for e in (*values, values[-1] + 100 * step))
+        pages = [replayer.read(replayer.session, listing.step, each) for each in queries]
+        rows = [json.dumps(row) for each in pages for row in _rows(each, column)]
+        # Pages that overlap, for lack of a stable order, would look like duplicates.
+        if size < len(rows) == len(set(rows)) and all(e.is_ok or e.status == 404 for e in pages):
+            return Pages(name, values)
+    return None
 
 
 def _rows(page: Page, column: Place) -> list[object]:

@@ -21,6 +21,7 @@ from planc.commands.init.starting.stack_names import StackNames
 from planc.syntax import nodes as n
 from planc.syntax.printer import literal, printed
 from planc.syntax.printer.generated_nodes import binary, call, conditional, text
+from planc.syntax.printer.generated_nodes import name as name_node
 
 _BOUND, _BACKGROUND_BOUND = 5, 10
 REDELIVERY = "90s"
@@ -192,7 +193,18 @@ class CheckPrinter:
 
     def _no_duplicate(self, listing: Listing) -> Check:
         """Return the check of a list that does not show all its rows at once."""
-        step = listing.step
-        rows = self._list(listing, optional_field(step, listing.column or ()))
+        step, pages, client = listing.step, listing.pages, self._client
+        column = optional_field(step, listing.column or ())
+        if pages is None:
+            rows = self._list(listing, column)
+        else:
+            query = "&".join(filter(None, [listing.query, f"{pages.name}="]))
+            action = self._session.action(step, query, name_node("at"))
+            is_past_end = binary(binary(CODE, "==", 404), "or", binary(column, "==", None))
+            result = conditional(is_past_end, [], column)
+            page = client.request(f"page_of_{noun_of(step)}s", ["at"], action, returns=result)
+            lines = [f"let page_{each} = call {page}({each})" for each in pages.values]
+            total = " + ".join(f"page_{each}" for each in pages.values)
+            rows = client.call(client.flow(f"list_{noun_of(step)}s", [], lines, total))
         condition = self._appears(self._row(listing.row, listing.number_of), "at most", rows)
-        return self._check(condition, f"leaves no second row on the first page of {step.label}")
+        return self._check(condition, f"leaves no second row in {step.label}")

@@ -59,8 +59,13 @@ class RequestPrinter:
     variables: dict[str, str]
     """Collects the secrets that the plan reads, each with its recorded value."""
 
-    def action(self, step: Step, shared: Collection[str] = (), query: str = "") -> n.Action:
-        """`shared` are the client's own headers. `query` replaces the fields that it has."""
+    def action(
+        self, step: Step, shared: Collection[str] = (), query: str = "", *end: n.Expr
+    ) -> n.Action:
+        """`shared` are the client's own headers. `query` replaces the fields that it has.
+
+        `end` completes its last field, as `name("at")` does for `page=`.
+        """
         if step.method == GRPC:
             message = value_node(self._body(step.body or {}, is_typed=True))
             return n.GrpcCall(GENERATED, text(step.route), message)
@@ -73,7 +78,7 @@ class RequestPrinter:
             fields["body"] = body if isinstance(body, n.Text) else text(body)
         elif step.encoding is not Encoding.NONE:
             fields[_BODY_FIELDS[step.encoding]] = body
-        return n.HttpCall(GENERATED, step.method, text(*url, query), headers, **fields)
+        return n.HttpCall(GENERATED, step.method, text(*url, query, *end), headers, **fields)
 
     def text(self, pieces: Iterable[str | Slot | Base64]) -> n.Text:
         return text(*(part for each in pieces for part in self._parts(each)))

@@ -64,8 +64,8 @@ class SessionPrinter(FlowValues):
                 found.setdefault(name, set()).add(text)
         return {k: text for k, texts in found.items() if len(texts) == 1 and (text := texts.pop())}
 
-    def action(self, step: Step, query: str = "") -> n.Action:
-        return self.printer(step).action(step, self._shared_headers(step.door), query)
+    def action(self, step: Step, query: str = "", *end: n.Expr) -> n.Action:
+        return self.printer(step).action(step, self._shared_headers(step.door), query, *end)
 
     def operation(self, step: Step) -> str:
         """Declare the operation for a step, and return its name."""
