@@ -150,7 +150,8 @@ class PlanWriter:
         guesses = observe_project(self._sessions, project, self._missing, story, announce)
         assert project.plan is not None
         if self._main_must_stay if path == self._main else (self._root / path).exists():
-            record_again(self._sessions, project, announce)
+            story_text = beside.text(project.use) if beside else ""
+            record_again(self._sessions, project, announce, story_text)
         elif beside and beside.can_stand_alone and project.plan.gaps == [NO_WRITE]:
             beside.has_load = False
             note = (
