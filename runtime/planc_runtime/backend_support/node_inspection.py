@@ -31,7 +31,7 @@ _SQLITE_SUFFIXES = ("", "-wal", "-journal")
 _LOG_HEADER = 32
 """The length of the start of a write-ahead log, which changes whenever the log is reused."""
 _COPY_SECONDS, _CLOCK_TICK = 3.0, 0.05
-_MAX_ENTRIES, _MAX_SEARCHED, _MAX_LINKS = 200_000, 32 << 20, 40
+_MAX_ENTRIES, _MAX_LINKS = 200_000, 40
 _CODE = {"node_modules", "site-packages", "dist-packages", "__pycache__", ".git", "gems"}
 _SYSTEM = re.compile(r"/(proc|sys|dev|usr/(local/)?(s?bin|lib\w*|include|share/(doc|man|locale)))/")
 _LISTENING = "0A"
@@ -112,28 +112,6 @@ def sqlite_files(node: InspectedNode, folders: Sequence[str]) -> list[FoundFile]
                 identity = status.st_dev, status.st_ino
                 found.setdefault(identity, FoundFile(path, identity))
     return list(found.values())
-
-
-def files_with(
-    node: InspectedNode, folders: Sequence[str], texts: Collection[str], since: float
-) -> list[str]:
-    """Return the files that were written since a time, and have a text in their name or content."""
-    pattern = re.compile("|".join(map(re.escape, texts)).encode())
-    found = []
-    for path, status in _walk(node, folders):
-        with suppress(OSError):
-            if status.st_mtime >= since and (
-                pattern.search(os.fsencode(path))
-                or pattern.search(_read(_host_path(node, path), _MAX_SEARCHED))
-            ):
-                found.append(path)
-    return list(dict.fromkeys(found))
-
-
-def mount_points(node: InspectedNode, paths: Sequence[str]) -> list[str]:
-    """Return the mount point below which each path lies."""
-    points = list(_mounts(node))
-    return [_innermost(_resolved(node, each), points) or "/" for each in paths]
 
 
 def copy_database(node: InspectedNode, path: str, known: object) -> DatabaseCopy:
@@ -217,8 +195,6 @@ OPERATIONS: dict[str, Callable[..., Any]] = {
     for each in (
         processes,
         sqlite_files,
-        files_with,
-        mount_points,
         copy_database,
         foreign_path,
         write_database,

@@ -10,7 +10,7 @@ import json
 import os
 import pickle
 import socket
-from collections.abc import Collection, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, cast
@@ -42,12 +42,6 @@ class NodeInspector:
 
     def sqlite_files(self, folders: Sequence[str]) -> list[FoundFile]:
         return cast("list[FoundFile]", self._ask("sqlite_files", folders))
-
-    def files_with(self, folders: Sequence[str], texts: Collection[str], since: float) -> list[str]:
-        return cast("list[str]", self._ask("files_with", folders, [*texts], since))
-
-    def mount_points(self, paths: Sequence[str]) -> list[str]:
-        return cast("list[str]", self._ask("mount_points", paths))
 
     def copy_database(self, path: str, known: object) -> DatabaseCopy:
         return cast("DatabaseCopy", self._ask("copy_database", path, known))

@@ -48,8 +48,8 @@ class Discovery(ABC, Generic[T]):
     def _database_in(self, host: Host, path: str) -> T: ...
 
     @abstractmethod
-    def _adopt(self, database: T, host: Host, path: str | None) -> None:
-        """Read a new database, whose data is at a path, and keep it. Raises Unreadable."""
+    def _adopt(self, database: T, host: Host) -> None:
+        """Read a new database, and keep it. Raises Unreadable."""
 
     def _logins(self, server: Server) -> list[Login]:
         return server.logins()
@@ -78,7 +78,7 @@ class Discovery(ABC, Generic[T]):
             for login in (e for e in self._logins(server) if (server, e) not in self._refused):
                 try:
                     for name, each in self._databases_of(server, login).items():
-                        self._add((host.service, server.port, name), each, host, server.folder)
+                        self._add((host.service, server.port, name), each, host)
                     has_login = True
                 except ImportError:
                     fix = f"run `{install_extra(product.extra)}`"
@@ -105,18 +105,18 @@ class Discovery(ABC, Generic[T]):
             first, *others = map(self._files, group)
             for file in (each for each in first[:_MAX_FILES] if each.identity not in self._known):
                 if all(file in each for each in others):
-                    self._add(file.identity, self._database_in(host, file.path), host, file.path)
+                    self._add(file.identity, self._database_in(host, file.path), host)
                 else:
                     self._notes[file.identity] = (
                         f"{file.path} of {host.service} was not read, because each replica has "
                         "its own: put it into a named volume, or run one replica"
                     )
 
-    def _add(self, identity: object, database: T, host: Host, path: str | None) -> None:
+    def _add(self, identity: object, database: T, host: Host) -> None:
         if identity in self._known:
             return
         try:
-            self._adopt(database, host, path)
+            self._adopt(database, host)
         except Unreadable as error:
             subject = f"a database of {host.service}"
             self._notes[identity] = f"{subject} was not read ({_quoted(error)}): {error.fix}"

@@ -218,7 +218,7 @@ class ScenarioDatabases(Discovery[Database]):
     def _database_in(self, host: Host, path: str) -> Database:
         return SqliteDatabase(host, path, self._pool, self._ownership)
 
-    def _adopt(self, database: Database, host: Host, path: str | None) -> None:
+    def _adopt(self, database: Database, host: Host) -> None:
         try:
             if not database.read() and Omission.FORBIDDEN in database.omitted.values():
                 raise DatabaseError(Omission.FORBIDDEN.value[0])

@@ -185,7 +185,7 @@ def story_of(exchanges: list[Exchange], send: Send, variables: dict[str, str]) -
 def load_of(script: Script, send: Send, database: Store | None = None) -> StackPlan:
     with closing(SystemStores({})) as stores:
         if database:
-            stores._add("application", database, None, None)
+            stores._add("application", database, None)
         learner = Learner(script, send, lambda: lambda: frozenset({"web"}))
         learner.prepare(stores, has_worker=False)
         learner.send(is_held=False)

@@ -86,7 +86,7 @@ class SystemStores(Discovery[Store]):
     def _database_in(self, host: Host, path: str) -> Store:
         return SqliteStore(host, path)
 
-    def _adopt(self, database: Store, host: Host, path: str | None) -> None:
+    def _adopt(self, database: Store, host: Host) -> None:
         try:
             database.read()
         except Unreadable:
