@@ -21,6 +21,7 @@ from planc.commands.init.binding import offers, replay
 from planc.commands.init.binding.acknowledgements import acknowledgement_of, is_accepted
 from planc.commands.init.binding.offers import Page
 from planc.commands.init.learning import learner, write_trials
+from planc.commands.init.learning.lessons import Obstacle
 from planc.commands.init.learning.stores.sqlite_store import SqliteStore
 from planc.commands.init.load_scripts import script_of_guesses
 from planc.commands.init.printing.plan_summary import plan_notes, summary_lines
@@ -80,7 +81,9 @@ def test_a_load_takes_the_writes_that_repeat_and_names_the_others(style: str) ->
     assert sorted(e.step.route.removeprefix("/api")[1:] for e in plan.facts.writes) == WRITES, text
     lesson = plan.facts.lesson
     left_out = sorted(label.rpartition("/")[2] for label, _ in lesson.left_out)
-    assert left_out == ["delete", "follow", "profile"], "the deletion needs two posts"
+    assert left_out == ["delete", "follow", "profile"]
+    [twins] = [label for label, reason in lesson.left_out if reason is Obstacle.TWINS]
+    assert twins.endswith("/posts/delete")
     assert not re.search(f"annabel|benedict|Older|{PASSWORD}|env[.]", text)
     assert "explore together" not in plan.text('use "compose.yaml"')
     assert not re.search(r"open_session\(\) flow [^}]*sign_up", text)

@@ -177,7 +177,7 @@ def story_of(exchanges: list[Exchange], send: Send, variables: dict[str, str]) -
     )
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(player, "LATE_WORK", 0)
-        story = tell(Recording(exchanges), stack, None, variables, lambda _: None)
+        story = tell(Recording(exchanges), stack, None, variables, print)
     variables |= story.secrets
     return story
 

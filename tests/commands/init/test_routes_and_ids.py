@@ -68,6 +68,15 @@ def test_routes_stay_and_no_check_follows_a_link_that_may_change_data() -> None:
     assert "env." not in text
 
 
+def test_the_progress_tells_the_routes_at_one_path_apart(capsys) -> None:
+    learned(browse)
+
+    assert capsys.readouterr().out.splitlines() == [
+        "  replaying POST /?unit=ListUnit&action=save with made-up values",
+        "  replaying POST /?unit=CardUnit&action=save with made-up values",
+    ]
+
+
 def test_no_link_that_may_change_data_is_tried_as_a_read() -> None:
     sent = []
 

@@ -30,6 +30,9 @@ def fold_repetitions(script: Script) -> None:
     for step in script.steps:
         if step.index in script.omitted:
             continue
+        records = [same.get(index, index) for index in script.records(step)]
+        if len(set(records)) < len(records):
+            script.with_twins.add(step.index)
         for slot in step.slots:
             slot.options = [_folded(option, same, twins) for option in slot.options]
         signature = _signature(script, step)

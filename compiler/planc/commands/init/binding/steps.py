@@ -308,7 +308,10 @@ class Step:
     @property
     def route(self) -> str:
         parts = (e if isinstance(e, str) else "{id}" for e in map(as_constant, self.path))
-        path = "/" * (self.method != GRPC) + "/".join(parts)
+        return self.routed("/" * (self.method != GRPC) + "/".join(parts))
+
+    def routed(self, path: str) -> str:
+        """Add the fields of the query that select the route, such as `?action=save`."""
         return self._routed(path, ((each.name, each.recorded) for _, each in self.query))
 
     def route_of(self, location: str) -> str:
@@ -377,6 +380,8 @@ class Script:
     """Those that a browser sent outside any session."""
     omitted: set[int] = field(default_factory=set)
     """The steps that a load does not send: repetitions, and those that the story does without."""
+    with_twins: set[int] = field(default_factory=set)
+    """The steps that need two records of one kind, as a transfer needs two accounts."""
     is_recorded: bool = False
     """Whether its requests are a user's, and not guessed."""
     may_sign_up_again: bool = False

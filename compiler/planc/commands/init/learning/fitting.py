@@ -93,6 +93,8 @@ class Fitter:
         """Return why a write is not even tried."""
         if step.is_writing_link:
             return Obstacle.LINK
+        if step.index in self._script.with_twins:
+            return Obstacle.TWINS
         if DISRUPTIVE.search(step.route) and not (step.has_number or any(slots_of(step.path))):
             return Obstacle.DISRUPTIVE
         if self._changes_account(step):

@@ -23,6 +23,7 @@ class Obstacle(StrEnum):
     TOO_MANY = "one recording adds only so much; record it by itself"
     SECOND_LOGIN = "a load logs in at only one port"
     NEEDS_SET_UP = "it needs the response to a sign-up, which comes only once"
+    TWINS = "it needs two records of one kind"
     LINK = "it is a link that may change data"
     NO_EFFECT = "no table and no recorded read shows its effect to another client"
 

@@ -95,8 +95,8 @@ def _check_ids(
 def _show_progress(show: Callable[[str], None], kind: str, request: Request) -> None:
     if not request.step.is_read:
         # A label spells out the constant parts of a path, one of which may be a secret.
-        parts = (part if isinstance(part, str) else "{id}" for part in request.step.path)
-        show(f"  replaying {request.step.method} /{'/'.join(parts)} with {kind}")
+        path = "/".join(part if isinstance(part, str) else "{id}" for part in request.step.path)
+        show(f"  replaying {request.step.method} {request.step.routed(f'/{path}')} with {kind}")
 
 
 def _publish(story: Story) -> None:
