@@ -1,7 +1,7 @@
 """Inspection of a node's processes and files, by the paths that the node itself uses.
 
 The functions need the privileges of the node's user. A worker process reaches them through
-`node_inspector`. They use only the standard library, because they may run in the netns server.
+`node_inspector`. They import no third-party package, because they may run in the netns server.
 
 An SQLite file is copied with its log or journal, until the file is the same before and after.
 Only `write_database` changes anything, and only a file that ends with the scenario.
@@ -10,7 +10,6 @@ Only `write_database` changes anything, and only a file that ends with the scena
 from __future__ import annotations
 
 import errno
-import ipaddress
 import os
 import posixpath
 import re
@@ -24,6 +23,8 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from planc_host.socket_table import LISTENING, sockets_in
+
 MAX_DATABASE = 512 << 20
 """The size of the largest SQLite file that is copied, in bytes."""
 _SQLITE_HEADER, _SMALLEST_PAGE = b"SQLite format 3\0", 512
@@ -34,7 +35,6 @@ _COPY_SECONDS, _CLOCK_TICK = 3.0, 0.05
 _MAX_ENTRIES, _MAX_LINKS = 200_000, 40
 _CODE = {"node_modules", "site-packages", "dist-packages", "__pycache__", ".git", "gems"}
 _SYSTEM = re.compile(r"/(proc|sys|dev|usr/(local/)?(s?bin|lib\w*|include|share/(doc|man|locale)))/")
-_LISTENING = "0A"
 
 
 class InspectedNode(NamedTuple):
@@ -242,24 +242,11 @@ def _tcp_sockets(pid: int | None) -> dict[str, Socket]:
     found = {}
     for name in ("tcp", "tcp6"):
         with suppress(OSError):
-            rows = Path(f"/proc/{pid}/net/{name}").read_text().splitlines()[1:]
-            for words in map(str.split, rows):
-                (_, port), peer = _endpoint(words[1]), _endpoint(words[2])
-                found[f"socket:[{words[9]}]"] = Socket(port, *peer, words[3] == _LISTENING)
+            for row in sockets_in(Path(f"/proc/{pid}/net/{name}").read_text()):
+                found[f"socket:[{row.inode}]"] = Socket(
+                    row.port, row.peer_address, row.peer_port, row.state == LISTENING
+                )
     return found
-
-
-def _endpoint(text: str) -> tuple[str, int]:
-    """The kernel prints an address as words of 32 bits in this host's byte order."""
-    address, _, port = text.partition(":")
-    words = (int(each, 16).to_bytes(4, sys.byteorder) for each in re.findall(".{8}", address))
-    return plain_address(b"".join(words)), int(port, 16)
-
-
-def plain_address(address: str | bytes) -> str:
-    """Return the usual spelling, also of an IPv4 address in an IPv6 socket. Raises ValueError."""
-    parsed = ipaddress.ip_address(address)
-    return str(getattr(parsed, "ipv4_mapped", None) or parsed)
 
 
 def _mounts(node: InspectedNode) -> dict[str, bool]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 
-from planc_runtime.backend_support.node_inspection import plain_address
+from planc_host.socket_table import plain_address
 from planc_runtime.databases.servers import Host, Server
 
 

@@ -9,16 +9,13 @@ from __future__ import annotations
 import contextlib
 import ipaddress
 import os
-import struct
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from planc_host.socket_table import CONNECTING, ESTABLISHED, LISTENING, TcpSocket, sockets_in
 from planc_host.system_calls.resources import TICKS_PER_SECOND, seconds_since_boot
-
-_ESTABLISHED, _LISTENING = "01", "0A"
-_ATTEMPTING = "02"
 
 
 @dataclass(frozen=True)
@@ -37,15 +34,6 @@ def running_nodes(services: Sequence[str], groups: Sequence[Any]) -> list[Runnin
         for e in group
         if e.pid or e.restarts
     ]
-
-
-@dataclass(frozen=True)
-class _Socket:
-    address: str
-    port: int
-    peer_address: str
-    peer_port: int
-    state: str
 
 
 class NodeNetworks:
@@ -75,33 +63,33 @@ class NodeNetworks:
 
     def has_listener(self) -> bool:
         """Return whether any port is open, even if only on localhost."""
-        return any(each.state == _LISTENING for node in self._nodes for each in self._sockets(node))
+        return any(each.state == LISTENING for node in self._nodes for each in self._sockets(node))
 
     def sample(self) -> set[tuple[str, int, str]]:
         """Return the open connections, each as its client, the client's port and its server."""
         sockets = [(node.service, each) for node in self._nodes for each in self._sockets(node)]
         for service, each in sockets:
-            if each.state == _LISTENING and not ipaddress.ip_address(each.address).is_loopback:
+            if each.state == LISTENING and not ipaddress.ip_address(each.address).is_loopback:
                 self._listening[service].add(each.port)
         found = set()
         for service, each in sockets:
             # Services that share a network have the same sockets, which count for its owner.
             peer = self._services.get(each.peer_address, service)
             is_own = self._services.get(each.address) == service
-            if peer == service or not is_own or each.state == _ATTEMPTING:
+            if peer == service or not is_own or each.state == CONNECTING:
                 continue
             if each.port in self._listening[service]:
                 self.links[peer, service] = None
             elif each.peer_port in self._listening[peer]:
                 self.links[service, peer] = None
-                found |= {(service, each.port, peer)} if each.state == _ESTABLISHED else set()
+                found |= {(service, each.port, peer)} if each.state == ESTABLISHED else set()
         return found
 
     def received(self) -> dict[str, int]:
         """Return the number of packets that each service has received from other hosts."""
         counts = dict.fromkeys(self._listening, 0)
         for node in self._nodes:
-            for line in self._lines(node, "dev")[2:]:
+            for line in self._table(node, "dev").splitlines()[2:]:
                 interface, _, counters = line.partition(":")
                 counts[node.service] += 0 if interface.strip() == "lo" else int(counters.split()[1])
         return counts
@@ -120,17 +108,15 @@ class NodeNetworks:
         """Return the CPU time that the busiest process of each service has used."""
         return {each.service: _cpu_seconds(each.pid) for each in self._nodes if each.pid}
 
-    def _sockets(self, node: RunningNode) -> Iterator[_Socket]:
-        for line in (*self._lines(node, "tcp")[1:], *self._lines(node, "tcp6")[1:]):
-            _, local, peer, state, *_ = line.split()
-            yield _Socket(*_endpoint(local), *_endpoint(peer), state)
+    def _sockets(self, node: RunningNode) -> list[TcpSocket]:
+        return sockets_in(self._table(node, "tcp")) + sockets_in(self._table(node, "tcp6"))
 
-    def _lines(self, node: RunningNode, name: str) -> list[str]:
+    def _table(self, node: RunningNode, name: str) -> str:
         if (descriptor := self._files.get((node, name))) is None:
-            return []
+            return ""
         with open(descriptor, closefd=False) as file:
             file.seek(0)
-            return file.readlines()
+            return file.read()
 
 
 def _cpu_seconds(pid: int) -> float:
@@ -141,11 +127,3 @@ def _cpu_seconds(pid: int) -> float:
         children = Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
         found += (_cpu_seconds(int(each)) for each in children)
     return max(found)
-
-
-def _endpoint(text: str) -> tuple[str, int]:
-    """Decode an address, whose 32-bit words are in the host's byte order, and its port."""
-    digits, _, port = text.partition(":")
-    words = [int(digits[at : at + 8], 16) for at in range(0, len(digits), 8)]
-    address = ipaddress.ip_address(struct.pack(f"={len(words)}I", *words))
-    return str(getattr(address, "ipv4_mapped", None) or address), int(port, 16)
