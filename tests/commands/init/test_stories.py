@@ -274,7 +274,7 @@ def test_a_recording_that_lacks_a_write_gets_its_own_plan():
 
     assert files.path == "plans/stack_recording.plan"
     assert "lacks web_client.create_card" in files.notes[0]
-    assert "delete both and record again" in files.notes[1]
+    assert f"delete {files.path} and record again" in files.notes[1]
     assert saved("1/boards").path == files.path
 
 
@@ -445,3 +445,29 @@ def test_a_link_that_logs_in_is_declared_a_write_only_for_a_new_record(
     )
 
     assert link.purpose is purpose
+
+
+class BusyShop(Shop):
+    """It counts its views, and the job of a write runs during the next read."""
+
+    def __init__(self):
+        super().__init__()
+        self.state |= {"views": {}, "mails": {}}
+        self.has_job = False
+
+    def answer(self, method, path, headers, body):
+        if method == "GET":
+            self.state["views"][len(self.state["views"])] = path
+            self.state["mails"].update({"thanks": 1} if self.has_job else {})
+        self.has_job = method == "POST"
+        return super().answer(method, path, headers, body)
+
+
+def test_the_job_of_a_write_is_not_taken_for_the_effect_of_a_read():
+    person = with_key()
+    person.api("POST", "1/boards", {"title": "My garden"})
+    person.api("GET", "1/boards/1")
+
+    plan, _ = replayed(person.exchanges, BusyShop())
+
+    assert plan.story.requests[1].effect == {Touch("views", "", "")}

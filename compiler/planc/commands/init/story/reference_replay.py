@@ -7,7 +7,7 @@ from collections.abc import Callable
 from planc.commands.init.binding.credentials import LONG
 from planc.commands.init.binding.replay import Refusal
 from planc.commands.init.binding.steps import Given, Source, slots_of
-from planc.commands.init.story.player import Player
+from planc.commands.init.story.player import Moment, Player
 from planc.commands.init.story.repairs import repair
 from planc.commands.init.story.story import Request, Story
 
@@ -47,7 +47,21 @@ class ReferenceReplay:
         request.page, request.effect = player.page_of(request), player.effect_since(before)
         if request.effect and not request.step.is_read:
             self._try_tokens(request)
+        elif request.effect:
+            self._drop_foreign_effects(request, before)
         return ""
+
+    def _drop_foreign_effects(self, read: Request, before: Moment) -> None:
+        """The job of an earlier write may have run during a read, which then does not repeat it."""
+        player = self._player
+        after = player.now()
+        player.return_to(before)
+        if player.send(read) is None:
+            own = read.effect & player.effect_since(before)
+            if own == read.effect:
+                return  # The second response may have replaced a token in the service's memory.
+            read.effect = own
+        player.return_to(after)
 
     def _tokens(self, request: Request) -> list[Source]:
         if request.step.index in self._story.script.account:
