@@ -109,3 +109,4 @@ def test_a_second_recording_adds_to_the_plan_of_a_har_file(tmp_path: Path) -> No
     assert sorted(set(selected)) == ["create_pet", "create_toy"], shown
     assert re.search("create_pet by .* within 7s", plan.read_text())
     assert "running the updated plans/stack.plan without faults" in shown
+    assert "plans/stack.plan keeps your edits, which this summary does not show" in shown

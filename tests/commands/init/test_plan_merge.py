@@ -532,6 +532,17 @@ def test_waits_for_jobs_precede_the_checks_whatever_their_bound() -> None:
     assert record(text) == f"{PATH} is unchanged"
 
 
+def test_the_report_omits_a_line_that_only_follows_a_changed_one() -> None:
+    def with_outage(seconds: int) -> str:
+        hit = "steps hit(time) {\n  pause db for time\n}\n"
+        lines = f"  recovery()\n  hit({seconds}s)\n  recovery()\n  hit(9s)\n"
+        return f"{plan('create')}\nsteps incidents {{\n{lines}}}\n\n{hit}"
+
+    learn(with_outage(2))
+
+    assert record(with_outage(3)).splitlines() == ["removed hit(2s)", "added hit(3s)"]
+
+
 def test_new_incidents_replace_the_unedited_ones_and_never_run_beside_others() -> None:
     learn(text := plan("create"))
     edit("at 1s restart db", "at 2s restart db")

@@ -68,6 +68,8 @@ def suggest_runs(folder: Path, options: str) -> None:
 def describe(folder: Path, project: StackProject) -> None:
     assert project.plan is not None
     plan = project.plan
+    if project.has_edits:
+        print(f"{project.plan_path} keeps your edits, which this summary does not show")
     print(*summary_lines(plan), sep="\n")
     library = posixpath.join(posixpath.dirname(project.plan_path), *project.named[:1])
     notes = plan_notes(plan, project.plan_path, library)

@@ -82,6 +82,8 @@ class StackProject:
     recorded_secrets: dict[str, str] = field(default_factory=dict)
     replaced: dict[str, str] = field(default_factory=dict)
     """The files that are written even if they exist."""
+    has_edits: bool = False
+    """Whether the updated plan differs from the one that was learned."""
     has_broken_lines: bool = False
     """Whether a line of the updated plan fails without faults."""
     report: list[str] = field(default_factory=list)

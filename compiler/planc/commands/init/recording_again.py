@@ -17,7 +17,7 @@ from planc.commands.init.starting.stack_session import StackSessions
 from planc.commands.init.trying.merged_trial import MergedTrial
 from planc.syntax import nodes as n
 
-SECOND_PLAN = "the recording is in {}; keep both plans, or delete both and record again"
+SECOND_PLAN = "the recording is in {0}; keep both plans, or fix that, delete {0} and record again"
 
 
 class SavedPlan:
@@ -67,8 +67,10 @@ def record_again(
             name: text for name, text in texts.items() if text != saved.texts.get(name)
         }
         project.report += [*_changes(update)] or [f"{path} is unchanged"]
+        as_learned = _outline(PlanIndex({path: learned}), "")
+        project.has_edits = _outline(update.plan, saved.files.use) != as_learned
         # The learned plan has had its trial.
-        if _outline(update.plan, saved.files.use) != _outline(PlanIndex({path: learned}), ""):
+        if project.has_edits:
             announce(f"running the updated {path} without faults")
             trial = MergedTrial(update.plan, saved.files.use)
             assert project.plan is not None
@@ -88,8 +90,9 @@ def _outline(plan: PlanIndex, use: str) -> list[str]:
 def _changes(update: PlanUpdate) -> Iterator[str]:
     for line, before in update.replaced.items():
         yield from (f"replaced {before}", f"    with {line.words}")
+    moved = {item.words for item in update.removed} & {item.words for item in update.added}
     for verb, items in (("removed", update.removed), ("added", update.added)):
-        for item in items:
+        for item in (item for item in items if item.children or item.words not in moved):
             for line in item.children if isinstance(item.node, n.Together) else [item]:
                 if isinstance(line.node, n.Operation):
                     yield f"{verb} the operation {line.name}"
