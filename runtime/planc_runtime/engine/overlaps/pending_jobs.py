@@ -11,7 +11,14 @@ from collections import Counter
 from collections.abc import Collection
 from contextlib import suppress
 
-from planc_runtime.engine.overlaps.changes import Aspect, parts_of, tables_at
+from planc_runtime.engine.overlaps.changes import (
+    Aspect,
+    Change,
+    amount_at,
+    change_between,
+    parts_of,
+    tables_at,
+)
 from planc_runtime.engine.overlaps.observer import LATE_WAIT
 from planc_runtime.engine.overlaps.oracle import exceeds
 from planc_runtime.engine.overlaps.points import Point, tables_of
@@ -32,35 +39,48 @@ async def ignores_repetition(runner: Runner, alone: Run, apart: Run, in_job: Poi
     # The second request is sent while the job is queued, and then while it is running.
     for point in dict.fromkeys([None, in_job]):
         twice = await _twice_in_series(runner, alone, point)
-        if runner.outcome(twice).has_effect_of(runner.outcome(alone)):
+        if twice is not None and runner.outcome(twice).has_effect_of(runner.outcome(alone)):
             if adds_record and not counters:
                 return True
             return _has_one_job(twice, alone, counters or tables_of(entry))
     return False
 
 
-async def _twice_in_series(runner: Runner, alone: Run, in_job: Point | None) -> Run:
-    (write,), watch = alone.writes, runner.observer.watch
+async def _twice_in_series(runner: Runner, alone: Run, in_job: Point | None) -> Run | None:
+    """Return None if the second request was stored, which the held job may then overwrite."""
+    (write,), watch, databases = alone.writes, runner.observer.watch, runner.observer.databases
     delay = write.entry.late.with_margin().seconds
     stage = await runner.session.stage(alone.stage.start)
     hold = await watch.hold(in_job.matcher()) if watch and in_job else None
 
-    async def send_both() -> list[Reply]:
+    async def send_both() -> tuple[list[Reply], bool]:
         first = await runner.send(stage, write)
-        if hold is not None:
-            with suppress(TimeoutError):
-                async with asyncio.timeout(delay):
-                    await hold.reached()
-        return [first, await runner.send(stage, write)]
+        if hold is None:
+            return [first, await runner.send(stage, write)], False
+        with suppress(TimeoutError):
+            async with asyncio.timeout(delay):
+                await hold.reached()
+        before = await databases.read()
+        second = await runner.send(stage, write)
+        of_second = change_between(before, await databases.read())
+        return [first, second], _adds_again(runner, write.entry.prompt, of_second)
 
-    replies = asyncio.create_task(send_both())
+    sending = asyncio.create_task(send_both())
     try:
         # A request may wait for a lock of the held job.
-        await asyncio.wait([replies], timeout=delay + LATE_WAIT)
+        await asyncio.wait([sending], timeout=delay + LATE_WAIT)
     finally:
         if hold is not None:
             await hold.release()
-    return await runner.conclude(stage, (write, write), await replies, has_held_worker=bool(hold))
+    replies, is_stored = await sending
+    twice = await runner.conclude(stage, (write, write), replies, has_held_worker=bool(hold))
+    return None if is_stored else twice
+
+
+def _adds_again(runner: Runner, of_first: Change, of_second: Change) -> bool:
+    """Return whether the second request has added the same amount or row as the first."""
+    first, second = map(runner.observer.relevance.of, (of_first, of_second))
+    return any(amount_at(place, second) == amount_at(place, first) != 0 for place in first)
 
 
 def _has_one_job(twice: Run, alone: Run, tables: Collection[str]) -> bool:
