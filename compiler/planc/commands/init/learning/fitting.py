@@ -1,26 +1,36 @@
 """Selection of the writes that a load can repeat, by replays against a fresh system.
 
-A refused write is tried with fewer unique texts, and with nothing else, because the story has
-already found where its ids come from. A write that needs more, such as a full cart or another
-role, is left out.
+A refused write is tried with fewer unique texts, or with a new id of its own. The story has
+already found where its other ids come from. A write that needs more, such as a full cart or
+another role, is left out.
 """
 
 from __future__ import annotations
 
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from contextlib import ExitStack
 
 from planc.commands.init.binding.nouns import USER
 from planc.commands.init.binding.offers import Page
 from planc.commands.init.binding.replay import Refusal, Replayer, Visit
-from planc.commands.init.binding.steps import Repeat, Slot, Step, Unique, as_constant, slots_of
+from planc.commands.init.binding.steps import (
+    Origin,
+    Repeat,
+    Slot,
+    Step,
+    Unique,
+    as_constant,
+    slots_of,
+)
 from planc.commands.init.learning.lessons import Obstacle
 from planc.commands.init.recording.survey.request_templates import DISRUPTIVE
 from planc_host.secret_variables import PASSWORD_FIELD
 
 MAX_WRITES = 30
 _MAX_SINGLES, _MAX_SECONDS = 8, 300.0
+
+_Variant = dict[Slot, Origin | Repeat]
 
 
 class Fitter:
@@ -126,32 +136,42 @@ class Fitter:
         )
 
     def _fit(self, step: Step) -> str | None:
-        """Keep the first texts with which a step repeats. Without any, return the reason."""
-        if (refusal := self._attempt(step, [])) is None:
+        """Keep the first variant with which a step repeats. Without one, return the reason."""
+        if (refusal := self._attempt(step, {})) is None:
             return None
         if refusal.step is not step:
             return f"{refusal.step.label} failed: {refusal}"
         if refusal.page is None:
             return Obstacle.NEEDS_SET_UP if step.needs & self._script.sign_ups else str(refusal)
-        for constants in _fewer_unique_texts(step, refusal.page):
-            if (latest := self._attempt(step, constants)) is None:
+        for variant in _variants(step, refusal.page):
+            if (latest := self._attempt(step, variant)) is None:
                 return None
             if time.monotonic() > self._deadline or (latest.page and latest.page.status == 429):
                 break
         return str(refusal)
 
-    def _attempt(self, step: Step, constants: Sequence[Slot]) -> Refusal | None:
-        """Send a step twice with some constant texts, which vary again if it is refused."""
+    def _attempt(self, step: Step, variant: _Variant) -> Refusal | None:
+        """Send a variant twice, and undo it if it is refused."""
         with ExitStack() as undo:
-            for slot in constants:
-                others = (other for other in slot.options if not isinstance(other, Unique | Repeat))
-                slot.try_out(next(others), undo)
+            for slot, option in variant.items():
+                slot.try_out(option, undo)
             for _ in range(2):
                 _, refusal = self._replayer.repeat(step)
                 if refusal:
                     return refusal
             undo.pop_all()
         return None
+
+
+def _variants(step: Step, refusal: Page) -> Iterator[_Variant]:
+    for constants in _fewer_unique_texts(step, refusal):
+        yield {
+            slot: next(each for each in slot.options if not isinstance(each, Unique | Repeat))
+            for slot in constants
+        }
+    # An id that the client chooses may be taken by the first call.
+    for slot in step.slots:
+        yield from ({slot: each} for each in slot.options[1:] if isinstance(each, Unique))
 
 
 def _fewer_unique_texts(step: Step, refusal: Page) -> Iterator[list[Slot]]:
