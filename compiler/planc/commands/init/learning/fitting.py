@@ -171,7 +171,9 @@ def _variants(step: Step, refusal: Page) -> Iterator[_Variant]:
         }
     # An id that the client chooses may be taken by the first call.
     for slot in step.slots:
-        yield from ({slot: each} for each in slot.options[1:] if isinstance(each, Unique))
+        for option in slot.options[1:]:
+            if isinstance(option, Unique):
+                yield {slot: option}
 
 
 def _fewer_unique_texts(step: Step, refusal: Page) -> Iterator[list[Slot]]:
