@@ -51,7 +51,7 @@ class MadeUpReplay:
                 self._values.choose(values, [value for value in new if not is_free_text(value)])
             else:
                 request.page = self._player.page_of(request)
-                # Only the reference has told the effect of a read from that of a job.
+                # Only the reference distinguishes the effect of a read from that of a job.
                 if not (request.effect or (request.step.is_read and self._start)):
                     request.effect = self._player.effect_since(self._before)
                 if not request.step.is_read:
