@@ -12,6 +12,7 @@ an entry for each test, and omits the checks of the bundled library, whose lines
 filled in, and with the verdict of its first scenario.
 
 `ninth_release/learned/ledger` is the plan of a recording of 0.9.0, with an incident in its block.
+`tenth_release/learned/ledger` is the same recording with 0.9.5 (8e6c2b48), and has a `setup once`.
 """
 
 import json
@@ -36,6 +37,7 @@ LEARNED = {
     "notes-0.8.0": "eighth_release/learned/notes",
     "cluster-0.8.0": "eighth_release/learned/cluster",
     "ledger-0.9.0": "ninth_release/learned/ledger",
+    "ledger-0.9.5": "tenth_release/learned/ledger",
 }
 COMMANDS = {
     "stored": ("pytest", "-q", *STORED_MODULES, "--planc-backend", "local", "generated"),
@@ -90,6 +92,8 @@ def test_the_stored_checksums_tell_an_edit_from_a_learned_line(project: Path) ->
         ("notes", "recompiled"),
         ("cluster-0.8.0", "stored"),
         ("ledger-0.9.0", "stored"),
+        ("ledger-0.9.5", "stored"),
+        pytest.param("ledger-0.9.5", "recompiled", marks=pytest.mark.nightly),
         pytest.param("cluster-0.8.0", "recompiled", marks=pytest.mark.nightly),
         pytest.param("guestbook", "stored", marks=pytest.mark.nightly),
         pytest.param("notes", "stored", marks=pytest.mark.nightly),

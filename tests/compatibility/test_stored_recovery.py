@@ -1,9 +1,10 @@
-"""The scenarios of recovery of releases 0.6.0 to 0.9.0 keep their verdicts, loads and reports.
+"""The scenarios of recovery of releases 0.6.0 to 0.9.5 keep their verdicts, loads and reports.
 
 In 0.6.0, `plans/recovery` has faults, flows, `tags serves-again`, and clusters whose nodes have the
 same name. Release 0.7.0 adds its new forms. The plan of 0.8.0 has only what is new: `steps`, the
 side probes of simulator 9, and a failure with a story. That of 0.9.0 has a module of version 5, a
 bundled library without a copy, the promises of a cluster, and the confirmations of simulator 10.
+That of 0.9.5 (8e6c2b48) has lines that read a status, and `steps` whose arguments choose nodes.
 
 `stored/recovery_reports` is the run with seed 5, without the pages and the files that only join
 those of the scenarios. From 0.8.0 on, it also omits the trends and the messages between nodes.
@@ -29,12 +30,14 @@ TOTALS = {
     "seventh_release": "4 failed, 1 xfailed, 5 passed",
     "eighth_release": "1 failed, 1 passed",
     "ninth_release": "1 failed, 1 passed",
+    "tenth_release": "1 failed, 2 passed",
 }
 SIMULATORS = {
     "sixth_release": "8",
     "seventh_release": "8",
     "eighth_release": "9",
     "ninth_release": "10",
+    "tenth_release": "10",
 }
 OUTAGES = ("14 got 500", "still ends with timeout")
 STORY = ("POST /write/traffic-0", "during the request; n1 was the leader")
@@ -43,6 +46,7 @@ FAILURE_TEXTS = {
     "seventh_release": OUTAGES,
     "eighth_release": STORY,
     "ninth_release": ("n1 was the leader",),
+    "tenth_release": ("n1 was the leader",),
 }
 REPORTS = Path("stored/recovery_reports")
 SCENARIOS = Path("recovery/stores/scenarios")
@@ -67,14 +71,14 @@ def digests(release: Path) -> dict[str, str]:
     ("release", "module"),
     [
         *((each, "stored") for each in TOTALS),
-        ("sixth_release", "recompiled"),
-        ("seventh_release", "recompiled"),
+        ("tenth_release", "recompiled"),
+        pytest.param("sixth_release", "recompiled", marks=pytest.mark.nightly),
+        pytest.param("seventh_release", "recompiled", marks=pytest.mark.nightly),
         pytest.param("eighth_release", "recompiled", marks=pytest.mark.nightly),
         pytest.param("ninth_release", "recompiled", marks=pytest.mark.nightly),
     ],
     indirect=["release"],
 )
-@pytest.mark.sampled(4)
 def test_the_scenarios_keep_their_verdicts_and_loads(
     release: Path,
     project: Path,
