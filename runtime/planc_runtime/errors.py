@@ -55,6 +55,10 @@ class Aborted(Inconclusive):
     """An `abort when` condition held."""
 
 
+class FaultsWithheld(Inconclusive):
+    """A check failed on a system that planc did not start, which therefore gets no more faults."""
+
+
 class KnownSymptom(Inconclusive):
     """A check that has already failed the scenario is still false, and is not awaited again."""
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Collection, Sequence
+from contextlib import AbstractContextManager, nullcontext
 from contextvars import ContextVar
 from dataclasses import dataclass, field, replace
 
@@ -94,6 +95,8 @@ class ActiveFaults:
     """Every fault of the scenario so far, including those that have been healed."""
     armed: ArmedFaults = field(init=False)
     """The faults that wait for a step."""
+    admitting: Callable[[Fault], AbstractContextManager[object]] = nullcontext
+    """Encloses each injection, and may refuse it."""
     before_disturbance: Callable[[], None] = lambda: None
     """Notes the state of the nodes that a fault is about to change."""
     before_healing: Callable[[], None] = lambda: None

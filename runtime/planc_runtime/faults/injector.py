@@ -365,7 +365,8 @@ class FaultInjector:
         check_counts(fault.location, entry.text, targets_of(fault), self._context, self._pending)
         if isinstance(fault, Upgrade):
             every = seconds_of(fault.every, self._context, rng)
-            await self._upgrades.perform(fault, targets.all, every, entry)
+            with self._faults.admitting(fault):
+                await self._upgrades.perform(fault, targets.all, every, entry)
             pending.complete(entry)
             return
         stated_duration = (
@@ -443,7 +444,8 @@ class FaultInjector:
 
     async def _inject(self, fault: Fault, targets: Targets, rng: Random) -> ActiveFault:
         """Apply a fault and record it, without interruption between the two."""
-        return await uninterruptible(self._apply_and_record(fault, targets, rng))
+        with self._faults.admitting(fault):
+            return await uninterruptible(self._apply_and_record(fault, targets, rng))
 
     async def _apply_and_record(self, fault: Fault, targets: Targets, rng: Random) -> ActiveFault:
         since = self._context.now()

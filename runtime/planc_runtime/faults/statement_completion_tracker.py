@@ -82,6 +82,11 @@ class PendingStatements:
                 progress = f" ({entry.progress})" if entry.progress else ""
                 entry.reason = f"{ended}, too soon for `{entry.text}`{progress}; {advice}"
 
+    def not_begun(self) -> list[str]:
+        """Return the texts of the statements that are due, but have not begun."""
+        waiting = (each for each in self._open if not (each.progress or each.reason))
+        return list(dict.fromkeys(each.text for each in waiting))
+
     def omitted(self) -> list[Entry]:
         """Return the entries that were not executed, one for each statement."""
         found: dict[tuple[SourceLocation | None, str], Entry] = {}

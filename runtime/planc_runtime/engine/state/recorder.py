@@ -50,6 +50,8 @@ class Recorder:
         """True to suppress the events of steps and expectations, as during many small trials."""
         self.end_scenario: Callable[[], None] | None = None
         """Ends the scenario's body early. It is set while the body runs."""
+        self.on_failure: Callable[[str], None] | None = None
+        """Gets the line of a check as soon as it fails, unless that failure is expected."""
         self.has_ended_early = False
         """Whether a violation has ended the body, because no other result is of interest."""
         self.has_deferred_exit = False
@@ -93,9 +95,13 @@ class Recorder:
     @property
     def counts_failures(self) -> bool:
         """Whether a check without `xfail` that failed now would fail this run."""
+        return self._is_failure_unexpected and not self.quiet
+
+    @property
+    def _is_failure_unexpected(self) -> bool:
         options = self._config.options
         is_marked = self.is_scenario_marked or (options.has_xfail_mark and not options.ignore_xfail)
-        return self._is_recording and not (is_marked or self.quiet or self.is_searching)
+        return self._is_recording and not (is_marked or self.is_searching)
 
     def announce(self, location: SourceLocation | None, text: str, measured: str) -> None:
         """Show the user a violation whose result is recorded only later."""
@@ -113,7 +119,12 @@ class Recorder:
             if each.result is Result.FAILED:
                 self._announce(each.line, each.text, each.measured)
 
+    def note_failure(self, line: str) -> None:
+        if self.on_failure is not None and self._is_failure_unexpected:
+            self.on_failure(line)
+
     def _announce(self, line: str, text: str, measured: str) -> None:
+        self.note_failure(line)
         listener = self._config.options.progress
         if listener is None or not self.counts_failures or (line, text) in self._announced:
             return

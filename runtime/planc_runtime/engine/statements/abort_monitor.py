@@ -99,7 +99,7 @@ class AbortMonitor:
                 await self._check(watch)
         except Exception as error:
             # The scenario must not continue without its protection.
-            self._abort(error)
+            self.abort(error)
 
     async def _check(self, watch: _Watch) -> None:
         sample = await self._sample(watch)
@@ -114,7 +114,7 @@ class AbortMonitor:
             )
             error = Aborted(f"{message} held{': ' * bool(seen)}{seen}")
             error.location = watch.location
-            self._abort(error)
+            self.abort(error)
 
     async def _sample(self, watch: _Watch) -> Sample:
         condition, conditions = watch.condition, self.conditions
@@ -137,7 +137,8 @@ class AbortMonitor:
         )
         return Sample(holds, [f"{condition.left.describe()} was {found.text}"])
 
-    def _abort(self, error: BaseException) -> None:
+    def abort(self, error: BaseException) -> None:
+        """Heal all faults, and end the scenario's body with an error."""
         if self._error is not None or self._body is None:
             return
         self._error = error

@@ -19,7 +19,7 @@ from typing import Any
 from planc_runtime.engine.inputs.generator_client import GeneratorClient
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.recorder import Recorder
-from planc_runtime.errors import CannotRun, Inconclusive, StepFailed
+from planc_runtime.errors import CannotRun, FaultsWithheld, Inconclusive, StepFailed
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.exchange import Exchange, examples_in
@@ -99,6 +99,8 @@ class Trials(AsyncIterator["Trial"]):
             if self._failed and isinstance(error, CannotRun):
                 return []
             self._source.close()
+            if self._failed:
+                self._conclude()
             raise
 
     def _retry_passing_value(self) -> Trial:
@@ -124,6 +126,7 @@ class Trials(AsyncIterator["Trial"]):
                 self._first_failure_time if self._failed else self._world.now()
             )
             self._failed.append(failure)
+            self._recorder.note_failure(self._recorder.line_of(self._location))
         elif not self._failed and not inconclusive:
             self._passed.append(value)
         self._inconclusive = self._inconclusive or inconclusive
@@ -211,7 +214,11 @@ class Trial:
         message = expectations[self._first :]
         del expectations[self._first :]
         self._keep_known_bugs(message)
-        if error is not None and not isinstance(error, StepFailed | Inconclusive):
+        failure = self._failure(message, error)
+        is_of_trial = error is None or isinstance(error, StepFailed | Inconclusive)
+        if isinstance(error, FaultsWithheld) or not is_of_trial:
+            if failure is not None:
+                self._trials.note(self._value, failure, "")
             self._trials.abort(self._value)
             return False
         inconclusive = (
@@ -219,7 +226,7 @@ class Trial:
             if isinstance(error, Inconclusive)
             else _first_measured(message, Result.INCONCLUSIVE)
         )
-        self._trials.note(self._value, self._failure(message, error), inconclusive)
+        self._trials.note(self._value, failure, inconclusive)
         return True
 
     def _keep_known_bugs(self, results: list[ExpectationSummary]) -> None:

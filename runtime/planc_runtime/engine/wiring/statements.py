@@ -22,6 +22,7 @@ from planc_runtime.engine.statements.known_symptoms import KnownSymptoms
 from planc_runtime.engine.statements.late_effects import LateEffects
 from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
 from planc_runtime.engine.statements.run_block import BlockRunner
+from planc_runtime.engine.statements.running_system_guard import RunningSystemGuard
 from planc_runtime.engine.statements.search_loop_factory import Searches
 from planc_runtime.engine.statements.step_runner import StepRunner
 from planc_runtime.engine.upgrades.upgrader import Upgrader
@@ -114,6 +115,9 @@ def build_statements(
         steps.thresholds,
     )
     aborts = AbortMonitor(context, recorder, oplog, faults, conditions, checks.measures)
+    if recorder.notes.is_running_system:
+        guard = RunningSystemGuard(recorder, faults, aborts)
+        recorder.on_failure, faults.admitting = guard.note_failure, guard.admitting
     return Statements(
         missed_deadlines,
         steps,

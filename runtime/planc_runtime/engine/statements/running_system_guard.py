@@ -1,0 +1,58 @@
+"""Guard that keeps faults away from a system that planc did not start, once a check has failed.
+
+The scenario ends instead of going on without its faults, because its later checks assume them.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.statements.abort_monitor import AbortMonitor
+from planc_runtime.errors import FaultsWithheld
+from planc_runtime.faults.active_fault_registry import ActiveFaults
+from planc_runtime.plan.actions import Fault
+from planc_runtime.results.verdict_rule import Ending
+from planc_vocabulary.faults import HEALING_FAULTS
+
+
+@dataclass(slots=True)
+class RunningSystemGuard:
+    recorder: Recorder
+    faults: ActiveFaults
+    aborts: AbortMonitor
+    _failed_line: str | None = None
+
+    def note_failure(self, line: str) -> None:
+        self._failed_line = self._failed_line or line
+        self._end_active_faults_soon()
+
+    @contextmanager
+    def admitting(self, fault: Fault) -> Iterator[None]:
+        """Enclose the injection of a fault. Raises FaultsWithheld if a check has failed."""
+        # After the verdict, the faults are those that the user types at a held cluster.
+        is_planned = self.recorder.notes.ending is Ending.UNDECIDED
+        if self._failed_line and is_planned and fault.kind not in HEALING_FAULTS:
+            raise self._ending(f"`{fault.describe()}` was left out", fault.describe())
+        yield
+        # A check may have failed during the injection.
+        self._end_active_faults_soon()
+
+    def _end_active_faults_soon(self) -> None:
+        # The caller may be the scenario's body, which an abort cancels only from outside.
+        asyncio.get_running_loop().call_soon(self._end_active_faults)
+
+    def _end_active_faults(self) -> None:
+        if self._failed_line and any(each.record.end is None for each in self.faults.all):
+            self.aborts.abort(self._ending("the scenario was ended to heal its faults"))
+
+    def _ending(self, consequence: str, named: str = "") -> FaultsWithheld:
+        others = [f"`{text}`" for text in self.recorder.pending.not_begun() if text != named]
+        return FaultsWithheld(
+            f"{consequence}, because the check at {self._failed_line} failed "
+            "on a system that planc did not start",
+            help=f"this leaves out {', '.join(others)}" if others else "",
+        )
