@@ -261,6 +261,13 @@ class Let(Node):
     value: Expr | AnyCall
 
 
+class Assign(Node):
+    """`set name = value`."""
+
+    name: Name
+    value: Expr | AnyCall
+
+
 class CallStatement(Node):
     call: AnyCall
 
@@ -294,6 +301,12 @@ class At(Node):
 
 class RepeatTimes(Node):
     times: Expr
+    body: tuple[Statement, ...]
+
+
+class RepeatUntil(Node):
+    condition: Expr | CallOutcome
+    within: Expr
     body: tuple[Statement, ...]
 
 
@@ -1050,6 +1063,7 @@ class Scenario(Node):
 
 Statement = (
     Let | CallStatement | Run | Over | At | RepeatTimes | RepeatEvery | Pick | For | When | Wait
+    | Assign | RepeatUntil
     | WaitUntil | Mark | Together | Eventually | Always | Never | Stays | Explore | Play | Heal
     | Abort | ExploreTogether
     | Fault | FaultCall | Expect | Broken

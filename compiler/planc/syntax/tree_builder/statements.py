@@ -16,6 +16,7 @@ from planc_vocabulary.overlaps import ADVISORY
 class Statements(Expectations):
     block = sequence
     let = node(n.Let)
+    assign = node(n.Assign)
     known_bug = node(n.KnownBug)
     over = node(n.Over)
     repeat_times = node(n.RepeatTimes)
@@ -45,6 +46,10 @@ class Statements(Expectations):
         when, body = children
         braces = isinstance(body, tuple)
         return n.At(span, when, body if braces else (body,), braces)
+
+    def repeat_until(self, span: Span, children: Children) -> n.RepeatUntil:
+        condition, within, body = children
+        return n.RepeatUntil(span, _wait_condition(condition), within, body)
 
     def pick_one(self, span: Span, children: Children) -> n.Pick:
         return n.Pick(span, None, self._choices(children))
