@@ -81,6 +81,7 @@ class Conditions:
     dead_nodes: Callable[[], DeadNodes]
     backs_off: bool = False
     """Whether a call is repeated less often as it keeps failing."""
+    on_monitor: list[Callable[[InvariantMonitor], None]] = field(default_factory=list)
 
     def why_in_vain(self, condition: Any) -> str:
         """Return the dead nodes because of which a false condition stays so, or ""."""
@@ -349,7 +350,7 @@ class Conditions:
             if isinstance(condition, CallCondition)
             else InvariantMonitor
         )
-        return make(
+        monitor = make(
             condition,
             wanted,
             self.topology,
@@ -359,6 +360,9 @@ class Conditions:
             self.controls,
             location,
         )
+        for listener in self.on_monitor:
+            listener(monitor)
+        return monitor
 
 
 def not_in_time(last: Sample, seconds: float, extension: Extension | None) -> PlancError:

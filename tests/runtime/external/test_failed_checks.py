@@ -17,8 +17,9 @@ ONE_FAULT = ["POST maintenance", "DELETE maintenance"]
     [
         f"expect not ready(n1); {FAULT}",
         f"eventually within 10ms not ready(n1); {FAULT}",
-        f'never http GET "{{url(n1)}}/"; wait 500ms; {FAULT}',
-        f"over 1min {{; never ready(n1); at 100ms {FAULT}; }}",
+        f'never http GET "{{url(n1)}}/"; {FAULT}',
+        f"never ready(n1); {FAULT}",
+        f"over 1min {{; never ready(n1); {FAULT}; }}",
         f"expect not ready(n1); run registers {{ {FAULT} }}",
     ],
 )

@@ -6,12 +6,13 @@ The scenario ends instead of going on without its faults, because its later chec
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator
+from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.statements.abort_monitor import AbortMonitor
+from planc_runtime.engine.temporal_condition_evaluator import InvariantMonitor
 from planc_runtime.errors import FaultsWithheld
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.plan.actions import Fault
@@ -24,7 +25,20 @@ class RunningSystemGuard:
     recorder: Recorder
     faults: ActiveFaults
     aborts: AbortMonitor
+    wait_for_load: Callable[[], Awaitable[None]] | None
     _failed_line: str | None = None
+    _invariants: list[InvariantMonitor] = field(default_factory=list)
+
+    def note_invariant(self, monitor: InvariantMonitor) -> None:
+        self._invariants.append(monitor)
+
+    async def before_fault(self) -> None:
+        """Give the checks and the load their first chance to show an unhealthy system."""
+        for monitor in self._invariants:
+            if not (monitor.samples or monitor.unknown):
+                await monitor.once()
+        if self.wait_for_load is not None:
+            await self.wait_for_load()
 
     def note_failure(self, line: str) -> None:
         self._failed_line = self._failed_line or line

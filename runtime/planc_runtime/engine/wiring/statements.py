@@ -82,7 +82,9 @@ def build_statements(
         late_effects,
     )
     startup = build_startup(run, monitoring, requests)
-    injectors = _injectors(run, requests, evidence, checks, steps, startup.upgrader)
+    aborts = AbortMonitor(context, recorder, oplog, faults, conditions, checks.measures)
+    guard = _guard(run, checks, aborts) if recorder.notes.is_running_system else None
+    injectors = _injectors(run, requests, evidence, guard, steps, startup.upgrader)
     launcher = build_launcher(run, monitoring, requests, startup, injectors)
     values = WorkloadValues(config, run.world, context, phases, monitoring.user_code)
     exemptions = Exemptions(config, recorder, oplog, phases, Healings(run.topology, faults))
@@ -114,10 +116,6 @@ def build_statements(
         backlog,
         steps.thresholds,
     )
-    aborts = AbortMonitor(context, recorder, oplog, faults, conditions, checks.measures)
-    if recorder.notes.is_running_system:
-        guard = RunningSystemGuard(recorder, faults, aborts)
-        recorder.on_failure, faults.admitting = guard.note_failure, guard.admitting
     return Statements(
         missed_deadlines,
         steps,
@@ -132,18 +130,27 @@ def build_statements(
     )
 
 
+def _guard(run: RunState, checks: Checks, aborts: AbortMonitor) -> RunningSystemGuard:
+    wait_for_load = None
+    if isinstance(run.world, InjectsThroughHooks):
+        # The first fault depends on the responses that a load has received so far.
+        run.oplog.is_watched |= bool(run.config.declaration.facts.faults)
+        wait_for_load = checks.inconclusive.rejected_load.withhold_fault
+    guard = RunningSystemGuard(run.recorder, run.faults, aborts, wait_for_load)
+    run.recorder.on_failure = guard.note_failure
+    run.faults.admitting = guard.admitting
+    checks.conditions.on_monitor.append(guard.note_invariant)
+    return guard
+
+
 def _injectors(
     run: RunState,
     requests: Requests,
     evidence: Evidence,
-    checks: Checks,
+    guard: RunningSystemGuard | None,
     steps: StepRunner,
     upgrader: Upgrader,
 ) -> Callable[..., FaultInjector]:
-    is_running_system = isinstance(run.world, InjectsThroughHooks)
-    # The first fault depends on the responses that a load has received so far.
-    run.oplog.is_watched |= is_running_system and bool(run.config.declaration.facts.faults)
-    withhold_fault = checks.inconclusive.rejected_load.withhold_fault
     injector = FaultInjector
     if run.config.control_of:
         from planc_runtime.engine.recovery.control_run import FaultlessInjector
@@ -159,7 +166,7 @@ def _injectors(
         steps.take,
         requests.controls.fault_injected,
         upgrader,
-        before_fault=withhold_fault if is_running_system else None,
+        before_fault=guard.before_fault if guard else None,
         approach=evidence.load_policy.approach,
     )
 
