@@ -22,7 +22,9 @@ BOTH_SIDES = 9
 """The first version whose stress run works on each side of a partition."""
 CONFIRMS = 10
 """The first version that confirms a repeated final read, and an `eventually` after a fault."""
-CURRENT = 10
+READS_AFRESH = 11
+"""The first version that polls a node again before a line reads its status or its role."""
+CURRENT = 11
 VERSIONS = range(FIRST, CURRENT + 1)
 SEED_ADVICE = f"write `simulator {CURRENT}` below it, or `simulator {FIRST}` to keep a saved run"
 

@@ -14,7 +14,7 @@ import contextlib
 import contextvars
 import itertools
 import math
-from collections.abc import Callable, Iterable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -30,7 +30,7 @@ from planc_runtime.engine.monitor.condition_sampler import (
     sample_condition,
     sample_without_requests,
 )
-from planc_runtime.engine.monitor.status_poller import Observer
+from planc_runtime.engine.monitor.status_poller import SILENCE_GRACE, Observer
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overload.patience import PROMPT
 from planc_runtime.engine.state.eval_context import EvalContext
@@ -51,8 +51,6 @@ from planc_vocabulary.result_kinds import PERIOD, ResultKind
 if TYPE_CHECKING:
     from planc_runtime.engine.calls.dead_nodes import DeadNodes
 
-_SILENCE_GRACE = 2.0
-"""Seconds to wait for a node that did not respond to a poll."""
 _CALL_RETRY_INTERVAL = 0.1
 """Seconds between two attempts of a call."""
 _LONGEST_BACKOFF = 0.5
@@ -82,6 +80,12 @@ class Conditions:
     backs_off: bool = False
     """Whether a call is repeated less often as it keeps failing."""
     on_monitor: list[Callable[[InvariantMonitor], None]] = field(default_factory=list)
+    watching: list[InvariantMonitor] = field(default_factory=list)
+    """The monitors that follow the observations now."""
+
+    async def show_invariants(self) -> None:
+        """Let the invariants see what a step has done, which the next one may undo."""
+        await self.context.refresh([each.condition for each in self.watching], patient=False)
 
     def why_in_vain(self, condition: Any) -> str:
         """Return the dead nodes because of which a false condition stays so, or ""."""
@@ -125,16 +129,18 @@ class Conditions:
         self, condition: Any, within: float, since: float
     ) -> tuple[float | None, Sample]:
         """Wait until a condition holds. Return the elapsed seconds or None, and the last sample."""
+        clock = self.context.now
+        deadline = clock() + within
+        await self.context.refresh(condition, patient=False)
         if isinstance(condition, CallCondition):
             return await self._retry_call(condition, within, since)
-        clock = self.context.now
         began = clock()
         quiet = False if is_plain(condition) else None
         last = await sample_condition(condition, self.context, self.observations, since, quiet)
         was_false = False
         while not last.holds:
             was_false = was_false or last.holds is False
-            remaining = began + within - clock()
+            remaining = deadline - clock()
             if remaining <= 0:
                 if quiet is False:
                     last = await sample_condition(condition, self.context, self.observations, since)
@@ -212,7 +218,7 @@ class Conditions:
         if isinstance(condition, CallCondition):
             return await self.sample_call(condition, began)
         sample = await sample_condition(condition, self.context, self.observations, began)
-        while sample.holds is None and sample.unknowns and clock() - began < _SILENCE_GRACE:
+        while sample.holds is None and sample.unknowns and clock() - began < SILENCE_GRACE:
             await self.context.observed()
             sample = await sample_condition(condition, self.context, self.observations, began)
         return sample
@@ -316,6 +322,7 @@ class Conditions:
         """
         monitor = self.monitor(condition, True, None)
         wanted = f"true for {seconds:g} s: {describe(condition)}"
+        await monitor.prepare()
         try:
             if isinstance(monitor, CallMonitor):
                 await monitor.watch_for(seconds)
@@ -359,6 +366,7 @@ class Conditions:
             self.observations,
             self.controls,
             location,
+            self.watching,
         )
         for listener in self.on_monitor:
             listener(monitor)
@@ -444,7 +452,7 @@ def evidence(last: Sample) -> list[str]:
     return list(dict.fromkeys([*condition_error, *last.seen, *last.unknowns]))
 
 
-@dataclass(slots=True)
+@dataclass(eq=False, slots=True)
 class InvariantMonitor:
     """Monitor that evaluates an `always` or `never` condition after every observation."""
 
@@ -457,7 +465,10 @@ class InvariantMonitor:
     observations: Observations
     controls: Controller
     location: SourceLocation | None
+    watching: list[InvariantMonitor]
+    """See `Conditions`."""
     since: float = field(init=False)
+    _first_look: asyncio.Future[None] | None = None
     samples: int = 0
     unobserved: int = 0
     """The number of observations that were undecided because nodes did not respond."""
@@ -470,6 +481,31 @@ class InvariantMonitor:
     def __post_init__(self) -> None:
         self.since = self.context.now()
         self.quiet = self.wanted if is_plain(self.condition) else None
+
+    async def prepare(self) -> None:
+        """Poll what the condition reads, so that `watch` does not begin with an earlier state."""
+        if self.context.poll is not None:
+            await self.context.refresh(self.condition, patient=False)
+            self.since = self.context.now()
+
+    def start(self) -> tuple[asyncio.Task[None], Awaitable[None]]:
+        """Prepare and watch in a new task. Also return the wait for the first observation."""
+
+        async def prepare_and_watch() -> None:
+            try:
+                await self.prepare()
+                await self.watch()
+            finally:
+                self._end_first_look()
+
+        self._first_look = first_look = asyncio.get_running_loop().create_future()
+        if self.context.poll is None:
+            self._end_first_look()
+        return asyncio.create_task(prepare_and_watch()), first_look
+
+    def _end_first_look(self) -> None:
+        if self._first_look is not None and not self._first_look.done():
+            self._first_look.set_result(None)
 
     async def watch(self, *, until_violated: bool = False) -> None:
         """Evaluate the condition until cancelled. The first violation is kept as the evidence."""
@@ -499,10 +535,12 @@ class InvariantMonitor:
                 variables.run(self.look)
 
         self.observations.on_change.append(look)
+        self.watching.append(self)
         try:
             yield
         finally:
             self.observations.on_change.remove(look)
+            self.watching.remove(self)
 
     def look(self) -> None:
         """Look for a violation in the current state. It is not counted as an observation."""
@@ -528,6 +566,7 @@ class InvariantMonitor:
 
     async def finish(self) -> None:
         """Evaluate the condition for the last time, while `watch` still runs."""
+        await self.context.refresh(self.condition, patient=False)
         await self.once()
         await self.controls.invariant_observed(self, last=True)
 
@@ -544,6 +583,7 @@ class InvariantMonitor:
             if error.exception or not self.recorder.known_bug_at(self.location):
                 raise
             sample = Sample(not self.wanted, [error.message])
+        self._end_first_look()
         self.roles.update(dict.fromkeys(sample.roles))
         if sample.holds is None:
             self.unknown = evidence(sample)
@@ -598,7 +638,7 @@ class InvariantMonitor:
             )
 
 
-@dataclass(slots=True)
+@dataclass(eq=False, slots=True)
 class CallMonitor(InvariantMonitor):
     """Monitor that repeats a call, instead of following the observations of nodes."""
 

@@ -115,6 +115,7 @@ class FaultInjector:
         self._occurrences = occurrences
         self._spawn = spawn
         self.end_at(until)
+        self._last_action_end = context.now()
         self.injected: list[ActiveFault] = []
         self.armed: list[ArmedFault] = []
         self.entries: list[Entry] = []
@@ -146,6 +147,12 @@ class FaultInjector:
     async def perform(self, action: Action, entry: Entry | None = None) -> None:
         """Execute an action. Raises NotSupported and the errors of its steps."""
         await _with_location(action, self._perform(action, entry or self.plan(action)))
+        self._last_action_end = self._context.now()
+
+    async def _refresh_targets(self, action: Fault | Heal) -> None:
+        """On a timeline, a needless poll would let the requests finish that a fault should meet."""
+        since = math.inf if self._spawn is None else self._last_action_end
+        await self._context.refresh(action, since=since)
 
     async def _perform(self, action: Action, entry: Entry) -> None:
         complete = partial(self._pending.complete, entry)
@@ -156,8 +163,10 @@ class FaultInjector:
                 await delay()
         match action:
             case Fault():
+                await self._refresh_targets(action)
                 await self._fault(action, entry)
             case Heal():
+                await self._refresh_targets(action)
                 await self._heal(action)
                 complete()
             case Step():
@@ -173,6 +182,7 @@ class FaultInjector:
                 complete()
                 await self._run_in_sequence(self._pick(action))
             case Repeat():
+                await self._context.refresh(action.times)
                 times = check_limit(
                     limits.REPEATS, int(value_of(action.times, self._context.scope()))
                 )
@@ -180,6 +190,7 @@ class FaultInjector:
             case RepeatEvery():
                 self._in_background(action, self._repeat(action, entry))
             case When():
+                await self._context.refresh(action.condition)
                 holds = await evaluate(action.condition, self._context.scope())
                 complete()
                 await self._run_in_sequence(action.then if holds else action.otherwise)
@@ -328,6 +339,7 @@ class FaultInjector:
             actions = action.body(let(action.name, value))
             return actions if isinstance(actions, list | tuple) else [actions]
 
+        await self._context.refresh(action.values)
         found = await evaluate(action.values, self._context.scope())
         values = found.one_by_one() if isinstance(found, NodeSet) else list(found)
         await self._loop(entry, values, body)

@@ -102,6 +102,9 @@ class Evaluator(Protocol):
     def observed(self) -> Callable[[], Awaitable[None]]:
         """The function that waits for the next observation of a node."""
 
+    async def refresh(self, *things: Any, since: float = ...) -> None:
+        """Poll the nodes whose status or role some expressions or faults read."""
+
     def scope(self, rng: Random | None = None, taken: Sequence[NodeView] = ()) -> Scope: ...
 
 

@@ -244,11 +244,11 @@ class Scenario(Protocol):
     async def stays(self, condition: Any, seconds: Any, *, xfail: str = "") -> None:
         """Expect a condition to hold for a number of seconds from now."""
 
-    def always(self, condition: Any, *, xfail: str = "") -> None:
-        """Expect a condition to hold until the scenario ends."""
+    def always(self, condition: Any, *, xfail: str = "") -> Awaitable[None]:
+        """Expect a condition to hold until the scenario ends. Await its first observation."""
 
-    def never(self, condition: Any, *, xfail: str = "") -> None:
-        """Expect a condition not to hold until the scenario ends."""
+    def never(self, condition: Any, *, xfail: str = "") -> Awaitable[None]:
+        """Expect a condition not to hold until the scenario ends. Await its first observation."""
 
     async def abort_when(self, condition: Any) -> None:
         """Stop the load, heal all faults and end the scenario as soon as a condition holds."""

@@ -1,14 +1,16 @@
 """Poller that reads the status and role of every running node at a fixed period.
 
 It stores the latest status on the node, updates the `Observations`, and wakes the tasks that are
-waiting for a condition.
+waiting for a condition. A line that reads a status has the next poll brought forward.
 """
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import Sequence
+import math
+from collections import defaultdict
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Any
 
@@ -18,16 +20,49 @@ from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.probe_client import ProbeFailed
 from planc_runtime.engine.probes.status import StatusProbe
-from planc_runtime.engine.state.node_observation_history import Observations
+from planc_runtime.engine.state.node_observation_history import Observations, Visibility
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.interfaces.backend import World
 from planc_runtime.plan.scope import Missing
+from planc_runtime.plan.status_reads import StatusRead
 
 SIMULATED_PERIOD = 0.05
 """Seconds between two polls of a node, in virtual time on `sim` and in real time elsewhere."""
 REAL_PERIOD = 0.1
 FIRST_STATUS_TIMEOUT = 5.0
 """Seconds to wait for the first status of a node that has just started."""
+SILENCE_GRACE = 2.0
+"""Seconds to wait for a node that did not respond to a poll, if a line needs its status."""
+_STILL_SILENT = 0.25
+"""Seconds without a response after which a node whose last poll failed is not awaited."""
+
+
+@dataclass(slots=True)
+class _Polls:
+    """The progress of one node's polls, which are numbered in the order in which they begin."""
+
+    begun: int = 0
+    begun_at: float = -math.inf
+    ended: int = 0
+    """The highest number of a poll that has ended."""
+    as_of: float = -math.inf
+    """The time at which that poll began."""
+    wanted: int = 0
+    """The number of the poll that a line waits for."""
+    pause: asyncio.Future[None] | None = None
+
+    def end_pause(self) -> None:
+        if self.pause is not None and not self.pause.done():
+            self.pause.set_result(None)
+
+    async def wait_for_next(self, seconds: float) -> None:
+        loop = asyncio.get_running_loop()
+        self.pause = loop.create_future()
+        timer = loop.call_later(seconds, self.end_pause)
+        try:
+            await self.pause
+        finally:
+            timer.cancel()
 
 
 @dataclass(eq=False, repr=False)
@@ -38,11 +73,13 @@ class Observer:
     status_probe: StatusProbe
     log_timestamps: LogTimestamps
     exits: UnexpectedExits
+    drops_overtaken_polls: bool
 
     def __post_init__(self) -> None:
         self._period = SIMULATED_PERIOD if traits_of(self.world.name).simulated else REAL_PERIOD
         self._tasks: dict[ClusterNode, asyncio.Task[None]] = {}
         self._rounds: dict[ClusterNode, asyncio.Lock] = {}
+        self._polls: defaultdict[ClusterNode, _Polls] = defaultdict(_Polls)
         self._closed = False
 
     def watch(self, node: ClusterNode) -> None:
@@ -85,25 +122,68 @@ class Observer:
         running = [node for node in self._tasks if node.running]
         await asyncio.gather(*(self.poll(node) for node in running))
 
+    async def refresh(self, reads: Iterable[StatusRead], since: float) -> None:
+        """Wait for a new poll of some nodes, unless their last one began after `since`.
+
+        The node's own task polls it. A second request would queue behind the periodic one, and a
+        caller that is cancelled would take their connection with it.
+        """
+        began = self.world.now()
+        awaited: list[tuple[ClusterNode, int, bool]] = []
+        for node, is_required in dict.fromkeys(reads):
+            if not isinstance(node, ClusterNode) or not self._is_polled(node):
+                continue
+            if (polls := self._polls[node]).as_of <= since:
+                polls.wanted = polls.begun + 1
+                polls.end_pause()
+                awaited.append((node, polls.wanted, is_required))
+        while awaited := [each for each in awaited if self._is_awaited(*each, began)]:
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(self._period):
+                    await self.observations.polled.wait()
+
+    def _is_polled(self, node: ClusterNode) -> bool:
+        is_watched = node in self._tasks and not self._tasks[node].done()
+        return is_watched and node.running and node.service.status is not None
+
+    def _is_awaited(self, node: ClusterNode, number: int, is_required: bool, began: float) -> bool:
+        if not self._is_polled(node):
+            return False
+        polls, now = self._polls[node], self.world.now()
+        is_due = polls.ended < number
+        if is_required and now - began < SILENCE_GRACE:
+            return is_due or self.observations.visibility(node) is Visibility.SILENT
+        hangs = polls.begun > polls.ended and now - polls.begun_at >= _STILL_SILENT
+        return is_due and not (node.probe_error and hangs)
+
     async def poll(self, node: ClusterNode) -> None:
         """Poll a node now, and discard its status if it does not respond."""
         if node.service.status is None:
             return
-        incarnation = node.starts
+        incarnation, polls = node.starts, self._polls[node]
+        number = polls.begun = polls.begun + 1
+        began = polls.begun_at = self.world.now()
         try:
-            status = await self.status_probe.read_status(node)
+            status, error = await self.status_probe.read_status(node), None
         except (ProbeFailed, Missing, OSError) as failure:
-            known = node.known
-            node.forget(str(failure))
-            if known:
-                self.recorder.emit("status", node=node.display_name, role=None, fields=None)
-                self.observations.polled.notify_all()
+            status, error = None, str(failure)
+        if number < polls.ended and self.drops_overtaken_polls:
             return
-        if node.running and node.starts == incarnation:
+        polls.ended, polls.as_of = number, began
+        if error is not None:
+            self._forget(node, error)
+        elif node.running and node.starts == incarnation:
             self._update(node, status)
 
+    def _forget(self, node: ClusterNode, error: str) -> None:
+        known = node.known
+        node.forget(error)
+        if known:
+            self.recorder.emit("status", node=node.display_name, role=None, fields=None)
+            self.observations.polled.notify_all()
+
     async def _watch(self, node: ClusterNode) -> None:
-        clock = self.world.now
+        clock, polls = self.world.now, self._polls[node]
         while not self._closed:
             began = clock()
             async with self._rounds[node]:
@@ -116,7 +196,8 @@ class Observer:
             # poll.
             self.observations.polled.notify_all()
             elapsed = clock() - began
-            await asyncio.sleep(max(self._period - elapsed % self._period, 0.001))
+            if polls.wanted <= polls.begun or not self._is_polled(node):
+                await polls.wait_for_next(max(self._period - elapsed % self._period, 0.001))
 
     def _update(self, node: ClusterNode, status: Any) -> None:
         role, unclear = self.status_probe.role_of(node, status)

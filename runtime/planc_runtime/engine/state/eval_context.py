@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+import math
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from contextvars import ContextVar
 from dataclasses import dataclass, replace
 from functools import partial
@@ -14,6 +15,7 @@ from planc_runtime.engine.state.cluster_view import ClusterView, Reader
 from planc_runtime.history.history import History
 from planc_runtime.plan.nodeset import NodeView
 from planc_runtime.plan.scope import LazyRandom, Scope
+from planc_runtime.plan.status_reads import StatusRead, status_reads
 
 STEP_NAMES: ContextVar[Mapping[str, Any]] = ContextVar("planc_names", default=MappingProxyType({}))
 """Additional variables of the steps in the current task, such as `peers` in `after ready`."""
@@ -29,6 +31,18 @@ class EvalContext:
     """See `ScenarioConfig.rng`."""
     observed: Callable[[], Awaitable[None]]
     """Waits for the next observation of a node."""
+    poll: Callable[[Iterable[StatusRead], float], Awaitable[None]] | None = None
+    """See `Observer.refresh`. It is None under the simulators that read the last periodic poll."""
+
+    async def refresh(self, *things: Any, since: float = math.inf, patient: bool = True) -> None:
+        """Poll the nodes whose status or role some expressions, steps or faults read.
+
+        If they read none, no time passes and no other task runs. A poll that began after `since`
+        is recent enough. A caller that looks again later need not be `patient` with silent nodes.
+        """
+        if self.poll is not None:
+            reads = status_reads(things, self.scope())
+            await self.poll(reads if patient else (StatusRead(e.node, False) for e in reads), since)
 
     def scope(
         self,

@@ -45,6 +45,8 @@ class RunPhases:
     """The time at which the clusters were ready and the body began."""
     body_end: float = math.inf
     """The time at which the body returned."""
+    is_in_block: bool = False
+    """True while a `run` or an `over` is executing, whose timeline must not be held up."""
     load_since: float | None = None
     """The start of the load that is running now."""
     since: float = -math.inf

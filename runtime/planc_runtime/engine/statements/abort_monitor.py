@@ -65,6 +65,7 @@ class AbortMonitor:
         try:
             yield
             for watch in self._watches:
+                await self.context.refresh(watch.condition, patient=False)
                 await self._check(watch)
             self._report_undecided()
         except asyncio.CancelledError as cancelled:
@@ -83,6 +84,7 @@ class AbortMonitor:
 
     async def watch(self, condition: Any, location: SourceLocation | None) -> None:
         """Start to watch a condition. It is evaluated once before the next statement."""
+        await self.context.refresh(condition, patient=False)
         watch = _Watch(condition, location, self.context.now())
         if watch.is_measure and condition.left.metric is None:
             self.oplog.is_watched = True

@@ -11,8 +11,9 @@ Clusters start before the first statement, so no statement could otherwise reach
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
-from collections.abc import Mapping, Sequence
+from collections.abc import Awaitable, Mapping, Sequence
 from typing import Any, NoReturn
 
 from planc_runtime.faults.capability_checks import fault_kinds_in
@@ -48,8 +49,11 @@ class _FirstStatement:
 
     action: Action | None = None
 
-    def always(self, condition: Any, *, xfail: str = "") -> None:
+    def always(self, condition: Any, *, xfail: str = "") -> Awaitable[None]:
         """An invariant is no step, so the next statement is the first."""
+        observed: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        observed.set_result(None)
+        return observed
 
     never = always
 

@@ -244,6 +244,7 @@ class Interpreter:
             raise RequestFailed(f"{describe(value)} has no value: {missing}", *quotes) from None
 
     async def fetch(self, name: str, value: Any) -> Expr:
+        await self._context.refresh(value)
         try:
             found = await evaluate(value, self._context.scope(self._context.rng("let", name)))
         except Missing as missing:
@@ -252,6 +253,7 @@ class Interpreter:
 
     async def each(self, values: Any) -> Sequence[Expr]:
         location = caller_location()
+        await self._context.refresh(values)
         found = await evaluate(values, self._context.scope())
         items = [
             NamedValue(v) for v in (found.one_by_one() if isinstance(found, NodeSet) else found)
@@ -303,11 +305,15 @@ class Interpreter:
         self._recorder.show_phase(Phase.CHECK, caller_location())
         await self._steps.stays(marked(caller_location(), xfail), condition, seconds)
 
-    def always(self, condition: Any, *, xfail: str = "") -> None:
-        self._watch(self._conditions.monitor(condition, True, marked(caller_location(), xfail)))
+    def always(self, condition: Any, *, xfail: str = "") -> Awaitable[None]:
+        return self._watch(
+            self._conditions.monitor(condition, True, marked(caller_location(), xfail))
+        )
 
-    def never(self, condition: Any, *, xfail: str = "") -> None:
-        self._watch(self._conditions.monitor(condition, False, marked(caller_location(), xfail)))
+    def never(self, condition: Any, *, xfail: str = "") -> Awaitable[None]:
+        return self._watch(
+            self._conditions.monitor(condition, False, marked(caller_location(), xfail))
+        )
 
     async def abort_when(self, condition: Any) -> None:
         location = caller_location()
@@ -351,5 +357,8 @@ class Interpreter:
         verdict = await self._executor.play(schedule, client, at, showing)
         self._recorder.record_expectation(location, text, verdict)
 
-    def _watch(self, monitor: InvariantMonitor) -> None:
-        self._monitors.append((monitor, asyncio.create_task(monitor.watch())))
+    def _watch(self, monitor: InvariantMonitor) -> Awaitable[None]:
+        """This is no coroutine, because the modules of earlier releases do not await it."""
+        task, first_look = monitor.start()
+        self._monitors.append((monitor, task))
+        return first_look

@@ -173,6 +173,7 @@ class BlockRunner:
         """Collect the statements of a block, then execute them."""
         collected = Block(self.context)
         yield collected
+        await self.context.refresh(seconds, rate)
         # `--stretch` lengthens the block, but it scales neither `at` times nor `until` deadlines.
         stretch = self.config.options.stretch if until is None else 1.0
         length = None if seconds is None else number(seconds, self.context.scope()) * stretch
@@ -213,6 +214,8 @@ class BlockRunner:
         await self.upgrades.prepare([each for _, actions in block.planned for each in actions])
         first_operation = len(self.oplog.history)
         monitors = [self.conditions.monitor(*each) for each in block.conditions]
+        for monitor in monitors:
+            await monitor.prepare()
         running = BlockTasks(
             self.recorder,
             self.injectors,
@@ -228,6 +231,7 @@ class BlockRunner:
         self.phases.load_since = record.start if workloads else None
         if workloads or suites:
             self.recorder.show_phase(Phase.LOAD)
+        self.phases.is_in_block = True
         try:
             async with asyncio.TaskGroup() as group:
                 running.group = group
@@ -302,7 +306,7 @@ class BlockRunner:
             raise first_error(errors) from None
         finally:
             record.end = record.end or self.context.now()
-            self.phases.load_since = None
+            self.phases.load_since, self.phases.is_in_block = None, False
             self.phases.blocks.append(record)
             self.recorder.show_phase(Phase.CHECK)
             self.oplog.history.merge(self.oplog.unmerged)

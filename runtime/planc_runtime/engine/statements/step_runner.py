@@ -42,7 +42,7 @@ from planc_runtime.faults.target_resolver import drawn
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.history.windows import Window, WindowKind
 from planc_runtime.plan.actions import Step
-from planc_runtime.plan.call_conditions import UNSENT_HELP
+from planc_runtime.plan.call_conditions import UNSENT_HELP, CallCondition
 from planc_runtime.plan.call_results import AbsentResult, DataResult, MultiNodeResult, UnsentResult
 from planc_runtime.plan.cross_service import Agrees, Appears
 from planc_runtime.plan.expectations import LevelsOff
@@ -119,6 +119,7 @@ class StepRunner:
             case "wait_until":
                 await self.wait_until(step.arguments[0], options["within"])
             case "mark":
+                await self._context.refresh(step)
                 self.mark(step.arguments[0])
             case "eventually":
                 await self.eventually(
@@ -148,6 +149,7 @@ class StepRunner:
 
     async def wait(self, seconds: Any) -> None:
         rng = self._context.rng("wait", next(self._waits))
+        await self._context.refresh(seconds)
         length = number(drawn(value_of(seconds, self._context.scope()), rng))
         await asyncio.sleep(check_limit(limits.DURATION, length))
 
@@ -158,13 +160,22 @@ class StepRunner:
 
     async def python(self, reference: str, args: Sequence[Any]) -> Any:
         self.late_effects.note_step(None)
-        return await self._executor.python(reference, args)
+        await self._context.refresh(Step("python", (reference, *args)))
+        result = await self._executor.python(reference, args)
+        await self._show_invariants()
+        return result
+
+    async def _show_invariants(self) -> None:
+        if not self._phases.is_in_block:
+            await self._conditions.show_invariants()
 
     async def request(self, step: Step, *, must: bool) -> Expr:
         """Execute a `call`, `http` or `exec` step on every node that it names."""
         self.late_effects.note_step(step)
+        await self._context.refresh(step)
         with self._controls.calls_of(step.location, examined=not must):
             answers = await self._fanout.on_each_node(step, partial(self._request_one, must=must))
+        await self._show_invariants()
         if len(answers) == 1:
             return next(iter(answers.values()))
         return MultiNodeResult(None, None, step.location, answers)
@@ -202,6 +213,7 @@ class StepRunner:
         )
 
     async def wait_until(self, condition: Any, within: Any) -> None:
+        await self._context.refresh(within)
         seconds = check_limit(limits.TIME_BOUND, number(within, self._context.scope()))
         self.late_effects.note_calls_in(condition)
         async with self._symptoms.limiting(None, condition, seconds):
@@ -216,6 +228,7 @@ class StepRunner:
         *,
         in_block: bool = False,
     ) -> None:
+        await self._context.refresh(within)
         seconds = check_limit(limits.TIME_BOUND, number(within, self._context.scope()))
         statement_text = f"eventually within {seconds:g}s {describe(condition)}"
 
@@ -239,6 +252,7 @@ class StepRunner:
             self._missed_deadlines.add(self._recorder.summary.expectations[-1], condition, seconds)
 
     async def stays(self, location: SourceLocation | None, condition: Any, seconds: Any) -> None:
+        await self._context.refresh(seconds)
         length = check_limit(limits.DURATION, number(seconds, self._context.scope()))
         record = partial(
             self._recorder.record_expectation,
@@ -289,6 +303,8 @@ class StepRunner:
                 location, statement_text, verdict, concern_of(expectation)
             )
         self._symptoms.note(expectation, bound, self._recorder.summary.expectations[-1])
+        if isinstance(expectation, CallCondition):
+            await self._show_invariants()
         if verdict.result is Result.INCONCLUSIVE and "bounds" in verdict.data:
             self._note_recovery_bound(location, expectation, window)
         is_quiet = not (self._faults.all or self._phases.blocks or self._phases.load_since)

@@ -1,0 +1,86 @@
+"""Analysis of the nodes whose polled status or role a line of a plan reads.
+
+It evaluates only the names of nodes and clusters, because an evaluation can draw a random node or
+use up a unique number. So it may name more nodes than the line reads, but never fewer.
+"""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterable, Iterator, Mapping
+from typing import Any, NamedTuple
+
+from planc_runtime.plan.actions import Fault, Heal, Step
+from planc_runtime.plan.builtin_functions import CountBy
+from planc_runtime.plan.call_conditions import CallCondition
+from planc_runtime.plan.compound_expr import Call
+from planc_runtime.plan.entities import Cluster
+from planc_runtime.plan.expr import Expr, Field, NamedValue, Var
+from planc_runtime.plan.node_targets import ChangedNodes, InRole, OneNode
+from planc_runtime.plan.nodeset import NodeSet, NodeView
+from planc_runtime.plan.requests import Python
+from planc_runtime.plan.scope import Missing, Scope
+
+
+class StatusRead(NamedTuple):
+    node: NodeView
+    is_required: bool
+    """True if the line has no value without this status. A role can be found among the others."""
+
+
+def status_reads(thing: Any, scope: Scope) -> Iterator[StatusRead]:
+    """Yield the reads of an expression, a step or a fault, or of a collection of them."""
+    match thing:
+        case InRole() | CountBy() | ChangedNodes() | Python():
+            yield from (StatusRead(node, False) for node in _nodes(thing, scope))
+        case Field(key=str("status" | "role")) | Call(name="role"):
+            is_required = not _selects_by_role(thing)
+            yield from (StatusRead(node, is_required) for node in _nodes(thing, scope))
+        case NamedValue():
+            # Its data may be large, and holds no expressions.
+            yield from status_reads(tuple(thing.parts()), scope)
+        case _:
+            for part in _parts(thing):
+                yield from status_reads(part, scope)
+
+
+def _selects_by_role(expression: Expr) -> bool:
+    return isinstance(expression, InRole) or any(map(_selects_by_role, expression.parts()))
+
+
+def _nodes(thing: Any, scope: Scope) -> Iterator[NodeView]:
+    """Yield the nodes that an expression names, individually or as a cluster."""
+    match thing:
+        case NodeSet():
+            yield from thing
+        case OneNode() | Cluster() | Var():
+            with contextlib.suppress(Missing):
+                yield from _nodes(thing.value(scope), scope)
+        case NamedValue():
+            yield from _nodes(thing.known, scope)
+        case _:
+            for part in _parts(thing):
+                yield from _nodes(part, scope)
+
+
+def _parts(thing: Any) -> Iterable[Any]:
+    match thing:
+        case CallCondition():
+            return thing.step, thing.has
+        case Expr():
+            return thing.parts()
+        case Step(kind="python"):
+            return (Python(thing.arguments[0], thing.arguments[1:]),)
+        case Step():
+            return thing.arguments, thing.options
+        case Fault(links=links, trigger=trigger):
+            ends = (links.first, links.second) if links else ()
+            subjects = (trigger.subject, trigger.peer) if trigger else ()
+            return thing.targets, thing.params, thing.seconds, thing.every, ends, subjects
+        case Heal():
+            return (thing.target,)
+        case Mapping():
+            return thing.values()
+        case list() | tuple():
+            return thing
+    return ()
