@@ -75,7 +75,7 @@ PROTOCOLS: dict[str, Protocol] = {
                  error_codes=r"[0-9A-Z]{2,5}|\d+|[A-Z]+(_[A-Z]+)+"),
         Protocol("grpc", "a gRPC call", "read(k) grpc Store.Get { key: k }", ("grpc",),
                  ("message", "messages", "code", "details", "error_details", "metadata"),
-                 "planc_runtime.clients.grpc.transport:GrpcTransport", needs_port=True,
+                 "planc_runtime.optional.grpc.transport:GrpcTransport", needs_port=True,
                  error_codes="|".join(STATUSES[1:]), error_names=STATUSES[1:],
                  text_fields=("code", "details"), streams=True, module="h2", extra="grpc"),
         Protocol("python", "only a signature; the class has the method", "read(k)", ("",), (),

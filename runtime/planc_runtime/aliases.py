@@ -13,12 +13,15 @@ REFUSALS = frozenset({None, "the plan calls it failed", "absent", "409", "412"})
 UNCONFIRMED = frozenset({"202", "304"})
 
 MODULES: dict[str, str] = {
+    "planc_runtime.backends.docker": "planc_runtime.optional.backends.docker",
+    "planc_runtime.backends.local": "planc_runtime.optional.backends.local",
     "planc_runtime.clients.route": "planc_runtime.clients.routing",
     "planc_runtime.clusters": "planc_runtime.backends",
     "planc_runtime.clusters.docker.world": "planc_runtime.backends.docker.cluster_environment",
     "planc_runtime.clusters.local.world": "planc_runtime.backends.local.cluster_environment",
     "planc_runtime.clusters.sim.world": "planc_runtime.backends.sim.cluster_environment",
     "planc_runtime.history.summary": "planc_runtime.results.summary",
+    "planc_runtime.linux": "planc_runtime.optional.linux",
     "planc_runtime.power": "planc_runtime.detection_power",
     "planc_runtime.protocols": "planc_runtime.interfaces",
     "planc_runtime.protocols.amounts": "planc_runtime.interfaces.unit_formatting",
@@ -106,10 +109,10 @@ NAMES: dict[str, dict[str, str]] = {
 }
 
 MEMBERS: dict[str, dict[str, dict[str, str]]] = {
-    "planc_runtime.backends.docker.cluster_environment": {
+    "planc_runtime.optional.backends.docker.cluster_environment": {
         "DockerWorld": {"abilities": "capabilities", "brings_programs": "uses_image"}
     },
-    "planc_runtime.backends.local.cluster_environment": {
+    "planc_runtime.optional.backends.local.cluster_environment": {
         "LocalWorld": {
             "abilities": "capabilities",
             "run_errand": "exec_command",

@@ -47,7 +47,7 @@ PRELOADED = (
     "planc_runtime.clients.http",
     "planc_runtime.clients.redis",
     "planc_runtime.clients.sql",
-    "planc_runtime.controls.defects.registry",
+    "planc_runtime.optional.controls.defects.registry",
     "planc_runtime.backends.sim",
     "planc_runtime.backends.sim.node_steps",
     "planc_runtime.backends.sim.stdlib_patching",

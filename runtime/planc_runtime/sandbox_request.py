@@ -22,7 +22,7 @@ SERVERS_VARIABLE = "PLANC_BUILD_SERVERS"
 """The user's list of further servers from which a build may download, such as `localhost:4873`."""
 _BOOTSTRAP = (
     "import sys; sys.path[:0] = sys.argv[1:];"
-    "from planc_runtime.linux.sandboxed_command.launcher import main; main()"
+    "from planc_runtime.optional.linux.sandboxed_command.launcher import main; main()"
 )
 _PACKAGES = (__file__, planc_vocabulary.__file__)
 LAUNCHER = (

@@ -19,7 +19,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from planc.cli.verbs.init import starter_files
+from planc.optional.cli.verbs.init import starter_files
 
 Action = Callable[[], None]
 ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.startswith("PYTHON")}

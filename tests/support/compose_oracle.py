@@ -13,9 +13,9 @@ from typing import Any
 
 import pytest
 
-from planc_formats.compose.host_access import KINDS
-from planc_formats.compose.loader import Selection, load_stack
-from planc_formats.compose.settings import RESOURCES, SERVICE, ListOf, MapOf, Record
+from planc_formats.optional.compose.host_access import KINDS
+from planc_formats.optional.compose.loader import Selection, load_stack
+from planc_formats.optional.compose.settings import RESOURCES, SERVICE, ListOf, MapOf, Record
 from planc_runtime.engine.nodes.program_lookup import REQUIRE_SYSTEMS
 
 _SECONDS = {"h": 3600, "m": 60, "s": 1, "ms": 1e-3, "µs": 1e-6, "ns": 1e-9}

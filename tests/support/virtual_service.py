@@ -5,12 +5,12 @@ from copy import deepcopy
 from types import SimpleNamespace
 from unittest.mock import Mock
 
-from planc_runtime.databases.contents import TableRows
-from planc_runtime.engine.overlaps.changes import Aspect, Place, change_between
-from planc_runtime.engine.overlaps.observer import Observer
-from planc_runtime.engine.overlaps.relevance import Relevance
-from planc_runtime.engine.overlaps.slow_work import SlowWork
-from planc_runtime.engine.overlaps.stages import Entry, Stage
+from planc_runtime.optional.databases.contents import TableRows
+from planc_runtime.optional.overlaps.changes import Aspect, Place, change_between
+from planc_runtime.optional.overlaps.observer import Observer
+from planc_runtime.optional.overlaps.relevance import Relevance
+from planc_runtime.optional.overlaps.slow_work import SlowWork
+from planc_runtime.optional.overlaps.stages import Entry, Stage
 
 FIRST_TABLES = {
     "orders": [],

@@ -105,7 +105,7 @@ class Analyzer:
         if file.stacks or extensions:
             # Imported late, because the YAML library would slow down every other plan.
             from planc.analysis.extension_resolver import declare_extension
-            from planc.analysis.stack_resolver import declare_stack
+            from planc.optional.compose.stack_resolver import declare_stack
 
             for stack in file.stacks:
                 declare_stack(self.resolver.names, file_symbols, stack)

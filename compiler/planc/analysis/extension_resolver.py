@@ -15,10 +15,10 @@ from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.scope import Scope
 from planc.analysis.service_resolver import service
 from planc.analysis.settings_reader import SettingsBlock
-from planc.analysis.stack_resolver import node_names, reference_to
 from planc.analysis.symbol_tables import FileSymbols, Symbol
 from planc.analysis.target_resolver import with_target
 from planc.model.base import Part, fields
+from planc.optional.compose.stack_resolver import node_names, reference_to
 from planc.syntax import nodes as n
 from planc_vocabulary.limits import LOCAL_NODES
 

@@ -14,12 +14,12 @@ from planc.config import CONFIGS
 from planc.diagnostics import Diagnostic, Severity
 from planc.source.span import Span
 from planc.syntax import nodes as n
-from planc_formats.compose import is_compose_file
+from planc_formats.optional.compose import is_compose_file
 from planc_host.system_calls.paths import leaves_folder, relative_path
 
 if TYPE_CHECKING:
-    from planc_formats.compose.problems import Location
-    from planc_formats.compose.stack import Stack
+    from planc_formats.optional.compose.problems import Location
+    from planc_formats.optional.compose.stack import Stack
 
 ReadData = Callable[[str], bytes | None]
 """Returns the content of a file, given by its path relative to the project root."""
@@ -61,8 +61,8 @@ def load_used_stack(
     root: Path, user: str, node: n.UseStack, read: ReadData, problems: DiagnosticSink
 ) -> UsedStack:
     """Read a stack without the process environment, so that compiling is reproducible."""
-    from planc_formats.compose.host_access import allowed_access
-    from planc_formats.compose.loader import Selection, load_stack
+    from planc_formats.optional.compose.host_access import allowed_access
+    from planc_formats.optional.compose.loader import Selection, load_stack
 
     used = UsedStack(node, os.path.abspath(root))
     if not is_compose_file("".join(map(str, node.path.parts[-1:]))):
@@ -103,7 +103,7 @@ def load_used_stack(
 def _resolve(
     root: Path, user: str, text: n.Text, used: UsedStack, problems: DiagnosticSink
 ) -> str | None:
-    from planc_formats.compose.loader import DEFAULT_FILES
+    from planc_formats.optional.compose.loader import DEFAULT_FILES
 
     if any(not isinstance(part, str) for part in text.parts):
         message = "a path cannot contain interpolations"
@@ -121,7 +121,7 @@ def _resolve(
 
 
 def _check_selection(node: n.UseStack, stack: Stack, problems: DiagnosticSink) -> None:
-    from planc_formats.compose.stack import plan_name
+    from planc_formats.optional.compose.stack import plan_name
 
     services = [plan_name(name) for name in (*stack.services, *stack.inactive)]
     profiles = {each for own in stack.inactive.values() for each in own}

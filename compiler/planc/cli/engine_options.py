@@ -17,7 +17,7 @@ from planc_host.platform_support import runs_natively
 
 if TYPE_CHECKING:
     from planc.config import Config
-    from planc_runtime.container_engine.description import Description
+    from planc_runtime.optional.container_engine.description import Description
 
 OPT_IN = "--allow-remote-engine"
 
@@ -42,7 +42,7 @@ class Place:
         """Return the context in which the command starts its sessions."""
         if self.engine is None:
             return _followed_by(self.advice)
-        from planc.execution.runner.engine.runner_container import runner_container
+        from planc.optional.container_engine.runner_container import runner_container
 
         arguments = [OPT_IN] if self.engine.address.is_remote else []
         return runner_container(self.engine, self.backends, root, config, arguments, print_line)
@@ -74,8 +74,8 @@ def place_of(
     is_plain = "docker" not in backends and all(map(runs_natively, backends))
     if is_plain or "kubernetes" in backends or getattr(options, "dask", None):
         return Place()
-    from planc.cli.local_advice import local_advice
-    from planc.execution.runner.engine.choice import engine_for
+    from planc.optional.cli.local_advice import local_advice
+    from planc.optional.container_engine.choice import engine_for
 
     advice: list[str] = []
     plans = plans if next(iter(backends)) == "docker" else ()

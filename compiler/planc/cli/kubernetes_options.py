@@ -18,12 +18,12 @@ from typing import TYPE_CHECKING, Any
 from planc.cli.arguments import Parser
 from planc.cli.console import print_line
 from planc.errors import UsageError, flag_of
-from planc.execution.runner.kubernetes.target import BACKEND, Target
 from planc.execution.runner.selection import Selection
+from planc.optional.kubernetes.target import BACKEND, Target
 from planc.project.host_capabilities import require_backend
 
 if TYPE_CHECKING:
-    from planc.execution.runner.kubernetes.plan_usage import PlanUsage
+    from planc.optional.kubernetes.plan_usage import PlanUsage
     from planc.project.project import Compiled, Project
 
 _OPTIONS = (
@@ -171,7 +171,7 @@ def _read_overrides(path: Path) -> dict[str, Any]:
 def usage_of(
     options: argparse.Namespace, target: Target, project: Project, selection: Selection
 ) -> PlanUsage:
-    from planc.execution.runner.kubernetes.plan_usage import plan_usage
+    from planc.optional.kubernetes.plan_usage import plan_usage
 
     k, tags = getattr(options, "k", None), getattr(options, "m", None)
     return plan_usage(project, selection, adopt=target.adopt, k=k, tags=tags)
@@ -187,7 +187,7 @@ def runner_pod_for(
     """Return the context in which the backend's sessions run, which is empty without a target."""
     if target is None:
         return nullcontext()
-    from planc.execution.runner.kubernetes.runner_pod import runner_pod
+    from planc.optional.kubernetes.runner_pod import runner_pod
 
     selection = Selection(compiled, only)
     usage = usage_of(options, target, project, selection)

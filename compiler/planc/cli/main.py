@@ -8,7 +8,7 @@ from __future__ import annotations
 import sys
 
 from planc.exit_status import CANNOT_RUN, CLEAN
-from planc_host import startup_tuning
+from planc_host import optional_parts, startup_tuning
 from planc_host.ci_commands import DisarmedOutput
 
 _GROUPS = {
@@ -145,11 +145,15 @@ def _dispatch(arguments: list[str]) -> int:
     if verb not in VERBS:
         raise _unknown(verb)
     # This avoids importing importlib, which would slow down `planc check`.
-    name = f"planc.cli.verbs.{verb}"
+    name = module_of(verb)
     __import__(name)
     status = sys.modules[name].main(arguments[1:])
     sys.stdout.flush()
     return int(status)
+
+
+def module_of(verb: str) -> str:
+    return optional_parts.VERBS.get(verb, f"planc.cli.verbs.{verb}")
 
 
 def usage() -> str:

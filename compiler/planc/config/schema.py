@@ -59,7 +59,7 @@ def _severity(text: str) -> str:
 
 
 def _host_access(text: str) -> str:
-    from planc_formats.compose.host_access import KINDS
+    from planc_formats.optional.compose.host_access import KINDS
 
     if text not in KINDS:
         raise ValueError(f"must be one of {', '.join(KINDS)}")

@@ -26,8 +26,8 @@ from planc_host.system_calls.processes import user_id
 if TYPE_CHECKING:
     from planc.pipeline.project_diagnostics import HostCapabilities as Here
 
-MODULE = "planc_runtime.doctor"
-PORTABLE_MODULE = "planc_runtime.portable_doctor"
+MODULE = "planc_runtime.optional.doctor"
+PORTABLE_MODULE = "planc_runtime.optional.portable_doctor"
 CACHE_FILE = Path(".planc", "machine.json")
 _SETTINGS = (*VARIABLES, "DOCKER_HOST", "DOCKER_CONTEXT")
 """The environment variables that affect the result."""

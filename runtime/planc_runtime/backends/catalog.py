@@ -13,10 +13,10 @@ from planc_runtime.interfaces.backend import Traits
 GROUP = "planc.backends"
 BUILT_IN = {
     "sim": "planc_runtime.backends.sim.backend:SimBackend",
-    "local": "planc_runtime.backends.local.backend:LocalBackend",
-    "docker": "planc_runtime.backends.docker.backend:DockerBackend",
-    "kubernetes": "planc_runtime.backends.kubernetes.backend:KubernetesBackend",
-    "external": "planc_runtime.backends.external.backend:ExternalBackend",
+    "local": "planc_runtime.optional.backends.local.backend:LocalBackend",
+    "docker": "planc_runtime.optional.backends.docker.backend:DockerBackend",
+    "kubernetes": "planc_runtime.optional.backends.kubernetes.backend:KubernetesBackend",
+    "external": "planc_runtime.optional.backends.external.backend:ExternalBackend",
 }
 """These are listed here because scanning the entry points takes longer than loading a backend."""
 

@@ -26,8 +26,8 @@ from planc_runtime.code_coverage.node_folder import NODES
 from planc_runtime.code_coverage.readers import python
 from planc_runtime.code_coverage.readers.tools import Unreadable
 from planc_runtime.code_coverage.source_tree import SourceTree, own_folders
-from planc_runtime.container_engine.runner_context import NAME_VARIABLE
 from planc_runtime.engine.import_path import project_path
+from planc_runtime.optional.container_engine.runner_context import NAME_VARIABLE
 from planc_runtime.plan.entities import Service
 from planc_runtime.plan.library_loader import is_library
 from planc_runtime.plan.scenario import ScenarioDeclaration

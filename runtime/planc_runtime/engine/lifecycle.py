@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.backends.catalog import traits_of
-from planc_runtime.controls.controller import Controller
+from planc_runtime.engine.control_hooks import ControlHooks
 from planc_runtime.engine.monitor.monitors import Monitors
 from planc_runtime.engine.monitor.restart_supervisor import RestartSupervisor
 from planc_runtime.engine.nodes.template_rendering import number
@@ -77,7 +77,7 @@ class Lifecycle:
     overload: OverloadMonitor
     user_code: UserCode
     monitors: Monitors
-    controls: Controller
+    controls: ControlHooks
     outcome: ScenarioOutcome
     mocks: MockServers | None
     interpreter: Interpreter

@@ -106,7 +106,7 @@ def run_once(
         settings = replace(settings, may_adopt=_may_adopt(declaration))
         if uses_compose(declaration.clusters):
             # Imported late, because the YAML library would slow down every other scenario.
-            from planc_runtime.engine.startup.compose_stacks import with_stacks
+            from planc_runtime.optional.compose.compose_stacks import with_stacks
 
             config = with_stacks(config, summary)
         config = _with_redacted_progress(config)

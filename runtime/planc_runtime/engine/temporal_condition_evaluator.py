@@ -19,10 +19,9 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.controls.controller import Controller
-from planc_runtime.controls.controls_for_invariants import InvariantCheck
 from planc_runtime.engine.calls.fanout import Fanout
 from planc_runtime.engine.calls.target_node_resolver import failing_over
+from planc_runtime.engine.control_hooks import ControlHooks, InvariantCheck
 from planc_runtime.engine.monitor import condition_observation_coverage
 from planc_runtime.engine.monitor.condition_sampler import (
     Sample,
@@ -75,7 +74,7 @@ class Conditions:
     extender: WaitExtender
     observer: Observer
     fanout: Fanout
-    controls: Controller
+    controls: ControlHooks
     dead_nodes: Callable[[], DeadNodes]
     backs_off: bool = False
     """Whether a call is repeated less often as it keeps failing."""
@@ -463,7 +462,7 @@ class InvariantMonitor:
     context: EvalContext
     recorder: Recorder
     observations: Observations
-    controls: Controller
+    controls: ControlHooks
     location: SourceLocation | None
     watching: list[InvariantMonitor]
     """See `Conditions`."""

@@ -21,7 +21,7 @@ from typing import IO, NamedTuple
 import pytest
 
 from planc_runtime.engine.options import Options
-from planc_runtime.linux.process.libc import die_with_parent
+from planc_runtime.optional.linux.process.libc import die_with_parent
 from planc_runtime.pytest_plugin.execution import (
     folder_of,
     imported_declaration,

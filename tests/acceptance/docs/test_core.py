@@ -12,8 +12,8 @@ import pytest
 from markdown_it import MarkdownIt
 
 from planc.cli.output.word_help import explain_word
-from planc.cli.verbs.init import starter_files
-from planc.commands.init.system_project import starters
+from planc.optional.cli.verbs.init import starter_files
+from planc.optional.init.system_project import starters
 from planc_grammar.core import CORE, EXTENSIONS
 from planc_grammar.keywords import load_keywords
 from support.core_keywords import keywords_in, keywords_in_fragment

@@ -18,7 +18,7 @@ PACKAGES = [
 ]
 FILES = [
     ROOT / "runtime" / "planc_runtime" / "errors.py",
-    ROOT / "runtime" / "planc_runtime" / "backends" / "kubernetes" / "release_node.py",
+    ROOT / "runtime" / "planc_runtime" / "optional" / "backends" / "kubernetes" / "release_node.py",
     ROOT / "runtime" / "planc_runtime" / "backends" / "sim" / "halt_errors.py",
 ]
 GAP = "…"

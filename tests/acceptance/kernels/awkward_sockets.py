@@ -5,9 +5,9 @@ import select
 import socket
 from contextlib import suppress
 
-from planc_runtime.linux.netns import namespaces, tcp_reset
-from planc_runtime.linux.netns.bridge import Bridge
-from planc_runtime.linux.netns.rpc_server import ROOT, enter_namespaces
+from planc_runtime.optional.linux.netns import namespaces, tcp_reset
+from planc_runtime.optional.linux.netns.bridge import Bridge
+from planc_runtime.optional.linux.netns.rpc_server import ROOT, enter_namespaces
 
 BOTH_WAYS = [("a", "b"), ("b", "a")]
 

@@ -72,10 +72,10 @@ def test_the_projects_own_tests_run_and_every_command_loads(
     python: Any, system: str, tmp_path: Path
 ) -> None:
     (tmp_path / "test_own.py").write_text(
-        "from planc.cli.main import VERBS\n"
+        "from planc.cli.main import VERBS, module_of\n"
         "def test_own():\n"
         "    for verb in VERBS:\n"
-        "        __import__(f'planc.cli.verbs.{verb}')\n"
+        "        __import__(module_of(verb))\n"
         "    import planc.execution.runner.executor, planc_runtime.api, planc_runtime.recheck\n"
     )
     done = python(system, tmp_path, "-m", "pytest", "-q", "-p", "no:cacheprovider")

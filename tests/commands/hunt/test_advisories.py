@@ -12,21 +12,21 @@ from tests.commands.hunt.test_opening import PLAN as OPENING_PLAN
 from tests.commands.hunt.test_opening import hunt, place
 from tests.commands.hunt.test_outcomes import PASSED
 
-from planc.commands.hunt.exit_rule import exit_status
-from planc.commands.hunt.findings.advisories import Advisory, accepted_advisory, advisory_of
-from planc.commands.hunt.findings.finding_store import Finding
-from planc.commands.hunt.findings.trade_offs import unjudged_rest, without_accepted_checks
-from planc.commands.hunt.incidents.opening import episodes
-from planc.commands.hunt.incidents.opening_matrix import Cell, Matrix
-from planc.commands.hunt.incidents.opening_rounds import Outcome, Round
-from planc.commands.hunt.plans.plan_printer import print_plan
-from planc.commands.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.commands.hunt.schedules.fault_schedule import ScheduledFault
-from planc.commands.hunt.stats import HuntStats, RunPurpose
-from planc.commands.hunt.summary import markdown_report, terminal_summary
-from planc.commands.hunt.trials.trial import FaultScript, PlanFile, Trial
-from planc.commands.hunt.trials.trial_result import TrialResult, TrialViolation
 from planc.lint.registry import Selection
+from planc.optional.hunt.exit_rule import exit_status
+from planc.optional.hunt.findings.advisories import Advisory, accepted_advisory, advisory_of
+from planc.optional.hunt.findings.finding_store import Finding
+from planc.optional.hunt.findings.trade_offs import unjudged_rest, without_accepted_checks
+from planc.optional.hunt.incidents.opening import episodes
+from planc.optional.hunt.incidents.opening_matrix import Cell, Matrix
+from planc.optional.hunt.incidents.opening_rounds import Outcome, Round
+from planc.optional.hunt.plans.plan_printer import print_plan
+from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.optional.hunt.schedules.fault_schedule import ScheduledFault
+from planc.optional.hunt.stats import HuntStats, RunPurpose
+from planc.optional.hunt.summary import markdown_report, terminal_summary
+from planc.optional.hunt.trials.trial import FaultScript, PlanFile, Trial
+from planc.optional.hunt.trials.trial_result import TrialResult, TrialViolation
 from planc.project.project import Project
 from planc.source.load import from_text
 from planc.syntax import parse

@@ -13,12 +13,12 @@ import pytest
 from tests.commands.cli.conftest import Planc
 from tests.commands.hunt.schedules import fault
 
-from planc.commands.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.commands.hunt.trials import dask_executor
-from planc.commands.hunt.trials.dask_executor import DaskTrialExecutor
-from planc.commands.hunt.trials.trial import Trial
 from planc.errors import UsageError
-from planc.execution.runner import dask_cluster
+from planc.optional.dask import dask_cluster
+from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.optional.hunt.trials import dask_executor
+from planc.optional.hunt.trials.dask_executor import DaskTrialExecutor
+from planc.optional.hunt.trials.trial import Trial
 from planc.project.project import Project
 
 HERE = ".".join(map(str, sys.version_info[:2]))

@@ -11,21 +11,21 @@ import pytest
 from tests.commands.cli.conftest import Planc
 from tests.commands.hunt.schedules import fault
 
-from planc.commands.hunt.findings.failure_confirmation import Confirmer
-from planc.commands.hunt.findings.failure_triage import Triage
-from planc.commands.hunt.findings.finding_store import FindingStore
-from planc.commands.hunt.incidents.opening import episodes
-from planc.commands.hunt.incidents.opening_rounds import Outcome, Round
-from planc.commands.hunt.plans.plan_printer import print_plan
-from planc.commands.hunt.scenarios.base_scenario import BaseScenario
-from planc.commands.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.commands.hunt.scenarios.parameter_variation import resize_cluster, scale_workloads
-from planc.commands.hunt.schedules.fault_schedule import ScheduledFault
-from planc.commands.hunt.schedules.unresolved_schedules import UnresolvedSchedules
-from planc.commands.hunt.stats import HuntStats
-from planc.commands.hunt.trials.trial import FaultScript, PlanFile, Trial
-from planc.commands.hunt.trials.trial_executor import compile_plan
-from planc.commands.hunt.trials.trial_result import NOT_STARTED, TrialResult, TrialViolation
+from planc.optional.hunt.findings.failure_confirmation import Confirmer
+from planc.optional.hunt.findings.failure_triage import Triage
+from planc.optional.hunt.findings.finding_store import FindingStore
+from planc.optional.hunt.incidents.opening import episodes
+from planc.optional.hunt.incidents.opening_rounds import Outcome, Round
+from planc.optional.hunt.plans.plan_printer import print_plan
+from planc.optional.hunt.scenarios.base_scenario import BaseScenario
+from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.optional.hunt.scenarios.parameter_variation import resize_cluster, scale_workloads
+from planc.optional.hunt.schedules.fault_schedule import ScheduledFault
+from planc.optional.hunt.schedules.unresolved_schedules import UnresolvedSchedules
+from planc.optional.hunt.stats import HuntStats
+from planc.optional.hunt.trials.trial import FaultScript, PlanFile, Trial
+from planc.optional.hunt.trials.trial_executor import compile_plan
+from planc.optional.hunt.trials.trial_result import NOT_STARTED, TrialResult, TrialViolation
 from planc.project.project import Project
 from planc.source.load import from_text
 from planc.syntax import parse

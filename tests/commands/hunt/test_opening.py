@@ -9,20 +9,20 @@ from pathlib import Path
 import pytest
 from tests.commands.hunt.test_outcomes import PASSED, Executor, failed, kinds
 
-from planc.commands.hunt.exit_rule import exit_status
-from planc.commands.hunt.findings.failure_grouping import failures_of
-from planc.commands.hunt.findings.finding_store import FindingStore
-from planc.commands.hunt.incidents.episode_confirmation import suspects
-from planc.commands.hunt.incidents.opening_rounds import undecided_in_rounds
-from planc.commands.hunt.plans.plan_printer import print_plan
-from planc.commands.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.commands.hunt.schedules.unresolved_schedules import UnresolvedSchedules
-from planc.commands.hunt.search import Search
-from planc.commands.hunt.summary import markdown_report, terminal_summary
-from planc.commands.hunt.time_budget import Budget
-from planc.commands.hunt.trials.trial import PlanFile
-from planc.commands.hunt.trials.trial_executor import compile_plan
-from planc.commands.hunt.trials.trial_result import TrialResult
+from planc.optional.hunt.exit_rule import exit_status
+from planc.optional.hunt.findings.failure_grouping import failures_of
+from planc.optional.hunt.findings.finding_store import FindingStore
+from planc.optional.hunt.incidents.episode_confirmation import suspects
+from planc.optional.hunt.incidents.opening_rounds import undecided_in_rounds
+from planc.optional.hunt.plans.plan_printer import print_plan
+from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.optional.hunt.schedules.unresolved_schedules import UnresolvedSchedules
+from planc.optional.hunt.search import Search
+from planc.optional.hunt.summary import markdown_report, terminal_summary
+from planc.optional.hunt.time_budget import Budget
+from planc.optional.hunt.trials.trial import PlanFile
+from planc.optional.hunt.trials.trial_executor import compile_plan
+from planc.optional.hunt.trials.trial_result import TrialResult
 from planc.project.project import Project
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
 

@@ -10,21 +10,21 @@ from random import Random
 
 import pytest
 
-from planc.commands.hunt.exit_rule import exit_status
-from planc.commands.hunt.findings.finding_store import FindingStore
-from planc.commands.hunt.incidents.opening_rounds import Outcome, Round
-from planc.commands.hunt.overview import overview_lines
-from planc.commands.hunt.plans.plan_printer import print_plan
-from planc.commands.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.commands.hunt.schedules.trial_generator import TrialGenerator
-from planc.commands.hunt.schedules.unresolved_schedules import UnresolvedSchedules
-from planc.commands.hunt.search import Part, Search
-from planc.commands.hunt.stats import HuntStats, RunPurpose
-from planc.commands.hunt.summary import summary_lines
-from planc.commands.hunt.time_budget import Budget
-from planc.commands.hunt.trials.trial import InvalidTrialError, PlanFile, Trial
-from planc.commands.hunt.trials.trial_executor import compile_plan
-from planc.commands.hunt.trials.trial_result import NOT_STARTED, TrialResult, TrialViolation
+from planc.optional.hunt.exit_rule import exit_status
+from planc.optional.hunt.findings.finding_store import FindingStore
+from planc.optional.hunt.incidents.opening_rounds import Outcome, Round
+from planc.optional.hunt.overview import overview_lines
+from planc.optional.hunt.plans.plan_printer import print_plan
+from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.optional.hunt.schedules.trial_generator import TrialGenerator
+from planc.optional.hunt.schedules.unresolved_schedules import UnresolvedSchedules
+from planc.optional.hunt.search import Part, Search
+from planc.optional.hunt.stats import HuntStats, RunPurpose
+from planc.optional.hunt.summary import summary_lines
+from planc.optional.hunt.time_budget import Budget
+from planc.optional.hunt.trials.trial import InvalidTrialError, PlanFile, Trial
+from planc.optional.hunt.trials.trial_executor import compile_plan
+from planc.optional.hunt.trials.trial_result import NOT_STARTED, TrialResult, TrialViolation
 from planc.project.project import Project
 from planc_vocabulary.rolled_back import FileChange, RolledBack, matches
 

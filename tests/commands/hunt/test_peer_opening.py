@@ -9,12 +9,12 @@ import pytest
 from tests.commands.hunt.test_opening import PLAN, folder, hunt, place  # noqa: F401
 from tests.commands.hunt.test_outcomes import PASSED, failed, kinds
 
-from planc.commands.hunt.exit_rule import exit_status
-from planc.commands.hunt.incidents.opening_rounds import Outcome, Round
-from planc.commands.hunt.plans.plan_printer import print_plan
-from planc.commands.hunt.time_budget import Budget
-from planc.commands.hunt.trials.trial import PlanFile
-from planc.commands.hunt.trials.trial_executor import compile_plan
+from planc.optional.hunt.exit_rule import exit_status
+from planc.optional.hunt.incidents.opening_rounds import Outcome, Round
+from planc.optional.hunt.plans.plan_printer import print_plan
+from planc.optional.hunt.time_budget import Budget
+from planc.optional.hunt.trials.trial import PlanFile
+from planc.optional.hunt.trials.trial_executor import compile_plan
 from planc.project.project import Project
 
 PEERS = PLAN.replace("nodes 2 of api", "nodes 3 of api").replace("  depends on db, cache\n", "")

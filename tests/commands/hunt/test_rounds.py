@@ -9,14 +9,14 @@ from pathlib import Path
 import pytest
 from tests.commands.cli.conftest import Planc
 
-from planc.commands.hunt.incidents.opening_rounds import Outcome
-from planc.commands.hunt.plans.plan_printer import print_plan
-from planc.commands.hunt.plans.syntax_node_helpers import GENERATED, name
-from planc.commands.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.commands.hunt.schedules.fault_schedule import ScheduledFault
-from planc.commands.hunt.trials.trial import Episode, Trial
-from planc.commands.hunt.trials.trial_executor import local_executor
-from planc.commands.hunt.trials.trial_result import TrialResult
+from planc.optional.hunt.incidents.opening_rounds import Outcome
+from planc.optional.hunt.plans.plan_printer import print_plan
+from planc.optional.hunt.plans.syntax_node_helpers import GENERATED, name
+from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.optional.hunt.schedules.fault_schedule import ScheduledFault
+from planc.optional.hunt.trials.trial import Episode, Trial
+from planc.optional.hunt.trials.trial_executor import local_executor
+from planc.optional.hunt.trials.trial_result import TrialResult
 from planc.project.project import Project
 from planc.syntax import nodes as n
 from planc.vocabulary.incidents import RESTART

@@ -7,18 +7,18 @@ from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
 
-from planc.commands.init.guessing.stack_survey import StackSurvey, SurveyOrder
-from planc.commands.init.learning.learner import Learner
-from planc.commands.init.learning.stack_facts import StackFacts
-from planc.commands.init.learning.stores.system_stores import SystemStores
-from planc.commands.init.load_scripts import script_of_guesses
-from planc.commands.init.printing.plan_summary import summary_lines
-from planc.commands.init.printing.stack_plan import StackPlan
-from planc.commands.init.recording.exchanges import Answer, Door, Recording, SentRequest
-from planc.commands.init.recording.plan_client import Send, send_to
-from planc.commands.init.recording.survey.entries import Entry, Guesses
-from planc.commands.init.recording.survey.node_networks import NodeNetworks, RunningNode
-from planc_formats.compose.loader import load_stack
+from planc.optional.init.guessing.stack_survey import StackSurvey, SurveyOrder
+from planc.optional.init.learning.learner import Learner
+from planc.optional.init.learning.stack_facts import StackFacts
+from planc.optional.init.learning.stores.system_stores import SystemStores
+from planc.optional.init.load_scripts import script_of_guesses
+from planc.optional.init.printing.plan_summary import summary_lines
+from planc.optional.init.printing.stack_plan import StackPlan
+from planc.optional.init.recording.exchanges import Answer, Door, Recording, SentRequest
+from planc.optional.init.recording.plan_client import Send, send_to
+from planc.optional.init.recording.survey.entries import Entry, Guesses
+from planc.optional.init.recording.survey.node_networks import NodeNetworks, RunningNode
+from planc_formats.optional.compose.loader import load_stack
 
 LOOPBACK = "127.0.0.1"
 

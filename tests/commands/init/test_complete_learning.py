@@ -17,18 +17,18 @@ from tests.commands.init.recorded_shop import Shop
 from tests.commands.init.test_init_command import planc, require_sandbox
 from tests.commands.init.test_learning import DOOR, Person, basic, learned, sender
 
-from planc.commands.init.binding import offers, replay
-from planc.commands.init.binding.acknowledgements import acknowledgement_of, is_accepted
-from planc.commands.init.binding.offers import Page
-from planc.commands.init.learning import learner, write_trials
-from planc.commands.init.learning.lessons import Obstacle
-from planc.commands.init.learning.stores.sqlite_store import SqliteStore
-from planc.commands.init.load_scripts import script_of_guesses
-from planc.commands.init.printing.plan_summary import plan_notes, summary_lines
-from planc.commands.init.printing.request_printer import doubt
-from planc.commands.init.printing.stack_plan import StackPlan
-from planc.commands.init.printing.verdict_gaps import NO_WRITE
-from planc.commands.init.recording.exchanges import Answer, Exchange, Recording, SentRequest
+from planc.optional.init.binding import offers, replay
+from planc.optional.init.binding.acknowledgements import acknowledgement_of, is_accepted
+from planc.optional.init.binding.offers import Page
+from planc.optional.init.learning import learner, write_trials
+from planc.optional.init.learning.lessons import Obstacle
+from planc.optional.init.learning.stores.sqlite_store import SqliteStore
+from planc.optional.init.load_scripts import script_of_guesses
+from planc.optional.init.printing.plan_summary import plan_notes, summary_lines
+from planc.optional.init.printing.request_printer import doubt
+from planc.optional.init.printing.stack_plan import StackPlan
+from planc.optional.init.printing.verdict_gaps import NO_WRITE
+from planc.optional.init.recording.exchanges import Answer, Exchange, Recording, SentRequest
 from planc.syntax.printer import printed
 
 WRITES = ["posts", "posts/import"]

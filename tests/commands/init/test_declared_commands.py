@@ -5,7 +5,7 @@ import os
 
 import pytest
 
-from planc.commands.init.service.declared_commands import (
+from planc.optional.init.service.declared_commands import (
     Declared,
     declared,
     declared_below,

@@ -6,7 +6,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from planc.commands.init.service import first_start
+from planc.optional.init.service import first_start
 
 
 @pytest.mark.parametrize(

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import pytest
 
-from planc.commands.init.learning.stores.footprint_search import FootprintSearch
-from planc.commands.init.learning.stores.footprints import Query, Replays
-from planc.commands.init.learning.stores.library_queries import library_queries
-from planc.commands.init.learning.stores.selections import Selection
-from planc.commands.init.learning.stores.snapshots import Snapshot
-from planc.commands.init.learning.stores.store import Store
-from planc.commands.init.learning.stores.tables import Row, Table
+from planc.optional.init.learning.stores.footprint_search import FootprintSearch
+from planc.optional.init.learning.stores.footprints import Query, Replays
+from planc.optional.init.learning.stores.library_queries import library_queries
+from planc.optional.init.learning.stores.selections import Selection
+from planc.optional.init.learning.stores.snapshots import Snapshot
+from planc.optional.init.learning.stores.store import Store
+from planc.optional.init.learning.stores.tables import Row, Table
 
 NUMBERS = (7310001, 7310002, 7310003)
 

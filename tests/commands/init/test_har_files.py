@@ -15,12 +15,12 @@ from typing import Any
 import pytest
 from tests.commands.init.shop_session import REQUESTS
 
-from planc.commands.init.recording import har_archive, traffic_filter
-from planc.commands.init.recording.bodies import MAX_BODY
-from planc.commands.init.recording.exchanges import Door, Recording, header
-from planc.commands.init.recording.har_file import read_har
 from planc.errors import UsageError
-from planc_formats.compose.loader import load_stack
+from planc.optional.init.recording import har_archive, traffic_filter
+from planc.optional.init.recording.bodies import MAX_BODY
+from planc.optional.init.recording.exchanges import Door, Recording, header
+from planc.optional.init.recording.har_file import read_har
+from planc_formats.optional.compose.loader import load_stack
 
 SAVED = Path(__file__).parent / "recordings"
 SHOP = 'services: {shop: {image: x, ports: ["8080:8000"]}}'

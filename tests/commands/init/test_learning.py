@@ -18,27 +18,27 @@ import pytest
 from tests.commands.init import recorded_shop
 from tests.commands.init.recorded_shop import ADMIN_PASSWORD, API_KEY, Shop
 
-from planc.cli.init.learned_plan import describe
 from planc.cli.main import main
-from planc.commands.init.binding import replay
-from planc.commands.init.binding.offers import Page
-from planc.commands.init.binding.steps import Script
-from planc.commands.init.learning import write_trials
-from planc.commands.init.learning.learner import Learner
-from planc.commands.init.learning.stack_facts import StackFacts
-from planc.commands.init.learning.stores.store import Store
-from planc.commands.init.learning.stores.system_stores import SystemStores
-from planc.commands.init.load_scripts import script_of_story
-from planc.commands.init.printing.plan_summary import secret_places, summary_lines
-from planc.commands.init.printing.stack_plan import StackPlan
-from planc.commands.init.project_files import StackProject, project_settings
-from planc.commands.init.recording.exchanges import Answer, Door, Exchange, Recording, SentRequest
-from planc.commands.init.recording.plan_client import Send
-from planc.commands.init.story import player
-from planc.commands.init.story.running_stack import Stores
-from planc.commands.init.story.story import Story
-from planc.commands.init.story.telling import tell
-from planc_formats.compose.loader import load_stack
+from planc.optional.cli.init.learned_plan import describe
+from planc.optional.init.binding import replay
+from planc.optional.init.binding.offers import Page
+from planc.optional.init.binding.steps import Script
+from planc.optional.init.learning import write_trials
+from planc.optional.init.learning.learner import Learner
+from planc.optional.init.learning.stack_facts import StackFacts
+from planc.optional.init.learning.stores.store import Store
+from planc.optional.init.learning.stores.system_stores import SystemStores
+from planc.optional.init.load_scripts import script_of_story
+from planc.optional.init.printing.plan_summary import secret_places, summary_lines
+from planc.optional.init.printing.stack_plan import StackPlan
+from planc.optional.init.project_files import StackProject, project_settings
+from planc.optional.init.recording.exchanges import Answer, Door, Exchange, Recording, SentRequest
+from planc.optional.init.recording.plan_client import Send
+from planc.optional.init.story import player
+from planc.optional.init.story.running_stack import Stores
+from planc.optional.init.story.story import Story
+from planc.optional.init.story.telling import tell
+from planc_formats.optional.compose.loader import load_stack
 
 DOOR = Door("web", 8000)
 SERVICE = """service shop {

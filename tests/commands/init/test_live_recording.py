@@ -21,16 +21,16 @@ from tests.commands.init import browsed_shop, shop_session
 from tests.support.base_image import import_image
 from tests.support.docker import require_engine
 
-from planc.commands.init.recording import live_recording
-from planc.commands.init.recording.exchanges import Door, Recording
-from planc.commands.init.recording.live_recording import await_answers, record
-from planc.commands.init.recording.sources import source_of
-from planc.commands.init.starting.held_stack import hold
-from planc.commands.init.starting.stack_session import NotObserved, StackSessions
 from planc.config import Config
 from planc.errors import UsageError
 from planc.execution.runner.pytest_supervisor import SilentObserver
-from planc_formats.compose.loader import load_stack
+from planc.optional.init.recording import live_recording
+from planc.optional.init.recording.exchanges import Door, Recording
+from planc.optional.init.recording.live_recording import await_answers, record
+from planc.optional.init.recording.sources import source_of
+from planc.optional.init.starting.held_stack import hold
+from planc.optional.init.starting.stack_session import NotObserved, StackSessions
+from planc_formats.optional.compose.loader import load_stack
 from planc_runtime.sandbox_request import Gaps
 
 PYTHON = Path(sys.executable).resolve()

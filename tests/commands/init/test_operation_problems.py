@@ -8,18 +8,18 @@ from pathlib import Path
 import pytest
 from tests.commands.init.test_learning import plan_of
 
-from planc.commands.init import project_files
-from planc.commands.init.learning import write_trials
-from planc.commands.init.learning.file_facts import file_facts
-from planc.commands.init.learning.stack_facts import StackFacts
-from planc.commands.init.learning.stack_observer import StackObserver
-from planc.commands.init.printing.draft import Moment
-from planc.commands.init.printing.stack_plan import StackPlan
-from planc.commands.init.recording.survey.entries import Guesses
-from planc.commands.init.recording.survey.request_templates import Request
-from planc.commands.init.starting.stack_session import NotObserved, SessionResult, StackSessions
-from planc.commands.init.trying.plan_trial import prune
 from planc.execution.runner.pytest_supervisor import SilentObserver
+from planc.optional.init import project_files
+from planc.optional.init.learning import write_trials
+from planc.optional.init.learning.file_facts import file_facts
+from planc.optional.init.learning.stack_facts import StackFacts
+from planc.optional.init.learning.stack_observer import StackObserver
+from planc.optional.init.printing.draft import Moment
+from planc.optional.init.printing.stack_plan import StackPlan
+from planc.optional.init.recording.survey.entries import Guesses
+from planc.optional.init.recording.survey.request_templates import Request
+from planc.optional.init.starting.stack_session import NotObserved, SessionResult, StackSessions
+from planc.optional.init.trying.plan_trial import prune
 from planc_runtime.results.summary import ExpectationSummary
 from planc_runtime.results.verdict_rule import Result
 

@@ -11,19 +11,19 @@ from tests.commands.init import notes_api
 from tests.commands.init.guessed_plans import Clock, guessed, learned, summary_of
 
 from planc.cli.main import main
-from planc.commands.hunt.plans.syntax_node_helpers import has_upgrade
-from planc.commands.hunt.scenarios.base_scenario import Load
-from planc.commands.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.commands.init.guessing import operation_trials, visitor
-from planc.commands.init.learning import learner, write_trials
-from planc.commands.init.learning.stores.footprints import Mark, Query, Reader
-from planc.commands.init.printing.stack_plan import StackPlan
-from planc.commands.init.recording.exchanges import Answer, Door, SentRequest
-from planc.commands.init.recording.plan_client import Send
-from planc.commands.init.recording.survey import open_doors
-from planc.commands.init.recording.survey.request_templates import NUMBER
+from planc.optional.hunt.plans.syntax_node_helpers import has_upgrade
+from planc.optional.hunt.scenarios.base_scenario import Load
+from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.optional.init.guessing import operation_trials, visitor
+from planc.optional.init.learning import learner, write_trials
+from planc.optional.init.learning.stores.footprints import Mark, Query, Reader
+from planc.optional.init.printing.stack_plan import StackPlan
+from planc.optional.init.recording.exchanges import Answer, Door, SentRequest
+from planc.optional.init.recording.plan_client import Send
+from planc.optional.init.recording.survey import open_doors
+from planc.optional.init.recording.survey.request_templates import NUMBER
 from planc.project.project import Project
-from planc_formats.compose.loader import load_stack
+from planc_formats.optional.compose.loader import load_stack
 
 SERVICE = """service notes {
   python "notes_api:main"

@@ -15,10 +15,10 @@ import pytest
 from tests.commands.init.browsed_shop import LARGE, Server, Shop
 from websockets.sync.client import connect
 
-from planc.commands.init.recording.entrances import Entrance
-from planc.commands.init.recording.proxy_ports import reserve
-from planc.commands.init.recording.recording_proxy import Forwarding, RecordingProxy
-from planc.commands.init.recording.traffic_filter import (
+from planc.optional.init.recording.entrances import Entrance
+from planc.optional.init.recording.proxy_ports import reserve
+from planc.optional.init.recording.recording_proxy import Forwarding, RecordingProxy
+from planc.optional.init.recording.traffic_filter import (
     Captured,
     LeftOut,
     Origin,

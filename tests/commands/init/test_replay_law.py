@@ -25,12 +25,12 @@ from tests.commands.init.guessed_plans import LOOPBACK, http_to, summary_of
 from tests.commands.init.test_learning import load_of, story_of
 
 from planc.cli.main import main
-from planc.commands.init.binding.bodies import MAX_BINARY
-from planc.commands.init.learning import learner, write_trials
-from planc.commands.init.load_scripts import script_of_guesses, script_of_story
-from planc.commands.init.printing.stack_plan import StackPlan
-from planc.commands.init.recording.exchanges import Answer, Door, Exchange, Recording, SentRequest
-from planc.commands.init.recording.plan_client import ask
+from planc.optional.init.binding.bodies import MAX_BINARY
+from planc.optional.init.learning import learner, write_trials
+from planc.optional.init.load_scripts import script_of_guesses, script_of_story
+from planc.optional.init.printing.stack_plan import StackPlan
+from planc.optional.init.recording.exchanges import Answer, Door, Exchange, Recording, SentRequest
+from planc.optional.init.recording.plan_client import ask
 from planc_runtime.clients.errors import NoResponse
 
 DOOR = Door("web", 8000, "localhost:8000")

@@ -9,12 +9,12 @@ from tests.commands.init.task_board import Board
 from tests.commands.init.test_complete_learning import OpenDatabase, project
 from tests.commands.init.test_learning import DOOR, Person, sender
 
-from planc.commands.init.binding.acknowledgements import acknowledgement_of, is_accepted
-from planc.commands.init.binding.offers import Page
-from planc.commands.init.binding.steps import Script, Unique
-from planc.commands.init.load_scripts import script_of_guesses
-from planc.commands.init.printing.request_printer import doubt
-from planc.commands.init.recording.exchanges import Answer, Exchange, Recording, SentRequest
+from planc.optional.init.binding.acknowledgements import acknowledgement_of, is_accepted
+from planc.optional.init.binding.offers import Page
+from planc.optional.init.binding.steps import Script, Unique
+from planc.optional.init.load_scripts import script_of_guesses
+from planc.optional.init.printing.request_printer import doubt
+from planc.optional.init.recording.exchanges import Answer, Exchange, Recording, SentRequest
 from planc.syntax.printer import printed
 
 __all__ = ["project"]

@@ -18,18 +18,18 @@ from tests.commands.init.recorded_shop import ADMIN_PASSWORD, API_KEY, Shop
 from tests.commands.init.test_learning import CASES, OWN_PASSWORD, Person, bearer, sanitized, sender
 from tests.commands.init.test_recorded_values import keys_of, recorded
 
-from planc.commands.init.binding.steps import Fixed, Slot
-from planc.commands.init.project_files import stack_project
-from planc.commands.init.recording.exchanges import Recording
-from planc.commands.init.recording.kept_recording import KeptRecording
-from planc.commands.init.story.dates import relative_date
-from planc.commands.init.story.player import Player
-from planc.commands.init.story.running_stack import Stores, Touch
-from planc.commands.init.story.story import Purpose, Request, Story
-from planc.commands.init.story.story_plan import StoryPlan
-from planc.commands.init.story.telling import _find_purposes, tell
-from planc.commands.init.story_files import StoryFiles
-from planc_formats.compose.loader import load_stack
+from planc.optional.init.binding.steps import Fixed, Slot
+from planc.optional.init.project_files import stack_project
+from planc.optional.init.recording.exchanges import Recording
+from planc.optional.init.recording.kept_recording import KeptRecording
+from planc.optional.init.story.dates import relative_date
+from planc.optional.init.story.player import Player
+from planc.optional.init.story.running_stack import Stores, Touch
+from planc.optional.init.story.story import Purpose, Request, Story
+from planc.optional.init.story.story_plan import StoryPlan
+from planc.optional.init.story.telling import _find_purposes, tell
+from planc.optional.init.story_files import StoryFiles
+from planc_formats.optional.compose.loader import load_stack
 from planc_runtime.plan.dates import date_after
 
 both_ways = pytest.mark.parametrize("restores", [True, False], ids=["restored", "once"])
@@ -40,7 +40,7 @@ def project(tmp_path, monkeypatch):
     (root := tmp_path / "project/plans").mkdir(parents=True)
     monkeypatch.chdir(root.parent)
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
-    monkeypatch.setattr("planc.commands.init.story.player.LATE_WORK", 0)
+    monkeypatch.setattr("planc.optional.init.story.player.LATE_WORK", 0)
     Path("compose.yaml").write_text("services: {web: {image: x, ports: ['8000']}}\n")
 
 

@@ -20,16 +20,16 @@ from pydantic import BaseModel, Field
 from tests.commands.init.guessed_plans import LOOPBACK, Clock, guessed, http_to, learned, summary_of
 
 from planc.cli.main import main
-from planc.commands.init.binding.offers import Page
-from planc.commands.init.guessing import operation_trials
-from planc.commands.init.guessing.body_repairs import repaired
-from planc.commands.init.guessing.example_bodies import examples_in
-from planc.commands.init.guessing.source_hints import SourceHints, add_hints
-from planc.commands.init.learning import learner, read_back_lists, write_trials
-from planc.commands.init.printing.stack_plan import StackPlan
-from planc.commands.init.recording.exchanges import Answer, Door
-from planc.commands.init.recording.plan_client import Send
-from planc.commands.init.recording.survey.request_templates import KEY, NUMBER, Request
+from planc.optional.init.binding.offers import Page
+from planc.optional.init.guessing import operation_trials
+from planc.optional.init.guessing.body_repairs import repaired
+from planc.optional.init.guessing.example_bodies import examples_in
+from planc.optional.init.guessing.source_hints import SourceHints, add_hints
+from planc.optional.init.learning import learner, read_back_lists, write_trials
+from planc.optional.init.printing.stack_plan import StackPlan
+from planc.optional.init.recording.exchanges import Answer, Door
+from planc.optional.init.recording.plan_client import Send
+from planc.optional.init.recording.survey.request_templates import KEY, NUMBER, Request
 
 Serve = Callable[[Any], int]
 
@@ -415,7 +415,7 @@ def test_reflection_gives_the_methods_of_a_grpc_server() -> None:
     pytest.importorskip("grpclib")
     from tests.commands.init.notes_server import serving
 
-    from planc.commands.init.guessing.grpc_methods import GrpcSender
+    from planc.optional.init.guessing.grpc_methods import GrpcSender
 
     with serving(LOOPBACK, 0) as first, serving(LOOPBACK, 0) as second:
         sender = GrpcSender(LOOPBACK, Door("api", second), float("inf"))

@@ -12,9 +12,9 @@ from tests.commands.init.test_complete_learning import OpenDatabase, project
 from tests.commands.init.test_learning import DOOR, Person, sender
 from tests.commands.init.test_routes_and_ids import FORM, bound
 
-from planc.commands.init.binding.offers import Page
-from planc.commands.init.printing.plan_summary import summary_lines
-from planc.commands.init.recording.exchanges import Answer
+from planc.optional.init.binding.offers import Page
+from planc.optional.init.printing.plan_summary import summary_lines
+from planc.optional.init.recording.exchanges import Answer
 
 __all__ = ["project"]
 PASSWORD = "Garden-path-41"

@@ -14,7 +14,6 @@ import planc_runtime.api as planc
 from planc_runtime.checkers.realtime_order import was_refused
 from planc_runtime.clients import ClientSpec, Endpoint, OperationSpec
 from planc_runtime.clients.flow_steps import flow_steps
-from planc_runtime.clients.grpc.transport import GrpcTransport
 from planc_runtime.clients.http import HttpTransport
 from planc_runtime.clients.http_parser import HttpResponse
 from planc_runtime.clients.outcome import build_reply
@@ -27,6 +26,7 @@ from planc_runtime.history.http_not_found import with_absences
 from planc_runtime.history.jsonl import decode, encode
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.reply_class import ReplyClass, derive_class
+from planc_runtime.optional.grpc.transport import GrpcTransport
 from support.web import client_spec
 
 KEY = planc.var("k")

@@ -9,9 +9,9 @@ from tests.runtime.compose.test_plans import SCENARIO, USE, started
 from tests.runtime.compose.test_reader import found, read
 from tests.support.compose_oracle import write_files
 
-from planc.commands.init.starting.compose_files import compose_files, use_statement
 from planc.errors import UsageError
-from planc_formats.compose.loader import load_stack
+from planc.optional.init.starting.compose_files import compose_files, use_statement
+from planc_formats.optional.compose.loader import load_stack
 from planc_runtime.errors import CannotRun
 
 A, B = "services:\n  a: {image: x}\n", "services:\n  b: {image: y}\n"

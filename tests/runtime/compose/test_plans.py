@@ -10,9 +10,9 @@ import pytest
 from tests.support.compose_oracle import write_files
 
 from planc import pipeline
-from planc_runtime.engine.startup.compose_stacks import lower_cluster, read_stacks
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.container import Mount, Ulimit
+from planc_runtime.optional.compose.compose_stacks import lower_cluster, read_stacks
 from planc_runtime.plan.entities import Cluster
 from planc_runtime.plan.scenario import DECLARATION
 

@@ -13,8 +13,8 @@ import pytest
 
 from planc_runtime.engine.startup.backend_registry import BUILT_IN, find_backend
 from planc_runtime.interfaces.backend import Backend
-from planc_runtime.linux.detection import network_mode
-from planc_runtime.linux.netns.rpc_server import LOOPBACK
+from planc_runtime.optional.linux.detection import network_mode
+from planc_runtime.optional.linux.netns.rpc_server import LOOPBACK
 from support.docker import require_engine
 
 

@@ -11,20 +11,20 @@ from pathlib import Path, PureWindowsPath
 
 import pytest
 
-from planc.commands.init.recording.survey.entries import Entry
-from planc.commands.init.starting import survey_exchange
 from planc.errors import UsageError
 from planc.execution.runner import session_launchers
-from planc.execution.runner.engine import project_mirror
-from planc.execution.runner.engine.host_paths import in_runner
-from planc.execution.runner.engine.project_mirror import ProjectMirror
-from planc.execution.runner.engine.registry_logins import RegistryLogins
-from planc.execution.runner.engine.site import EngineSite
 from planc.execution.runner.request import RunRequest
-from planc.execution.runner_image.project_packages import named_modules, used_packages
-from planc_runtime.container_engine.connection import stream_error
-from planc_runtime.container_engine.runner_context import OWNED_LABEL, RunnerContext
-from planc_runtime.remote import protocol, received_files
+from planc.optional.container_engine import project_mirror
+from planc.optional.container_engine.host_paths import in_runner
+from planc.optional.container_engine.project_mirror import ProjectMirror
+from planc.optional.container_engine.registry_logins import RegistryLogins
+from planc.optional.container_engine.site import EngineSite
+from planc.optional.init.recording.survey.entries import Entry
+from planc.optional.init.starting import survey_exchange
+from planc.optional.runner_image.project_packages import named_modules, used_packages
+from planc_runtime.optional.container_engine.connection import stream_error
+from planc_runtime.optional.container_engine.runner_context import OWNED_LABEL, RunnerContext
+from planc_runtime.optional.remote import protocol, received_files
 from support.compose_oracle import write_files
 
 FILES = {

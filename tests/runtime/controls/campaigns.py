@@ -11,8 +11,8 @@ from pathlib import Path
 
 from acceptance.ground_truth.runner import SERVICES
 from planc.cli.main import main
-from planc.commands.mutate.controls.campaign import run_campaign
-from planc.commands.mutate.controls.results import Results
+from planc.optional.mutate.controls.campaign import run_campaign
+from planc.optional.mutate.controls.results import Results
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.run import run_scenario
 from planc_vocabulary.controls.argument_parser import SURVEY

@@ -2,7 +2,7 @@
 
 import pytest
 
-from planc_runtime.controls.key_matching import PATH, same_key
+from planc_runtime.optional.controls.key_matching import PATH, same_key
 
 from .campaigns import campaign, create_project
 from .test_relevance import plan

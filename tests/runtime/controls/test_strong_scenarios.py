@@ -5,7 +5,7 @@ import pytest
 from acceptance.ground_truth.families import FAMILIES
 from acceptance.ground_truth.model import Cell
 from acceptance.ground_truth.runner import run_plan
-from planc.commands.mutate.controls.results import Result
+from planc.optional.mutate.controls.results import Result
 from planc_vocabulary.controls.catalog import CONTROLS
 
 from .campaigns import campaign, create_project

@@ -23,7 +23,7 @@ from planc_runtime.engine.state.event_log import EventLog
 from planc_runtime.errors import CannotRun
 from planc_runtime.history import History
 from planc_runtime.interfaces.fault_evidence import Evidence
-from planc_runtime.linux.detection import network_mode
+from planc_runtime.optional.linux.detection import network_mode
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 
 FOREVER = """

@@ -8,7 +8,6 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.backends.local.backend import LocalBackend
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.scenario_folder import (
     alias_of,
@@ -17,6 +16,7 @@ from planc_runtime.engine.scenario_folder import (
     scenario_folder,
 )
 from planc_runtime.interfaces.backend import Settings
+from planc_runtime.optional.backends.local.backend import LocalBackend
 
 
 @pytest.mark.process

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from planc_runtime.kubernetes.settings import OPT_IN_LABEL
+from planc_runtime.optional.kubernetes.settings import OPT_IN_LABEL
 from support.kubernetes import KubernetesCluster
 from support.kubernetes_runs import Outcome, run_planc
 

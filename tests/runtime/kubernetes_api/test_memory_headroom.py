@@ -8,9 +8,14 @@ from unittest.mock import AsyncMock
 import pytest
 
 from planc_runtime.errors import CannotRun
-from planc_runtime.kubernetes.client import ExecResult
-from planc_runtime.kubernetes.errors import ApiError, NotFound
-from planc_runtime.kubernetes.memory_headroom import MIB, bytes_of, memory_limit, require_headroom
+from planc_runtime.optional.kubernetes.client import ExecResult
+from planc_runtime.optional.kubernetes.errors import ApiError, NotFound
+from planc_runtime.optional.kubernetes.memory_headroom import (
+    MIB,
+    bytes_of,
+    memory_limit,
+    require_headroom,
+)
 
 
 def container(limit: str | None, **fields: str) -> dict:

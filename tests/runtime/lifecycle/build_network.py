@@ -11,9 +11,9 @@ import threading
 from pathlib import Path
 
 from planc_runtime.interfaces.name_table import NameTable
-from planc_runtime.linux.netns import dns_server, namespaces
-from planc_runtime.linux.netns.bridge import wait_until_up
-from planc_runtime.linux.netns.rtnetlink import LOOPBACK, Interfaces
+from planc_runtime.optional.linux.netns import dns_server, namespaces
+from planc_runtime.optional.linux.netns.bridge import wait_until_up
+from planc_runtime.optional.linux.netns.rtnetlink import LOOPBACK, Interfaces
 from planc_runtime.sandbox_request import LAUNCHER, SandboxRequest
 
 PORTS = (443, 5432, 3141)

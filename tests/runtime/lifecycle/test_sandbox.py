@@ -15,7 +15,7 @@ import pytest
 from tests.support import sandboxes
 
 from planc.cli.main import main
-from planc_runtime.linux.detection import network_mode
+from planc_runtime.optional.linux.detection import network_mode
 from support import launch
 
 pytestmark = [pytest.mark.system, pytest.mark.only_on("Linux")]

@@ -13,8 +13,8 @@ from tests.support.running import ran
 
 from planc.cli.main import main
 from planc_runtime.engine.recovery import commands
-from planc_runtime.engine.suites import control
-from planc_runtime.linux.detection import network_mode
+from planc_runtime.optional.linux.detection import network_mode
+from planc_runtime.optional.suites import control
 from support import launch
 
 pytestmark = pytest.mark.system

@@ -8,8 +8,8 @@ import pytest
 from tests.support.running import ran
 
 from planc_runtime.engine.recovery import commands
-from planc_runtime.engine.suites import runner
-from planc_runtime.linux.detection import network_mode
+from planc_runtime.optional.linux.detection import network_mode
+from planc_runtime.optional.suites import runner
 
 pytestmark = pytest.mark.system
 LOAD = "run tests for 400ms { crash db1 }\n"

@@ -19,7 +19,7 @@ from support.launch.client import Connection, Program, startup_state
 STARTED_BY_PLANC = frozenset(
     {
         "planc.execution.runner.pytest_main",
-        "planc_runtime.doctor",
+        "planc_runtime.optional.doctor",
         "planc_runtime.engine.inputs.generator_process",
         "planc_runtime.forkserver",
         "planc_runtime.recheck",

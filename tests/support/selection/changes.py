@@ -14,7 +14,7 @@ from pathlib import Path, PurePosixPath
 
 import pytest
 
-_COMMANDS_AND_TOOLS = ("compiler/planc/commands", "compiler/planc/tools", "compiler/planc/cli")
+_COMMANDS_AND_TOOLS = ("compiler/planc/optional", "compiler/planc/tools", "compiler/planc/cli")
 _VERBS = PurePosixPath("compiler/planc/cli/verbs")
 _MAIN = PurePosixPath("compiler/planc/cli/main.py")
 _SUPPORT = PurePosixPath("tests/support")

@@ -27,7 +27,7 @@ from planc_vocabulary.grpc_statuses import HEALTH, HEALTH_CHECK
 from planc_vocabulary.protocols import PROTOCOLS
 
 if TYPE_CHECKING:
-    from planc.analysis.protobuf.loader import ProtoFiles
+    from planc.optional.grpc.loader import ProtoFiles
 
 FieldPath = tuple[str | None, ...]
 _MODULES = ("h2", "grpc_tools")
@@ -48,7 +48,7 @@ def may_stream(request: m.ProtocolRequest) -> bool:
     schema = request.arguments[-1]
     if not isinstance(schema, m.Constant) or not schema.value:
         return True
-    from planc.analysis.protobuf.embedding import is_streaming
+    from planc.optional.grpc.embedding import is_streaming
 
     return is_streaming(str(schema.value))
 
@@ -133,8 +133,8 @@ def _has_extra(resolver: ExpressionResolver, span: Span) -> bool:
 
 def _load(resolver: ExpressionResolver, file: n.Text | None) -> ProtoFiles | None:
     """Load a `.proto` file, or the health protocol if there is none."""
-    from planc.analysis.protobuf import embedding, loader
-    from planc_formats.grpc.schema import SchemaError
+    from planc.optional.grpc import embedding, loader
+    from planc_formats.optional.grpc.schema import SchemaError
 
     if file is None:
         return embedding.health_protocol()
@@ -166,9 +166,9 @@ def _check(
     paths: dict[FieldPath, Span],
 ) -> str:
     """Check a call against its descriptors, and return them encoded."""
-    from planc.analysis.protobuf.embedding import embed
-    from planc.analysis.protobuf.message_checks import check_request
-    from planc_formats.grpc import schema
+    from planc.optional.grpc.embedding import embed
+    from planc.optional.grpc.message_checks import check_request
+    from planc_formats.optional.grpc import schema
 
     report = resolver.problems.report
     try:

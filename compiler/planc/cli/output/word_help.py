@@ -10,7 +10,7 @@ import re
 from collections.abc import Iterator
 from importlib import resources
 
-from planc.tools.lsp.keyword_docs import (
+from planc.tools.keyword_docs import (
     describe_fault,
     describe_function,
     describe_measure,

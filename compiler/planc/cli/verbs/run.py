@@ -117,7 +117,7 @@ def _run(options: argparse.Namespace, own: list[str], extra: list[str]) -> int:
         options.on = default_backends(compiled, options.on)[0]
         reject_conflicts(options)
     if options.hold:
-        from planc.execution.live.up_session import require_backend
+        from planc.optional.live.up_session import require_backend
 
         require_backend(options.on)
     check_phases(options.phases or (), compiled, project)
@@ -127,7 +127,7 @@ def _run(options: argparse.Namespace, own: list[str], extra: list[str]) -> int:
     if options.pdb and selection.compiled.plans and _terminal(options) is None:
         raise UsageError("there is no terminal for a debugger", "leave out `--pdb`")
     if target is not None and options.dry_run:
-        from planc.cli.output.kubernetes_dry_run import show_dry_run
+        from planc.optional.cli.output.kubernetes_dry_run import show_dry_run
 
         usage = kubernetes_options.usage_of(options, target, project, selection)
         return show_dry_run(project, target, usage)
@@ -288,7 +288,7 @@ class _Run:
         if options.plant:
             verdicts.show_missed(options.plant.replace(",", "` or `"), result.outcomes)
         if options.shrink:
-            from planc.commands.hunt.failed_run_shrinking import shrink_failures
+            from planc.optional.hunt.failed_run_shrinking import shrink_failures
 
             for line in shrink_failures(self.project, result.outcomes, self.request(), command):
                 print(line, flush=True)
@@ -387,7 +387,7 @@ class _Run:
 
     def _execute(self, request: RunRequest) -> RunResult:
         if self.options.dask:
-            from planc.execution.runner.dask_executor import DaskExecutor
+            from planc.optional.dask.dask_executor import DaskExecutor
 
             return self._display(DaskExecutor(self.project, self.options.dask), request)
         if self.options.k:
@@ -398,8 +398,8 @@ class _Run:
         local = Executor(TEST, request.root, terminal=terminal, meanwhile=preload)
         executor: RunsJobs = local
         if self.options.hold:
-            from planc.cli.cluster_console import ClusterConsole
-            from planc.execution.live.holder import Holder
+            from planc.optional.cli.cluster_console import ClusterConsole
+            from planc.optional.live.holder import Holder
 
             executor = Holder(local, partial(ClusterConsole().attend_failure, request.root))
         if phases := self.options.phases:

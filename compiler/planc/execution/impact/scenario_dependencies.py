@@ -94,9 +94,9 @@ def _outside_inputs(
     root: Path, files: Sequence[str], services: Sequence[str]
 ) -> list[tuple[str, Path]]:
     """Return what a stack reads outside the project, such as the build context `../api`."""
-    from planc_formats.compose.host_access import KINDS
-    from planc_formats.compose.inputs import service_inputs
-    from planc_formats.compose.loader import Selection, load_stack
+    from planc_formats.optional.compose.host_access import KINDS
+    from planc_formats.optional.compose.inputs import service_inputs
+    from planc_formats.optional.compose.loader import Selection, load_stack
 
     stack = load_stack(str(root), files, Selection(only=services), allowed=KINDS)
     inputs = (e for service in stack.services.values() for e in service_inputs(stack, service))

@@ -19,7 +19,7 @@ from typing import NamedTuple, Protocol
 from urllib.parse import unquote
 
 from planc import model as m
-from planc.analysis.protobuf.imports import candidates, imported_names
+from planc.analysis.protobuf_imports import candidates, imported_names
 from planc.model.base import Part
 from planc.source.load import decode
 from planc.syntax import nodes as n

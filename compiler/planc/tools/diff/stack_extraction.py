@@ -10,9 +10,9 @@ from planc.source.load import decode
 from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc.syntax.traversal import walk
-from planc_formats.compose.host_access import KINDS
-from planc_formats.compose.inputs import service_inputs
-from planc_formats.compose.loader import Selection, load_stack
+from planc_formats.optional.compose.host_access import KINDS
+from planc_formats.optional.compose.inputs import service_inputs
+from planc_formats.optional.compose.loader import Selection, load_stack
 from planc_host.system_calls.paths import leaves_folder, relative_path
 
 Fetch = Callable[[str], bytes | None]

@@ -28,7 +28,6 @@ from planc_runtime.clients.spec import Command, OperationSpec
 from planc_runtime.clients.status_classes import class_of_status
 from planc_runtime.clients.tcp_connection import host_port
 from planc_runtime.clients.tls.errors import failure_text
-from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.calls.caller_hosts import CallerHosts
 from planc_runtime.engine.calls.default_cluster import DefaultCluster
 from planc_runtime.engine.calls.form_submission import is_submitted
@@ -36,6 +35,7 @@ from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES, FAILO
 from planc_runtime.engine.clients.call_recording import log_call, record_call, track_call
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
 from planc_runtime.engine.clients.not_found_tracker import AbsentKeys, is_not_found
+from planc_runtime.engine.control_hooks import ControlHooks
 from planc_runtime.engine.nodes.certificates import Certificates
 from planc_runtime.engine.nodes.http_request_builder import build_request
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -94,7 +94,7 @@ class CallExecutor:
     oplog: OperationLog
     user_code: UserCode
     commands: NodeCommands
-    controls: Controller
+    controls: ControlHooks
     certificates: Certificates
     client_factory: ClientFactory
     absent_keys: AbsentKeys

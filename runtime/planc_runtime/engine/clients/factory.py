@@ -12,13 +12,13 @@ from planc_host.bundled_libraries import BUNDLED_FOLDER, STALE_REPLICAS, STAND_I
 from planc_runtime.clients import spec as clients
 from planc_runtime.clients.exchange_text import built_text, credentials_among
 from planc_runtime.clients.spec import Endpoint
-from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.clients.prepared_requests import (
     form_of,
     protocol_request_builder,
     redis_encoder,
 )
 from planc_runtime.engine.clients.second_logins import SecondLogins
+from planc_runtime.engine.control_hooks import ControlHooks
 from planc_runtime.engine.nodes.certificates import Certificates
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.template_rendering import (
@@ -77,7 +77,7 @@ class ClientFactory:
     topology: Topology
     context: EvalContext
     user_code: UserCode
-    controls: Controller
+    controls: ControlHooks
     certificates: Certificates
     config: ScenarioConfig
     second_logins: SecondLogins

@@ -24,7 +24,7 @@ from planc_runtime.engine.task_groups import first_error
 from planc_runtime.errors import CannotRun, PlancError
 from planc_runtime.history.columnar_buffer import Columns
 from planc_runtime.history.history import History
-from planc_runtime.linux.forked_worker import Channel, forked
+from planc_runtime.optional.linux.forked_worker import Channel, forked
 from planc_runtime.workloads.fault_state import FaultReader, FaultState
 from planc_runtime.workloads.load_client import LoadStats
 from planc_runtime.workloads.unique_counter import UniqueCounter

@@ -11,10 +11,9 @@ from typing import Any
 
 from planc_host.system_calls.processes import FORKS_ANY_WORK
 from planc_runtime.checkers.operation_formatting import plural
-from planc_runtime.controls.controller import Controller
-from planc_runtime.controls.controls_for_flows import FlowCheck
 from planc_runtime.engine.calls.target_node_resolver import wait_for_nodes
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
+from planc_runtime.engine.control_hooks import ControlHooks, FlowCheck
 from planc_runtime.engine.loads.aim import Aim
 from planc_runtime.engine.loads.flow_expectations import (
     ALL_TOO_SLOW,
@@ -72,7 +71,7 @@ class LoadRunner:
     phases: RunPhases
     faults: ActiveFaults
     overload: OverloadMonitor
-    controls: Controller
+    controls: ControlHooks
     client_factory: ClientFactory
     reserved_keys: ReservedKeys
     recovery_watcher: RecoveryWatcher

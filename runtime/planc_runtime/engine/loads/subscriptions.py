@@ -16,8 +16,8 @@ from planc_runtime.clients.connect import transport_of
 from planc_runtime.clients.streams import StreamingTransport
 from planc_runtime.clients.subscriber import Subscriber
 from planc_runtime.clients.transport import Transport
-from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
+from planc_runtime.engine.control_hooks import ControlHooks
 from planc_runtime.engine.loads.load_spec_builder import load_spec
 from planc_runtime.engine.loads.recoveries import Recoveries, RecoveryWatcher
 from planc_runtime.engine.nodes.template_rendering import number
@@ -128,7 +128,7 @@ class SubscriptionRunner:
     context: EvalContext
     oplog: OperationLog
     faults: ActiveFaults
-    controls: Controller
+    controls: ControlHooks
     client_factory: ClientFactory
     delivery_limit: float
     """Seconds that the plan allows a delivery to take. No message is lost before they are over."""

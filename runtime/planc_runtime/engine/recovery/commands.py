@@ -20,8 +20,8 @@ from planc_vocabulary import recovery_exemptions as table
 from planc_vocabulary.result_kinds import LEFT_OUT
 
 if TYPE_CHECKING:
-    from planc_runtime.engine.suites.execution import Execution
-    from planc_runtime.engine.suites.runner import SuiteRunner
+    from planc_runtime.optional.suites.execution import Execution
+    from planc_runtime.optional.suites.runner import SuiteRunner
 
 _ATTEMPTS, _ATTEMPTS_IF_HUNG = 5, 3
 """The failures in a row that tell a lasting one from a flaky test. A hang is slow to repeat."""
@@ -65,7 +65,7 @@ class CommandRecovery:
     async def verify_passes(self) -> None:
         """Withdraw the passes of commands that cannot fail."""
         if self._suites:
-            from planc_runtime.engine.suites.verification import verify_passes
+            from planc_runtime.optional.suites.verification import verify_passes
 
             has_clients = bool(self.exemptions.phases.workloads)
             await verify_passes(self._suites, self.recorder, has_clients=has_clients)

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 
-from planc_runtime.controls.controller import Controller
+from planc_runtime.engine.control_hooks import ControlHooks
 from planc_runtime.engine.monitor.metrics_scraper import MetricsScraper
 from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.nodes.topology import Topology
@@ -38,7 +38,7 @@ class ClusterLauncher:
     user_code: UserCode
     observer: Observer
     scraper: MetricsScraper
-    controls: Controller
+    controls: ControlHooks
     placer: NodePlacer
     launch_builder: LaunchBuilder
     cluster_starter: ClusterStarter

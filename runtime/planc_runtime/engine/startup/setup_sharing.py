@@ -21,7 +21,7 @@ from planc_runtime.errors import StepFailed
 from planc_runtime.interfaces.setups import SetupStep, SharedSetup, SharesSetups
 from planc_runtime.plan.location import SourceLocation
 
-_LOSS_IN_RESTART = "planc_runtime.engine.startup.server_memory:loss_in_restart"
+_LOSS_IN_RESTART = "planc_runtime.optional.databases.server_memory:loss_in_restart"
 
 
 @dataclass(frozen=True, slots=True)

@@ -20,7 +20,7 @@ from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_vocabulary.scenario_facts import Feature
 
 if TYPE_CHECKING:
-    from planc_runtime.linux.netns.file_view.withheld import WithheldChanges
+    from planc_runtime.optional.linux.netns.file_view.withheld import WithheldChanges
 
 _OF_RELEASE_8 = ""
 """The name of the one store that all builds shared in release 0.8.0."""
@@ -80,7 +80,7 @@ def forbidding_old_files(name: str | None, config: ScenarioConfig) -> Iterator[N
     if not (old_files := _old_files(name, root)):
         yield
         return
-    from planc_runtime.linux.syscalls.opened_files import OpenedFiles
+    from planc_runtime.optional.linux.syscalls.opened_files import OpenedFiles
 
     with ExitStack() as stack:
         try:
@@ -118,7 +118,7 @@ def _old_files(name: str | None, root: Path) -> dict[str, str]:
     """Return each outdated file of the repository, by each path that has its old content."""
     if not (withheld := withheld_files(name, root)):
         return {}
-    from planc_runtime.linux.netns.file_view.withheld import compiled_forms
+    from planc_runtime.optional.linux.netns.file_view.withheld import compiled_forms
 
     repository = repository_of(root.resolve())
     return {
@@ -151,6 +151,6 @@ def require_no_leftovers(config: ScenarioConfig) -> None:
 def _store(name: str | None, root: Path) -> WithheldChanges | None:
     if name is None or host_system() != LINUX:
         return None
-    from planc_runtime.linux.netns.file_view.withheld import WithheldChanges
+    from planc_runtime.optional.linux.netns.file_view.withheld import WithheldChanges
 
     return WithheldChanges(str(root.resolve()), name)

@@ -10,8 +10,8 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mappin
 from contextlib import AbstractAsyncContextManager
 from typing import Any
 
-from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.calls.executor import CallExecutor
+from planc_runtime.engine.control_hooks import ControlHooks
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.cluster_launcher import ClusterLauncher
@@ -64,7 +64,7 @@ class Interpreter:
         config: ScenarioConfig,
         context: EvalContext,
         recorder: Recorder,
-        controls: Controller,
+        controls: ControlHooks,
         executor: CallExecutor,
         conditions: Conditions,
         explorer: StateMachineExplorer,

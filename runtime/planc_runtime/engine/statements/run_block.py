@@ -43,7 +43,7 @@ from planc_vocabulary.faults import FAULTS
 from planc_vocabulary.hunt_faults import INTERRUPTED_ACTIONS
 
 if TYPE_CHECKING:
-    from planc_runtime.engine.suites.runner import SuiteRunner
+    from planc_runtime.interfaces.suites import RunsSuite
 
 
 class Block:
@@ -155,11 +155,11 @@ class BlockRunner:
     load_runner: LoadRunner
     workload_values: WorkloadValues
     upgrades: Upgrades
-    open_suite: Callable[[Suite], Awaitable[SuiteRunner]]
-    conclude_suite: Callable[[SuiteRunner], Awaitable[None]]
+    open_suite: Callable[[Suite], Awaitable[RunsSuite]]
+    conclude_suite: Callable[[RunsSuite], Awaitable[None]]
 
     def __post_init__(self) -> None:
-        self.suites: dict[Suite, SuiteRunner] = {}
+        self.suites: dict[Suite, RunsSuite] = {}
 
     @asynccontextmanager
     async def block(
@@ -200,7 +200,7 @@ class BlockRunner:
         seconds: float | None,
         rate: Any,
         until: Any = None,
-        suites: Sequence[SuiteRunner] = (),
+        suites: Sequence[RunsSuite] = (),
     ) -> None:
         """Drive the load, inject the faults and monitor the invariants, then heal the faults.
 

@@ -11,11 +11,11 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.clients.exchange_text import exchange_of
-from planc_runtime.controls.controller import Controller
 from planc_runtime.engine.calls.executor import CallExecutor
 from planc_runtime.engine.calls.fanout import Fanout
 from planc_runtime.engine.calls.unsent_call_detection import why_unsent
 from planc_runtime.engine.clients.not_found_tracker import is_not_found
+from planc_runtime.engine.control_hooks import ControlHooks
 from planc_runtime.engine.nodes.template_rendering import number, render_template
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
@@ -68,7 +68,7 @@ class StepRunner:
         oplog: OperationLog,
         phases: RunPhases,
         faults: ActiveFaults,
-        controls: Controller,
+        controls: ControlHooks,
         fanout: Fanout,
         executor: CallExecutor,
         conditions: Conditions,

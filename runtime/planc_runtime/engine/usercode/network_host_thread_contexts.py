@@ -37,7 +37,7 @@ class HostContexts:
         self._netns = None
         if descriptor is not None:
             # Only Linux has test networks, and only there do their modules load.
-            from planc_runtime.linux.netns import rpc_client, socket_factory
+            from planc_runtime.optional.linux.netns import rpc_client, socket_factory
 
             self._netns = rpc_client.NetnsClient(socket.socket(fileno=descriptor))
             socket_factory.SocketPatch().__enter__()
@@ -45,7 +45,7 @@ class HostContexts:
     def of(self, host: str) -> HostContext:
         if self._netns is None or host in ("", self._own_host):
             return HostContext(host)
-        from planc_runtime.linux.netns import socket_factory
+        from planc_runtime.optional.linux.netns import socket_factory
 
         factory = socket_factory.NetnsSocketFactory(self._netns, host)
         host_context = HostContext(host, factory.redirect_thread)

@@ -19,7 +19,6 @@ from pathlib import Path
 from random import Random
 from typing import Any, NamedTuple
 
-from planc_runtime.backends.external.audit_filter import guard_worker
 from planc_runtime.clients.errors import NotSent
 from planc_runtime.clients.python import PythonTransport
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec
@@ -31,6 +30,7 @@ from planc_runtime.engine.usercode.object_store import ObjectStore
 from planc_runtime.errors import CannotRun, NotInstalled, PlancError, UserCodeFailed
 from planc_runtime.history.history import History
 from planc_runtime.history.verdict import Verdict
+from planc_runtime.optional.backends.external.audit_filter import guard_worker
 
 _MAX_THREADS = 256
 """The maximum number of concurrent blocking calls, including those that never return."""

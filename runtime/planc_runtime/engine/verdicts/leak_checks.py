@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
 
 from planc_runtime.checkers.growth_trend import Trend, trend_of
-from planc_runtime.controls.controller import Controller
+from planc_runtime.engine.control_hooks import ControlHooks
 from planc_runtime.engine.monitor.level_sampler import LevelSample, LevelSampler, SampledLevel
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.time_limit import TimeLimit
@@ -98,7 +98,7 @@ class _Series:
 class LeakChecks:
     sampler: LevelSampler
     recorder: Recorder
-    controls: Controller
+    controls: ControlHooks
     time_limit: TimeLimit
     taken: int = 0
     """The number of samples so far."""

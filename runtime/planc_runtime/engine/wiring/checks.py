@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from functools import cache, partial
 from typing import TYPE_CHECKING
 
-from planc_runtime.controls.controller import Controller
+from planc_runtime.engine.control_hooks import ControlHooks
 from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.state_machine_explorer import StateMachineExplorer
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
@@ -147,7 +147,7 @@ def _dead_nodes(run: RunState, requests: Requests) -> DeadNodes:
     return DeadNodes(run.topology, run.context, requests.default_cluster)
 
 
-def _leak_checks(run: RunState, observer: Observer, controls: Controller) -> LeakChecks:
+def _leak_checks(run: RunState, observer: Observer, controls: ControlHooks) -> LeakChecks:
     # Imported late, because few scenarios need them.
     from planc_runtime.engine.monitor.level_sampler import LevelSampler
     from planc_runtime.engine.verdicts.leak_checks import LeakChecks

@@ -53,7 +53,7 @@ async def _explore_together(
     earlier: Sequence[tuple[Expr, Any]],
 ) -> None:
     # Imported late, because few scenarios have such a block.
-    from planc_runtime.engine.wiring.overlaps import explore_together
+    from planc_runtime.optional.overlaps.wiring import explore_together
 
     await explore_together(run, requests, checks.evaluator, statements, block, earlier)
 
@@ -68,9 +68,9 @@ def _variant(
     # The variants are imported late, because only a hunt needs them.
     options = run.config.options
     if options.points is not None:
-        from planc_runtime.engine.points.load_tracer import LoadTracer
-        from planc_runtime.engine.points.point_probe import PointProbe
-        from planc_runtime.engine.points.trial_loop import TrialLoop
+        from planc_runtime.optional.points.load_tracer import LoadTracer
+        from planc_runtime.optional.points.point_probe import PointProbe
+        from planc_runtime.optional.points.trial_loop import TrialLoop
         from planc_runtime.results.failure_points import Exploration
 
         probe = PointProbe(
@@ -87,11 +87,11 @@ def _variant(
         explorer_of: Callable[..., Interpreter] = LoadTracer if is_load else TrialLoop
         return partial(explorer_of, probe, recovery, checks.cross_service())
     if run.config.is_in_rounds:
-        from planc_runtime.engine.points.round_checks import RoundChecks
+        from planc_runtime.optional.points.round_checks import RoundChecks
 
         return partial(RoundChecks, recovery, checks.cross_service())
     if options.watch is not None:
-        from planc_runtime.engine.points.quick_checks import QuickChecks
+        from planc_runtime.optional.points.quick_checks import QuickChecks
 
         return partial(QuickChecks, checks.cross_service())
     return Interpreter
@@ -109,9 +109,9 @@ def build_hold(
     config, topology, recorder = run.config, run.topology, run.recorder
     if config.options.hold_fd is None:
         return None
-    from planc_runtime.engine.hold.server import HoldServer
-    from planc_runtime.engine.hold.statement_runner import StatementRunner
-    from planc_runtime.engine.overlaps.table_states import TableStates
+    from planc_runtime.optional.hold.server import HoldServer
+    from planc_runtime.optional.hold.statement_runner import StatementRunner
+    from planc_runtime.optional.overlaps.table_states import TableStates
 
     runner = StatementRunner(
         config,

@@ -5,8 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from functools import partial
 
-from planc_runtime.controls.controller import Controller
-from planc_runtime.controls.run_interface import Run
+from planc_host import optional_parts
 from planc_runtime.engine.calls.caller_hosts import CallerHosts
 from planc_runtime.engine.calls.default_cluster import DefaultCluster
 from planc_runtime.engine.calls.executor import CallExecutor
@@ -15,6 +14,7 @@ from planc_runtime.engine.calls.outcome_capture import ending_of
 from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.engine.clients.not_found_tracker import AbsentKeys
 from planc_runtime.engine.clients.second_logins import SecondLogins
+from planc_runtime.engine.control_hooks import ControlHooks
 from planc_runtime.engine.nodes.certificates import Certificates
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.wiring.monitoring import Monitoring
@@ -23,7 +23,7 @@ from planc_runtime.engine.wiring.state import RunState
 
 @dataclass(frozen=True, slots=True)
 class Requests:
-    controls: Controller
+    controls: ControlHooks
     certificates: Certificates
     logins: SecondLogins
     client_factory: ClientFactory
@@ -38,7 +38,8 @@ class Requests:
 
 def build_requests(run: RunState, monitoring: Monitoring) -> Requests:
     config, topology, context, faults = run.config, run.topology, run.context, run.faults
-    controls = _controller(run)
+    has_controls = config.options.survey or config.options.control is not None
+    controls: ControlHooks = optional_parts.controller(run) if has_controls else ControlHooks()
     certificates = Certificates(config, topology)
     logins = SecondLogins(run.oplog, run.phases, faults)
     client_factory = ClientFactory(
@@ -82,24 +83,3 @@ def build_requests(run: RunState, monitoring: Monitoring) -> Requests:
         executor,
         context.with_readers({"ending": ending}),
     )
-
-
-def _controller(run: RunState) -> Controller:
-    config, phases = run.config, run.phases
-    controlled = Run(
-        config.declaration,
-        config.folder,
-        run.world,
-        run.recorder.summary,
-        run.oplog.history,
-        run.faults,
-        phases.marks,
-        phases.workloads,
-        run.topology.nodes,
-        phases.timeline,
-        run.context.scope,
-        config.rng,
-        config.line,
-        run.recorder.note,
-    )
-    return Controller(controlled, config.options.control, survey=config.options.survey)

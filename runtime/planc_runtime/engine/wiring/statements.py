@@ -38,7 +38,7 @@ from planc_runtime.interfaces.targets import InjectsThroughHooks
 from planc_vocabulary.simulator_versions import CONFIRMS
 
 if TYPE_CHECKING:
-    from planc_runtime.engine.suites.runner import SuiteRunner
+    from planc_runtime.optional.suites.runner import SuiteRunner
     from planc_runtime.plan.entities import Suite
 
 
@@ -173,7 +173,7 @@ def _injectors(
 
 async def _open_suite(run: RunState, requests: Requests, suite: Suite) -> SuiteRunner:
     # Imported late, because few scenarios run a test suite.
-    from planc_runtime.engine.suites.factory import open_suite
+    from planc_runtime.optional.suites.factory import open_suite
 
     return await open_suite(
         suite,

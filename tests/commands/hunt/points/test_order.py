@@ -9,18 +9,18 @@ from pathlib import Path
 
 import pytest
 
-from planc.commands.hunt.corpus_progress import Progress
-from planc.commands.hunt.plans.plan_printer import print_plan
-from planc.commands.hunt.points.job import Task
-from planc.commands.hunt.points.stage import PointsStage
-from planc.commands.hunt.points.subjects import subjects_of
-from planc.commands.hunt.scenarios.base_scenario_loader import load_base_scenarios
-from planc.commands.hunt.schedules.unresolved_schedules import UnresolvedSchedules
-from planc.commands.hunt.trials.trial import Trial
-from planc.commands.hunt.trials.trial_result import Doubt, TrialResult, TrialViolation
+from planc.optional.hunt.corpus_progress import Progress
+from planc.optional.hunt.plans.plan_printer import print_plan
+from planc.optional.hunt.points.job import Task
+from planc.optional.hunt.points.stage import PointsStage
+from planc.optional.hunt.points.subjects import subjects_of
+from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.optional.hunt.schedules.unresolved_schedules import UnresolvedSchedules
+from planc.optional.hunt.trials.trial import Trial
+from planc.optional.hunt.trials.trial_result import Doubt, TrialResult, TrialViolation
 from planc.project.project import Project
-from planc_runtime.engine.points.trial_planning import plan_trials
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.optional.points.trial_planning import plan_trials
 from planc_runtime.results.failure_points import Phase, Point, PointTrial, TrialOutcome, Undecided
 from planc_runtime.results.summary import FaultSummary
 

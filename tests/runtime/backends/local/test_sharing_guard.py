@@ -13,7 +13,7 @@ from planc_runtime.backend_support.file_reads import may_have_been_read, records
 from planc_runtime.backend_support.seat import Cause, Seat
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import HostCommand
-from planc_runtime.linux.detection import network_mode
+from planc_runtime.optional.linux.detection import network_mode
 
 pytestmark = pytest.mark.process
 

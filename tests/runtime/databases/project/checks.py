@@ -8,7 +8,7 @@ from pathlib import Path
 
 from schemas import JAR_QUERIES, JAR_WRITES, JARS, SCHEMAS
 
-from planc_runtime.databases.contents import DatabaseError
+from planc_runtime.optional.databases.contents import DatabaseError
 
 
 class System:
@@ -16,7 +16,7 @@ class System:
         self.clients = clients
 
     async def open(self):
-        from planc_runtime.engine.overlaps.database_access import open_databases
+        from planc_runtime.optional.overlaps.database_access import open_databases
 
         self.databases = await open_databases(self.clients)
         return self.databases

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from planc.commands.hunt.scenarios.fault_model import FaultKinds, FaultModel
+from planc.optional.hunt.scenarios.fault_model import FaultKinds, FaultModel
 from planc_runtime.clients.command_transport import CommandTransport
 from planc_runtime.clients.spec import ClientSpec, Command, Endpoint, OperationSpec
 from planc_runtime.history.history import History

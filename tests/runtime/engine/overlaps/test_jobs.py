@@ -19,15 +19,15 @@ from tests.support.virtual_service import (
     update,
 )
 
-from planc_runtime.engine.overlaps.changes import Change
-from planc_runtime.engine.overlaps.job_progress import JobProgress
-from planc_runtime.engine.overlaps.observer import LateWork
-from planc_runtime.engine.overlaps.pair_trials import Pair
-from planc_runtime.engine.overlaps.points import Distance
-from planc_runtime.engine.overlaps.runs import Runner
-from planc_runtime.engine.overlaps.stages import Stage, Write
-from planc_runtime.engine.overlaps.trials import Round
-from planc_runtime.engine.overlaps.worker_start import WorkerStart
+from planc_runtime.optional.overlaps.changes import Change
+from planc_runtime.optional.overlaps.job_progress import JobProgress
+from planc_runtime.optional.overlaps.observer import LateWork
+from planc_runtime.optional.overlaps.pair_trials import Pair
+from planc_runtime.optional.overlaps.points import Distance
+from planc_runtime.optional.overlaps.runs import Runner
+from planc_runtime.optional.overlaps.stages import Stage, Write
+from planc_runtime.optional.overlaps.trials import Round
+from planc_runtime.optional.overlaps.worker_start import WorkerStart
 
 
 @pytest.mark.parametrize("delay", [0, 0.8])

@@ -6,8 +6,8 @@ import random
 import pytest
 from tests.support.virtual_service import EVENTS, MAIL, METRICS, SOLD, count, insert, post
 
-from planc_runtime.engine.overlaps.changes import parts_of
-from planc_runtime.engine.overlaps.job_repetitions import WINDOW
+from planc_runtime.optional.overlaps.changes import parts_of
+from planc_runtime.optional.overlaps.job_repetitions import WINDOW
 
 FIRST_SOLD = SOLD._replace(row="id = 1")
 JOBS = [

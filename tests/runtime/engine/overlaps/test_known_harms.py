@@ -5,10 +5,10 @@ from types import SimpleNamespace
 
 import pytest
 
-from planc_runtime.engine.overlaps.accounting import Gap
-from planc_runtime.engine.overlaps.changes import Aspect, Place
-from planc_runtime.engine.overlaps.conclusion import Conclusion
-from planc_runtime.engine.overlaps.trials import Alarm, Method, Tally, Trial, findings_among
+from planc_runtime.optional.overlaps.accounting import Gap
+from planc_runtime.optional.overlaps.changes import Aspect, Place
+from planc_runtime.optional.overlaps.conclusion import Conclusion
+from planc_runtime.optional.overlaps.trials import Alarm, Method, Tally, Trial, findings_among
 from planc_vocabulary.overlaps import UNTESTED, Harm
 
 VOTE = SimpleNamespace(call=SimpleNamespace(name="api.vote"), statements=[])

@@ -6,9 +6,9 @@ from unittest.mock import Mock
 
 import pytest
 
-from planc_runtime.engine.overlaps.changes import Aspect, Change, Place
-from planc_runtime.engine.overlaps.limits import _before_other_rows
-from planc_runtime.engine.overlaps.stages import Start
+from planc_runtime.optional.overlaps.changes import Aspect, Change, Place
+from planc_runtime.optional.overlaps.limits import _before_other_rows
+from planc_runtime.optional.overlaps.stages import Start
 
 
 class Bookings:

@@ -6,12 +6,12 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from planc_runtime.engine.overlaps.changes import Aspect, Change, Place, facts_of_new_rows
-from planc_runtime.engine.overlaps.observer import LateWork
-from planc_runtime.engine.overlaps.oracle import Outcome
-from planc_runtime.engine.overlaps.pair_trials import Pair
-from planc_runtime.engine.overlaps.points import Distance
-from planc_runtime.engine.overlaps.stages import Entry, Write
+from planc_runtime.optional.overlaps.changes import Aspect, Change, Place, facts_of_new_rows
+from planc_runtime.optional.overlaps.observer import LateWork
+from planc_runtime.optional.overlaps.oracle import Outcome
+from planc_runtime.optional.overlaps.pair_trials import Pair
+from planc_runtime.optional.overlaps.points import Distance
+from planc_runtime.optional.overlaps.stages import Entry, Write
 from planc_vocabulary.overlaps import Harm
 
 

@@ -5,7 +5,7 @@ import asyncio
 import pytest
 from tests.support.virtual_service import MAIL, METRICS, count, insert, post, update
 
-from planc_runtime.engine.overlaps.missed_jobs import MissedJobs
+from planc_runtime.optional.overlaps.missed_jobs import MissedJobs
 
 
 def with_sql(sql, work, sender="worker"):

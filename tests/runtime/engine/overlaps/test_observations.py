@@ -6,19 +6,27 @@ from unittest.mock import AsyncMock, MagicMock, Mock
 
 import pytest
 
-from planc_runtime.engine.overlaps import exploration
-from planc_runtime.engine.overlaps.changes import Aspect, Place
-from planc_runtime.engine.overlaps.mock_effects import MockEffects
-from planc_runtime.engine.overlaps.observer import LateWork
-from planc_runtime.engine.overlaps.pair_trials import Pair
-from planc_runtime.engine.overlaps.points import Distance, points_of
-from planc_runtime.engine.overlaps.search import Search
-from planc_runtime.engine.overlaps.sender import Call
-from planc_runtime.engine.overlaps.session import RestoreFailed
-from planc_runtime.engine.overlaps.stages import Write
-from planc_runtime.engine.overlaps.trials import Advisory, Alarm, Method, Rank, Round, Tally, Trial
-from planc_runtime.engine.overlaps.views import telltale_among
 from planc_runtime.engine.startup.mock_server import MockServer
+from planc_runtime.optional.overlaps import exploration
+from planc_runtime.optional.overlaps.changes import Aspect, Place
+from planc_runtime.optional.overlaps.mock_effects import MockEffects
+from planc_runtime.optional.overlaps.observer import LateWork
+from planc_runtime.optional.overlaps.pair_trials import Pair
+from planc_runtime.optional.overlaps.points import Distance, points_of
+from planc_runtime.optional.overlaps.search import Search
+from planc_runtime.optional.overlaps.sender import Call
+from planc_runtime.optional.overlaps.session import RestoreFailed
+from planc_runtime.optional.overlaps.stages import Write
+from planc_runtime.optional.overlaps.trials import (
+    Advisory,
+    Alarm,
+    Method,
+    Rank,
+    Round,
+    Tally,
+    Trial,
+)
+from planc_runtime.optional.overlaps.views import telltale_among
 from planc_runtime.plan.compound_expr import Text
 from planc_runtime.plan.expr import var
 from planc_runtime.plan.requests import Query
@@ -133,7 +141,7 @@ def test_the_search_after_a_failed_restore_gets_all_its_further_trials(monkeypat
     subjects = AsyncMock(under=lambda *_: [])
     subjects.repeatable_writes.return_value = {}
     subjects.of.side_effect = [[first], [second]]
-    monkeypatch.setattr("planc_runtime.engine.overlaps.search.Subjects", lambda *_: subjects)
+    monkeypatch.setattr("planc_runtime.optional.overlaps.search.Subjects", lambda *_: subjects)
 
     asyncio.run(new_search().run(0.0, None))
 

@@ -9,11 +9,16 @@ from functools import partial
 
 import pytest
 
-from planc_runtime.databases.contents import TableRows
-from planc_runtime.engine.overlaps.bookkeeping import Sighting
-from planc_runtime.engine.overlaps.changes import change_between
-from planc_runtime.engine.overlaps.oracle import Outcome, Serial, judge_interruption, judge_overlap
-from planc_runtime.engine.overlaps.relevance import Relevance
+from planc_runtime.optional.databases.contents import TableRows
+from planc_runtime.optional.overlaps.bookkeeping import Sighting
+from planc_runtime.optional.overlaps.changes import change_between
+from planc_runtime.optional.overlaps.oracle import (
+    Outcome,
+    Serial,
+    judge_interruption,
+    judge_overlap,
+)
+from planc_runtime.optional.overlaps.relevance import Relevance
 from planc_vocabulary.overlaps import Harm
 
 START = {

@@ -3,9 +3,9 @@
 from dataclasses import replace
 from types import SimpleNamespace
 
-from planc_runtime.engine.overlaps.changes import Aspect, Place
-from planc_runtime.engine.overlaps.points import commits_of_records, holds, points_of
 from planc_runtime.interfaces.sql_statements import SqlStatement
+from planc_runtime.optional.overlaps.changes import Aspect, Place
+from planc_runtime.optional.overlaps.points import commits_of_records, holds, points_of
 
 
 def write_with(*texts):

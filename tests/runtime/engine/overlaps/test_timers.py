@@ -18,15 +18,21 @@ from tests.support.virtual_service import (
     update,
 )
 
-from planc_runtime.engine.overlaps.changes import Aspect, Change, Place, facts_of_new_rows, parts_of
-from planc_runtime.engine.overlaps.observer import LateWork
-from planc_runtime.engine.overlaps.pair_trials import Pair
-from planc_runtime.engine.overlaps.points import Distance
-from planc_runtime.engine.overlaps.search import Search
-from planc_runtime.engine.overlaps.stages import Write
-from planc_runtime.engine.overlaps.timers import ignore_periodic_requests, watch_ticks
-from planc_runtime.engine.overlaps.trials import Advisory, Method, Rank, Round, Trial
-from planc_runtime.engine.overlaps.views import Views
+from planc_runtime.optional.overlaps.changes import (
+    Aspect,
+    Change,
+    Place,
+    facts_of_new_rows,
+    parts_of,
+)
+from planc_runtime.optional.overlaps.observer import LateWork
+from planc_runtime.optional.overlaps.pair_trials import Pair
+from planc_runtime.optional.overlaps.points import Distance
+from planc_runtime.optional.overlaps.search import Search
+from planc_runtime.optional.overlaps.stages import Write
+from planc_runtime.optional.overlaps.timers import ignore_periodic_requests, watch_ticks
+from planc_runtime.optional.overlaps.trials import Advisory, Method, Rank, Round, Trial
+from planc_runtime.optional.overlaps.views import Views
 
 
 def ticking(service):

@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.linux.detection import network_mode
-from planc_runtime.linux.netns.rpc_server import ROOT, USERNS
+from planc_runtime.optional.linux.detection import network_mode
+from planc_runtime.optional.linux.netns.rpc_server import ROOT, USERNS
 from planc_runtime.results.summary import ScenarioVerdict
 
 pytestmark = pytest.mark.system

@@ -6,8 +6,8 @@ from hypothesis import strategies as st
 
 from planc_runtime.backends.sim.network_link import Link
 from planc_runtime.interfaces.fault_rules import LinkRule
-from planc_runtime.linux.netns.link_faults import describe_arrivals
-from planc_runtime.linux.netns.link_rule_merging import ActiveLinkRules, shape_of, total
+from planc_runtime.optional.linux.netns.link_faults import describe_arrivals
+from planc_runtime.optional.linux.netns.link_rule_merging import ActiveLinkRules, shape_of, total
 
 PAIR = ("a", "b")
 PAIRS = frozenset({PAIR})

@@ -1,1 +1,0 @@
-"""The commands that write plans of their own and run them: `hunt`, `init` and `mutate`."""

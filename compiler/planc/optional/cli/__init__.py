@@ -1,0 +1,1 @@
+"""The arguments and the terminal output of the optional commands."""

@@ -1,0 +1,179 @@
+"""The plans of `planc init`: first that of the recording, and then a load where one is needed."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from contextlib import suppress
+from dataclasses import replace
+from functools import partial
+from pathlib import Path
+
+from planc.errors import UsageError
+from planc.optional.cli.init.learned_plan import conclude, describe, print_notes, save
+from planc.optional.cli.init.secret_notices import keep_secrets
+from planc.optional.init.printable_text import printable
+from planc.optional.init.printing.merging.plan_items import NotMerged
+from planc.optional.init.printing.plan_files import PlanFiles
+from planc.optional.init.printing.verdict_gaps import NO_WRITE
+from planc.optional.init.project_files import StackProject, complete_story, observe_project
+from planc.optional.init.recording.exchanges import GRPC, Recording
+from planc.optional.init.recording.kept_recording import KeptRecording
+from planc.optional.init.recording.sources import Source
+from planc.optional.init.recording_again import record_again
+from planc.optional.init.service.service_project import ServiceProject
+from planc.optional.init.starting.stack_session import NotObserved, StackSessions
+from planc.optional.init.story.story_plan import StoryPlan
+from planc.optional.init.story.story_session import StorySession
+from planc.optional.init.story_files import StoryFiles, load_path
+from planc.syntax.printer.generated_nodes import Unprintable
+
+announce = partial(print, flush=True)
+
+
+class PlanWriter:
+    """`missing` are the capabilities that a container engine lacks."""
+
+    def __init__(
+        self,
+        folder: Path,
+        sessions: StackSessions,
+        project: StackProject,
+        missing: Mapping[str, str],
+        service: ServiceProject | None = None,
+    ) -> None:
+        self._folder, self._sessions, self._project = folder, sessions, project
+        self._missing, self._service = missing, service
+        self._root, self._main = sessions.root, project.plan_path
+        self._main_must_stay = service.is_added if service else (self._root / self._main).exists()
+        self.plans: list[str] = []
+        """The paths of the plans that have been saved."""
+
+    def write(self, session: StorySession | None) -> None:
+        """Raises NotObserved as long as nothing is saved, and UsageError."""
+        try:
+            if session is None or not self._from_recording(session):
+                self._from_guesses()
+        except NotObserved as error:
+            if not self.plans:
+                raise
+            raise UsageError(
+                f"{self.plans[0]} is saved, but not the second plan that it needs: {error}",
+                "fix that, and run the command again",
+            ) from error
+
+    def _from_recording(self, session: StorySession) -> bool:
+        if (plan := self._story_plan(session)) is None:
+            return False
+        if not plan.story.requests:
+            print_notes(plan.story.notes)
+            raise NotObserved("no request of the recording has succeeded")
+        files = self._save_story(
+            plan, may_take_main=plan.story.stores.has_tables and not self._main_must_stay
+        )
+        path = load_path(self._root, self._main)
+        if plan.blind_spot or (self._root / path).exists():
+            announce(
+                printable(f"learning a load for {path}, because {plan.blind_spot or 'it has one'}")
+            )
+            self._save_load(plan)
+            self._accept_loaded_writes(plan, files)
+        KeptRecording(self._root).mark_used()
+        return True
+
+    def _from_guesses(self) -> None:
+        """The load comes first, because it has the checks and the doubts of the survey."""
+        guesses = self._save_load(None)
+        assert self._project.plan is not None
+        has_rows = any(write.footprint.marks for write in self._project.plan.facts.writes)
+        guesses.exchanges = [each for each in guesses.exchanges if each.request.method != GRPC]
+        if has_rows and guesses.exchanges:
+            session = StorySession(self._root, Source(), announce)
+            session.recording, guesses.notes = guesses, []
+            if (plan := self._story_plan(session)) and plan.story.stores.has_tables:
+                self._save_story(plan, may_take_main=False)
+
+    def _story_plan(self, session: StorySession) -> StoryPlan | None:
+        project = self._project
+        complete_story(self._sessions, project, session, announce)
+        if session.story is None or session.recording is None:
+            return None
+        assert project.plan is not None
+        try:
+            return StoryPlan(
+                session.story,
+                project.plan.stack,
+                project.plan.facts.jobs,
+                session.jobs,
+                self._missing,
+                is_guessed=session.recording.is_guessed,
+            )
+        except Unprintable as error:
+            raise NotObserved(f"a plan cannot express a request: {error}") from error
+
+    def _save_story(self, plan: StoryPlan, *, may_take_main: bool) -> StoryFiles:
+        project, story = self._project, plan.story
+        project.plan_path, text = self._main, plan.text(project.use)
+        files = StoryFiles(self._root, project, text, may_take_main=may_take_main)
+        project.files.pop(self._main, None)
+        # Saving takes the new files out of this, and `_accept_loaded_writes` still needs them.
+        project.plan_path, project.replaced = files.path, dict(files.texts)
+        project.recorded_secrets |= story.secrets
+        self._save(is_guessed=False)
+        for line in plan.summary():
+            print(printable(line))
+        print_notes([*project.left_out.values(), *story.notes, *story.stores.unread, *files.notes])
+        keep_secrets(self._root, project, text, plan.variables, story.script.steps)
+        self._conclude()
+        return files
+
+    def _accept_loaded_writes(self, plan: StoryPlan, files: StoryFiles) -> None:
+        project = self._project
+        assert project.plan is not None
+        untested = plan.leave_to_load([check.write.step for check in project.plan.checks])
+        # Its user may have edited or deleted the first plan while the load was learned.
+        with suppress(NotMerged):
+            texts = files.texts_for(plan.text(project.use))
+            present = PlanFiles(self._root, files.path).existing()
+            if texts != files.texts and present.items() <= files.texts.items():
+                save(self._folder, replace(project, plan_path=files.path, files={}, replaced=texts))
+        print_notes(
+            [
+                f"{call} changed no table and is not in the load; if a run names it as untested, "
+                f'`allow untested by {call} "REASON"` in {files.path} accepts that'
+                for call in untested
+            ]
+        )
+
+    def _save_load(self, beside: StoryPlan | None) -> Recording:
+        project, story = self._project, beside.story if beside else None
+        project.plan_path = path = load_path(self._root, self._main)
+        guesses = observe_project(self._sessions, project, self._missing, story, announce)
+        assert project.plan is not None
+        if self._main_must_stay if path == self._main else (self._root / path).exists():
+            story_text = beside.text(project.use) if beside else ""
+            record_again(self._sessions, project, announce, story_text)
+        elif beside and beside.can_stand_alone and project.plan.gaps == [NO_WRITE]:
+            beside.has_load = False
+            note = (
+                f"{path} is not written, because a load could check none of these writes; "
+                "only the incidents in the first plan are tested"
+            )
+            print_notes([note, *project.plan.facts.warnings])
+            return guesses
+        self._save(is_guessed=story is None or not project.plan.checks)
+        describe(self._folder, project)
+        self._conclude()
+        return guesses
+
+    def _save(self, *, is_guessed: bool) -> None:
+        project = self._project
+        if self._service:
+            self._service.take_replaced()
+        save(self._folder, project)
+        self.plans.append(project.plan_path)
+        if self._service:
+            self._service.remember(project.files | project.replaced, is_guessed=is_guessed)
+
+    def _conclude(self) -> None:
+        conclude(self._folder, self._project)
+        self._project.files, self._project.replaced, self._project.report = {}, {}, []

@@ -1,0 +1,1 @@
+"""The terminal output of the optional commands."""

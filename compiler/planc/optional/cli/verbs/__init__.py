@@ -1,0 +1,1 @@
+"""The optional subcommands of `planc`, one module each, as in `planc.cli.verbs`."""

@@ -1,0 +1,1 @@
+"""Compose stacks in the compiler: their files, and the declarations of their services."""

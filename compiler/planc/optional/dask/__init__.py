@@ -1,0 +1,1 @@
+"""Execution of scenarios on the workers of a Dask cluster."""

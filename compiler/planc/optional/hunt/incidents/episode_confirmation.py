@@ -1,0 +1,113 @@
+"""Confirmation of a failed episode: the search for the fewest episodes that fail a new cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from planc.optional.hunt.findings.failure_confirmation import FLAKY, PASSING_SHARE, Confirmation
+from planc.optional.hunt.findings.failure_grouping import Failure
+from planc.optional.hunt.plurals import plural
+from planc.optional.hunt.schedules.fault_schedule import round_up_to_seconds
+from planc.optional.hunt.schedules.shared_clusters import is_repeatable
+from planc.optional.hunt.trials.trial import Trial
+from planc.optional.hunt.trials.trial_result import UNFINISHED, TrialResult
+from planc.syntax import nodes as n
+
+_MORE_CHANCES = 4
+_QUICK_STOP = 1000
+"""The milliseconds that a stock server or a child process gets to stop."""
+_FIXED_COST = 5
+"""The start of a cluster and the bound of the failed check take as long as this many episodes."""
+
+
+class EpisodeConfirmation(Confirmation):
+    def _confirm(self) -> Iterator[str]:
+        yield from self._isolate()
+        if self._is_thorough:
+            yield from self._control_with_claimed_faults()
+        yield from self._control_without_bug()
+        yield from self._control_without_faults()
+        yield from self._describe_lost_files()
+
+    def _share_of_time(self, trial: Trial) -> float:
+        share = (_FIXED_COST + len(trial.earlier)) / (_FIXED_COST + len(self.failure.trial.earlier))
+        return share if trial.schedule else share * PASSING_SHARE
+
+    def _recurrence(self, trial: Trial, result: TrialResult) -> Failure | None:
+        failure = super()._recurrence(trial, result)
+        if failure is None or not trial.earlier:
+            return failure
+        # The failure of another round has another cause, which must not replace this one.
+        if failure.signature.cause.place != self._original.signature.cause.place:
+            return None
+        return failure
+
+    def _isolate(self) -> Iterator[str]:
+        original = self._original
+        candidates = list(dict.fromkeys(suspects(original)))
+        if not self._is_thorough:
+            candidates = [each for each in candidates[:1] if each != original.trial]
+        if not candidates:
+            yield "It failed once, on a new cluster, and was not repeated."
+            return
+        is_repeated = False
+        for candidate in candidates:
+            result = self._run_as_finding(candidate)
+            if result.verdict in UNFINISHED:
+                yield "It failed once, but the hunt ended before it was repeated."
+                break
+            if self._adopt(candidate, result):
+                self._on_repeated(self.failure)
+                yield "It failed twice: in the hunt, and then as this scenario on a new cluster."
+                return
+            is_repeated |= self._recurrence(candidate, result) is not None
+        else:
+            if is_repeated:
+                yield "It failed again only as an advisory, so this is its first form."
+                yield from self._describe_logs()
+                return
+            self.doubt, self.has_passed = FLAKY, original.trial in candidates
+            tried = plural(len(candidates), "attempt") if candidates[1:] else "the incident alone"
+            yield f"It failed once, but not on a new cluster ({tried})."
+        yield from self._describe_logs()
+
+
+def suspects(failure: Failure) -> Iterator[Trial]:
+    """Yield the parts of a cluster's episodes that may explain a failure, the smallest first."""
+    rounds, index = failure.rounds, failure.failed_round
+    if not rounds[index].schedule:
+        # The control of another finding has failed, and it has no faults.
+        yield failure.trial
+        return
+    alone = _with_time_to_stop(rounds[index])
+    yield alone
+    episode = alone.episode
+    if episode and episode.repeats == 1 and is_repeatable(alone.base) and not _is_for_good(alone):
+        # A race needs several chances, and a pool may lose one connection each time.
+        yield replace(alone, episode=replace(episode, repeats=_MORE_CHANCES))
+    # The rounds after it may be what makes a late failure show.
+    for part in (rounds[index:], rounds[max(index - 1, 0) :], rounds):
+        if part[1:]:
+            is_whole = len(part) == len(rounds)
+            yield failure.trial if is_whole else replace(part[-1], earlier=tuple(part[:-1]))
+    yield failure.trial
+
+
+def _is_for_good(trial: Trial) -> bool:
+    """Return whether a fault outlasts the load, so that the episode cannot be put into a loop."""
+    fault = trial.schedule[0].statements[0]
+    return isinstance(fault, n.Fault) and isinstance(fault.duration, n.Name)
+
+
+def _with_time_to_stop(trial: Trial) -> Trial:
+    """A regression test is inconclusive if its load ends while a node is still stopping."""
+    episode, fault = trial.episode, trial.schedule[0].statements[0]
+    if not (episode and trial.load_duration and isinstance(fault, n.Fault)):
+        return trial
+    if episode.incident.is_idle or fault.kind not in ("restart", "crash_child"):
+        return trial
+    victim = next(each for each in trial.base.fault_models if each.cluster == episode.victim)
+    is_quick = victim.is_stock or fault.kind == "crash_child"
+    extra = _QUICK_STOP if is_quick else round(victim.stop_seconds * 1000)
+    return replace(trial, load_duration=round_up_to_seconds(trial.load_duration + extra))

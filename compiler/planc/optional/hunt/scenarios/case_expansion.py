@@ -1,0 +1,48 @@
+"""Expansion of a parametrized scenario (`cases`, or `for` after its title) into plain scenarios."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from itertools import product
+from math import prod
+
+from planc.optional.hunt.plans.syntax_node_helpers import GENERATED
+from planc.syntax import nodes as n
+from planc.syntax.traversal import substitute, walk, with_fields
+
+_MAX_CASES = 6
+"""The number of cases of one scenario that become base scenarios. They are evenly spaced."""
+_TITLE = n.Text(GENERATED, ("one of its cases",))
+
+
+def expand_cases(scenario: n.Scenario) -> Iterator[n.Scenario]:
+    """Yield a scenario for each selected case, or none if a loop has no literal list."""
+    dimensions = [
+        [dict(zip((name.id for name in table.columns), row, strict=True)) for row in table.rows]
+        for table in scenario.body
+        if isinstance(table, n.Cases)
+    ]
+    for loop in scenario.loops:
+        values = loop.values.items if isinstance(loop.values, n.ListLiteral) else ()
+        dimensions.append([{loop.name.id: value} for value in values])
+    stride = -(-prod(map(len, dimensions)) // _MAX_CASES)
+    for index, parts in enumerate(product(*dimensions)):
+        if not index % stride:
+            yield _with_values(scenario, {k: value for part in parts for k, value in part.items()})
+
+
+def _with_values(scenario: n.Scenario, values: Mapping[str, n.Expr]) -> n.Scenario:
+    # In `set size = size`, only the second name is a variable.
+    assigned = {
+        node.name.span if isinstance(node, n.Let) else node.arguments[0].span
+        for node in walk(scenario)
+        if isinstance(node, n.Let) or (isinstance(node, n.Setting) and node.word == "set")
+    }
+
+    def value_of(node: n.Node) -> n.Node | None:
+        if isinstance(node, n.Name) and node.span not in assigned:
+            return values.get(node.id)
+        return None
+
+    body = tuple(each for each in scenario.body if not isinstance(each, n.Cases))
+    return substitute(with_fields(scenario, title=_TITLE, loops=(), body=body), value_of)

@@ -1,0 +1,198 @@
+"""Replacement of the blocks around a `run` by one pass through them, so that `planc hunt` can use
+the load in a `repeat`, `for`, `find largest` or `when`. The blocks around checks go too.
+
+The pass through a loop is its first round. For a `when`, the hunt waits until the condition selects
+the branch with the load.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+
+from planc import model as m
+from planc.analysis import constant_folding
+from planc.analysis.symbol_tables import FileSymbols
+from planc.optional.hunt.plans.syntax_node_helpers import (
+    CHECKS,
+    GENERATED,
+    is_fault,
+    name,
+    names_in,
+    number,
+    quantity,
+    unused_name,
+)
+from planc.optional.hunt.scenarios.base_scenario import DEFAULT_LOAD_SECONDS
+from planc.optional.hunt.scenarios.fault_blocks import calls_in, steps_of
+from planc.optional.hunt.scenarios.fault_model import MIN_RECOVERY_SECONDS
+from planc.optional.hunt.scenarios.statement_filter import is_cross_service_check
+from planc.optional.hunt.scenarios.team_actions import ActionFinder
+from planc.syntax import nodes as n
+from planc.syntax.fault_loops import is_fault_loop, passes
+from planc.syntax.traversal import substitute, walk, with_fields
+
+
+def has_load(root: object) -> bool:
+    return any(isinstance(each, n.Run) for each in walk(root))
+
+
+def with_loads_at_top(
+    node: n.Scenario,
+    model: m.Scenario,
+    file: FileSymbols,
+    reserved: Collection[str],
+    actions: ActionFinder | None,
+) -> n.Scenario:
+    """Unwrap the blocks with loads. Variables get distinct names that are not `reserved`."""
+    unwrapper = _Unwrapper(node, model, file, reserved, actions)
+    return with_fields(node, body=tuple(unwrapper.block(node.body)))
+
+
+class _Unwrapper:
+    def __init__(
+        self,
+        node: n.Scenario,
+        model: m.Scenario,
+        file: FileSymbols,
+        reserved: Collection[str],
+        actions: ActionFinder | None,
+    ) -> None:
+        self._file = file
+        self._actions = actions
+        """Recognizes the blocks that stay in their load although they contain a check."""
+        self._is_before_load = has_load(node)
+        self._open_loads: set[tuple[n.Name, ...]] = set()
+        self._repeated: set[n.Node] = set()
+        """The blocks of checks that have followed an open-ended load already."""
+        self._taken = set(reserved)
+        self._written = set(names_in(node))
+        self._has_own_load = any(isinstance(each, n.Run) for each in node.body)
+        # The model of a case has other offsets than its syntax, but the same order.
+        starts = sorted(each.span.start for each in walk(node) if isinstance(each, n.When))
+        # A loop over faults repeats its statements in the model.
+        by_span = {each.span: each for each in m.walk(model) if isinstance(each, m.When)}
+        whens = [by_span[each] for each in sorted(by_span)]
+        self._constants = {
+            start: bool(constant_folding.value_of(each.condition))
+            for start, each in zip(starts, whens, strict=True)
+            if constant_folding.known(each.condition)
+        }
+
+    def block(self, statements: Sequence[n.Node]) -> Iterator[n.Node]:
+        pending = list(statements)
+        while pending:
+            statement = pending.pop(0)
+            if isinstance(statement, n.Let):
+                if (old := statement.name).id in self._taken:
+                    new = name(unused_name(old.id, self._taken | self._written))
+                    statement = with_fields(statement, name=new)
+                    pending = [_renamed(each, old, new) for each in pending]
+                self._taken.add(statement.name.id)
+            if isinstance(statement, n.Run):
+                yield from self._load(statement)
+            elif isinstance(statement, n.FaultCall):
+                yield from self._fault_block(statement)
+            elif isinstance(statement, n.Together) and all(map(_is_bounded, statement.body)):
+                yield from statement.body
+            else:
+                inner = self._one_pass(statement) if self._is_tested_load(statement) else None
+                yield from (statement,) if inner is None else self.block(inner)
+
+    def _load(self, run: n.Run) -> Iterator[n.Node]:
+        """Without its faults, a load that lasts as long as they do needs a duration, and is the
+        same as the next such load. The blocks of checks between its faults then follow it.
+        """
+        self._is_before_load = False
+        models = (getattr(self._file.find(each.id), "model", None) for each in run.workloads)
+        if run.duration or not any(isinstance(e, m.Workload) and not e.operations for e in models):
+            yield run
+            return
+        has_only_faults = all(any(map(is_fault, walk(each))) for each in run.body)
+        if not has_only_faults or run.workloads not in self._open_loads:
+            self._open_loads.add(run.workloads)
+            self._repeated.clear()
+            yield with_fields(run, duration=quantity(DEFAULT_LOAD_SECONDS, "s"))
+        for call in calls_in(run.body, self._file):
+            if self._actions is not None and self._actions.is_action(call):
+                continue
+            if not call.arguments and steps_of(call, self._file, is_set_up=False):
+                yield from self._fault_block(call)
+
+    def _fault_block(self, call: n.FaultCall) -> Iterator[n.Node]:
+        steps = steps_of(call, self._file, is_set_up=self._is_before_load)
+        if steps is None:
+            yield call
+        elif self._is_before_load:
+            # The hunt checks nothing before the load, but must wait for the same conditions.
+            for each in self.block(steps):
+                yield _as_wait(each) if isinstance(each, n.Eventually) else each
+        elif call not in self._repeated:
+            self._repeated.update([call] if self._open_loads else ())
+            yield from self.block(steps)
+
+    def _is_tested_load(self, block: n.Node) -> bool:
+        """Beside another load, a block without faults and checks is setup, and stays whole."""
+        tests = any(is_fault(each) or isinstance(each, CHECKS) for each in walk(block))
+        return has_load(block) and (tests or not self._has_own_load)
+
+    def _one_pass(self, block: n.Node) -> Sequence[n.Node] | None:
+        match block:
+            case n.RepeatTimes():
+                return block.body
+            case n.For() if is_fault_loop(block):
+                first = next(passes(block))
+                word = with_fields(_first(first.values), span=GENERATED)
+                return (n.Let(GENERATED, block.name, word), *first.body)
+            case n.For(generated=None):
+                return (n.Let(GENERATED, block.name, _first(block.values)), *block.body)
+            case n.For():
+                return tuple(_independent(block.body, {block.name.id}))
+            case n.When() if block.span.start in self._constants:
+                return block.body if self._constants[block.span.start] else block.otherwise or ()
+            case n.When() if not self._has_own_load:
+                condition, branch = block.condition, block.body
+                if not has_load(branch):
+                    condition, branch = n.Unary(GENERATED, "not", condition), block.otherwise or ()
+                # The plan expects the checks of a branch to hold only under its condition.
+                within = quantity(round(MIN_RECOVERY_SECONDS), "s")
+                self._has_own_load = any(isinstance(each, n.Run) for each in branch)
+                return (n.WaitUntil(GENERATED, condition, within), *branch)
+        return None
+
+
+def _is_bounded(step: n.Node) -> bool:
+    """Return whether a check waits by itself, so that it may as well follow another."""
+    return isinstance(step, n.Eventually) or is_cross_service_check(step)
+
+
+def _as_wait(check: n.Eventually) -> n.Node:
+    return check if check.invariant else n.WaitUntil(GENERATED, check.condition, check.within)
+
+
+def _renamed(statement: n.Node, old: n.Name, new: n.Name) -> n.Node:
+    # Workloads, clients and operations are not looked up among the variables.
+    others: list[n.Node | None] = []
+    for each in walk(statement):
+        others += each.workloads if isinstance(each, n.Run) else ()
+        others += (getattr(each, e, None) for e in ("workload", "client", "operation", "port"))
+    kept = set(map(id, others))
+    return substitute(statement, lambda e: new if e == old and id(e) not in kept else None)
+
+
+def _first(values: n.Expr) -> n.Expr:
+    match values:
+        case n.ListLiteral(items=(first, *_)) | n.Range(low=first):
+            return first
+    return n.Index(GENERATED, values, number(0))
+
+
+def _independent(statements: Sequence[n.Node], variables: set[str]) -> Iterator[n.Node]:
+    """Drop what depends on a generated value, which exists only in its own block."""
+    for each in statements:
+        rest = each
+        if isinstance(each, n.Run):
+            rest = with_fields(each, body=tuple(_independent(each.body, variables)))
+        if variables.isdisjoint(names_in(rest)):
+            yield rest
+        elif isinstance(each, n.Let):
+            variables.add(each.name.id)

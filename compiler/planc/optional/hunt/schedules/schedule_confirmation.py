@@ -1,0 +1,128 @@
+"""Confirmation of a failed random schedule, which is shrunk and replayed."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import replace
+from functools import cached_property
+
+from planc.optional.hunt.findings.failure_confirmation import MAX_REPLAYS, Confirmation
+from planc.optional.hunt.findings.shrinker import isolate_faults, shrink
+from planc.optional.hunt.scenarios.parameter_variation import with_planned_clients
+from planc.optional.hunt.trials.trial import Trial
+from planc.optional.hunt.trials.trial_result import UNFINISHED
+
+_SIM_REPLAYS = 3
+"""On `sim`, replays only expose a service that is not deterministic. Elsewhere they measure how
+often a finding fails."""
+_REAL_SHRINK_RUNS = 12
+"""The limit on shrinking runs on real servers, where each run takes real time."""
+_STACK_SHRINK_RUNS, _STACK_REPLAYS = 7, 3
+"""The limits for a real stack, which is slow to start."""
+_RUNAWAY_SHRINK_RUNS = 5
+"""Each failing run of a livelock spends the whole budget of a run."""
+
+
+class _ShrinkingEndedError(Exception):
+    """No more shrinking runs may start."""
+
+
+class ScheduleConfirmation(Confirmation):
+    _is_cut_short = False
+
+    @cached_property
+    def _outcomes(self) -> dict[Trial, bool]:
+        return {}
+
+    @property
+    def _is_real_stack(self) -> bool:
+        return self.failure.trial.base.is_stack and not self._confirmer.deterministic
+
+    def _confirm(self) -> Iterator[str]:
+        is_slow = self._is_real_stack or self.failure.violation.is_runaway
+        self.control_runs = 1 if is_slow else self.control_runs
+        # This control decides the exit status, so it must not wait for the shrinking.
+        yield from self._control_with_claimed_faults()
+        if self._original.advisory is not None and self.failure.advisory is None:
+            # It has become a finding, which deserves the controls that an advisory does without.
+            self._is_thorough = True
+        yield from self._shrink(is_slow=is_slow)
+        yield from self._control_without_bug()
+        yield from self._control_without_faults()
+        yield from self._describe_lost_files()
+        replayed = self.failure.trial
+        outcomes = self._replay(self._replay_count())
+        is_smaller = self.failure.trial.schedule != self._original.trial.schedule
+        is_same_kind = self.failure.advisory == self._original.advisory
+        if outcomes[1:] and not any(outcomes) and is_smaller and is_same_kind:
+            # The smaller schedule has failed only by luck.
+            self.failure, self.catches = self._original, False
+            yield "This is the original schedule. The other results are those of a smaller one."
+        yield from self._describe_replays(outcomes)
+        self.has_passed &= self.failure.trial == replayed
+
+    def _replay_count(self) -> int:
+        if self.failure.violation.is_runaway or not self._is_thorough:
+            return 1
+        if self._confirmer.deterministic:
+            return _SIM_REPLAYS
+        return _STACK_REPLAYS if self._is_real_stack else MAX_REPLAYS
+
+    def _shrink(self, *, is_slow: bool) -> Iterator[str]:
+        trial, check = self.failure.trial, self.failure.violation.check
+        with suppress(_ShrinkingEndedError):
+            if trial.earlier:
+                # A violation may come late, so the schedule before is a suspect too.
+                suspects = (replace(trial, earlier=()), trial.earlier[-1])
+                trial = next(filter(self._fails, suspects), trial)
+            if is_slow and check not in trial.base.load_checks:
+                isolate_faults(trial, self._fails)
+            else:
+                shrink(trial, self._fails, check, real_time=not self._confirmer.deterministic)
+        shrunk = self.failure.trial
+        if self._is_cut_short:
+            extent = "" if shrunk == trial else " fully"
+            yield f"It is not{extent} shrunk, because the hunt ended."
+        elif with_planned_clients(shrunk.base) != shrunk.base:
+            yield "It is not fully shrunk: it failed only with more clients than the plan has."
+
+    def _shrink_limit(self) -> float:
+        if self.failure.violation.is_runaway:
+            return _RUNAWAY_SHRINK_RUNS
+        if self._confirmer.deterministic:
+            return float("inf")
+        return _STACK_SHRINK_RUNS if self._is_real_stack else _REAL_SHRINK_RUNS
+
+    def _fails(self, candidate: Trial) -> bool:
+        if candidate in self._outcomes:
+            return self._outcomes[candidate]
+        if not self._is_permitted(candidate):
+            return False
+        if len(self._outcomes) >= self._shrink_limit():
+            raise _ShrinkingEndedError
+        # The controls matter more than a smaller schedule. So do the replays, where runs are cheap.
+        reserve = 1 + bool(candidate.planted_bug) + self._confirmer.deterministic
+        result = self._attempt(candidate, reserve=reserve)
+        if result.verdict in UNFINISHED:
+            self._is_cut_short = True
+            raise _ShrinkingEndedError
+        smaller, current = self._recurrence(candidate, result), self.failure
+        self._outcomes[candidate] = False
+        if smaller is None or result.excess_down > current.result.excess_down:
+            return False
+        # A finding must not shrink into an advisory, nor a condition that never holds into one
+        # that holds late.
+        is_milder = smaller.is_milder_than(current)
+        if not is_milder and result.reproduced(current.violation) is not None:
+            self.failure, self._outcomes[candidate] = smaller, True
+        return self._outcomes[candidate]
+
+    def _is_permitted(self, candidate: Trial) -> bool:
+        original, failure = self._original.trial, self.failure
+        is_inferred = failure.violation.check in original.base.inferred_checks
+        if is_inferred and len(candidate.operator_actions) < len(original.operator_actions):
+            # Nodes may legitimately disagree after an incomplete operator procedure.
+            return False
+        dropped = [each for each in failure.trial.base.steps if each not in candidate.base.steps]
+        return not any(each.check in dropped for each in failure.of_history)

@@ -1,0 +1,183 @@
+"""Main loop of `planc hunt`: the list of its stages, and the workers that run them.
+
+After the finding of `--first`, only confirmations and reductions go on.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from concurrent.futures import FIRST_EXCEPTION, ThreadPoolExecutor, wait
+from enum import Enum, auto
+
+from planc.optional.hunt.corpus_progress import Progress
+from planc.optional.hunt.findings.failure_confirmation import Confirmer
+from planc.optional.hunt.findings.failure_triage import Triage
+from planc.optional.hunt.findings.finding_ledger import FindingObserver
+from planc.optional.hunt.findings.finding_store import REPLAY_FILE, FindingStore
+from planc.optional.hunt.incidents.episode_queue import EpisodeQueue
+from planc.optional.hunt.incidents.opening_stage import OpeningStage
+from planc.optional.hunt.points.stage import PointsStage
+from planc.optional.hunt.points.subjects import subjects_of
+from planc.optional.hunt.points.turns import PointsTurns
+from planc.optional.hunt.scenarios.base_scenario import BaseScenario
+from planc.optional.hunt.scenarios.parameter_variation import ParameterRange
+from planc.optional.hunt.scenarios.suite_steps import without_suites
+from planc.optional.hunt.scenarios.unsupported_faults import unsupported_kinds, why_without_steps
+from planc.optional.hunt.schedules.schedule_stage import ScheduleStage
+from planc.optional.hunt.schedules.unresolved_schedules import UnresolvedSchedules
+from planc.optional.hunt.stages import Dispatcher, Stage, quota
+from planc.optional.hunt.stats import HuntStats, RunPurpose
+from planc.optional.hunt.time_budget import Budget
+from planc.optional.hunt.trials.trial import InvalidTrialError, PlanFile, Trial
+from planc.optional.hunt.trials.trial_executor import TrialExecutor
+from planc.optional.hunt.trials.trial_result import TrialResult
+from planc.optional.hunt.trials.trial_runner import TrialRunner
+
+_OPENING_SHARE = 0.7
+_MAX_CONTAINER_CLUSTERS = 2
+"""The clusters of the opening outside `local`, where each start is slow."""
+
+
+class Part(Enum):
+    """What a hunt can be limited to."""
+
+    OPENING = auto()
+    SCHEDULES = auto()
+    POINTS = auto()
+    OVERLAPS = auto()
+
+
+class Search:
+    def __init__(
+        self,
+        bases: Sequence[BaseScenario],
+        executor: TrialExecutor,
+        store: FindingStore,
+        seed: int,
+        planted_bug: str | None,
+        ranges: Sequence[ParameterRange] = (),
+        budget: Budget | None = None,
+        unresolved: UnresolvedSchedules | None = None,
+        parts: Sequence[Part] = (Part.OPENING, Part.SCHEDULES),
+        *,
+        observer: FindingObserver | None = None,
+        progress: Progress | None = None,
+    ) -> None:
+        backend = self._backend = executor.backend
+        budget = budget or Budget(deterministic=backend == "sim")
+        unresolved, progress = unresolved or UnresolvedSchedules(), progress or Progress()
+        self.stats = HuntStats(started=budget.started, is_simulated=backend == "sim")
+        self.stats.only_overlaps = not bases
+        self.stats.only_points = Part.SCHEDULES not in parts
+        runner = self.runner = TrialRunner(executor, budget, self.stats, unresolved)
+        confirmer = Confirmer(self._replay, store, backend == "sim", runner.has_time)
+        self.triage = Triage(
+            confirmer, self.stats, unresolved, observer, lambda: runner.is_satisfied
+        )
+        self.schedules = ScheduleStage(bases, runner, self.triage, seed, planted_bug, ranges)
+        self.step_overlaps: Callable[[], bool] = lambda: False
+
+        # A run for each fault that the backend lacks would use up a short hunt.
+        lacking, generator = unsupported_kinds(backend), self.schedules.generator
+        generator.unsupported.update(lacking)
+        models = [model for base in bases for model in base.fault_models]
+        wanted = {kind for model in models for kind in model.usable_kinds | model.unclaimed}
+        self.stats.unsupported.update({k: why for k, why in lacking.items() if k in wanted})
+
+        opened = bases if Part.OPENING in parts else ()
+        self._episodes = EpisodeQueue(opened, generator, seed, backend, progress)
+        self.stats.opening = self._episodes.matrix
+
+        explored = [*map(without_suites, bases)] if Part.POINTS in parts else []
+        self._points = PointsStage(
+            subjects_of(explored, lacking),
+            self._run_at_points,
+            seed,
+            planted_bug,
+            unresolved,
+            replay=self._replay_at_points,
+            submit=self.triage.submit,
+            progress=progress,
+        )
+        self.stats.points = self._points.coverage
+        if obstacle := why_without_steps(backend):
+            self._points.give_up(obstacle)
+        elif budget.schedules and budget.schedules <= self._episodes.clusters_needed:
+            self._points.give_up(None)
+
+    def run(
+        self,
+        workers: int,
+        on_tick: Callable[[HuntStats], None] = lambda _: None,
+        *,
+        first_only: bool = False,
+    ) -> HuntStats:
+        """Search until the budget is spent or the executor is stopped."""
+        self.runner.first_only = first_only
+        if not self.runner.budget.is_reproducible:
+            limit = workers if self._backend == "local" else _MAX_CONTAINER_CLUSTERS
+            self._episodes.spread(min(quota(_OPENING_SHARE, workers), limit))
+        dispatcher = Dispatcher(self._stages(workers), workers)
+        with ThreadPoolExecutor(workers, "worker") as pool:
+            pending = {pool.submit(dispatcher.work) for _ in range(workers)}
+            try:
+                while pending:
+                    on_tick(self.stats)
+                    done, pending = wait(pending, 0.2, FIRST_EXCEPTION)
+                    for future in done:
+                        future.result()
+            except BaseException:
+                self.runner.cancel()
+                raise
+        return self.stats
+
+    def _stages(self, workers: int) -> list[Stage]:
+        """Return the stages in the order in which they get a free worker."""
+        runner, schedules = self.runner, self.schedules
+        order = None if self.stats.only_points else schedules.order
+        opening = OpeningStage(self._episodes, runner, self.triage, schedules)
+        points = PointsTurns(self._points, runner, order, workers)
+        return [
+            Stage(self._confirm_in_time, 0.1),
+            Stage(opening.step, _OPENING_SHARE),
+            Stage(self.triage.confirm_next, 0.1),
+            Stage(points.step_reduction, 0.1),
+            Stage(self.step_overlaps, 0.1),
+            Stage(points.step, 0.5),
+            # The number of a random schedule must not depend on when the long incidents end.
+            Stage(opening.step_long_incident, 1.0 if runner.budget.is_reproducible else 0.35),
+            Stage(self._step_schedule, 0.1),
+        ]
+
+    def _confirm_in_time(self) -> bool:
+        """Confirm a failure before the rest of the opening, if that might leave no time for it."""
+        budget = self.runner.budget
+        is_tight = not budget.has_time(self.stats.opening.seconds_needed, budget.reserve)
+        return is_tight and not budget.is_reproducible and self.triage.confirm_next()
+
+    def _step_schedule(self) -> bool:
+        # Shrinking a random schedule would keep the opening from its clusters.
+        is_due = not (self.stats.only_points or self._episodes.clusters_needed)
+        return is_due and self.schedules.step()
+
+    def _run_at_points(self, trial: Trial) -> TrialResult:
+        result = self.runner.search(trial)
+        self.runner.record(trial, result, RunPurpose.POINTS)
+        return result
+
+    def _replay_at_points(self, trial: Trial) -> TrialResult:
+        try:
+            result = self.runner.replay(trial)
+        except InvalidTrialError as error:
+            return TrialResult("error", reason=str(error))
+        self.runner.record(trial, result, RunPurpose.REPLAY)
+        return result
+
+    def _replay(self, trial: Trial, finding: PlanFile | None) -> TrialResult:
+        """Run a variant of a failure, which may show a new symptom."""
+        result = self.runner.replay(trial, finding)
+        self.runner.record(trial, result, RunPurpose.REPLAY)
+        # The plan of a saved finding is not this trial, and it is on record anyway.
+        if finding is None or finding.path.endswith(REPLAY_FILE):
+            self.triage.submit_variant(trial, result)
+        return result

@@ -1,0 +1,92 @@
+"""The stack against which a story is replayed: its ports, and the states of its tables."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from typing import Any, NamedTuple
+
+from planc.optional.init.recording.exchanges import Answer, Door, SentRequest
+from planc.optional.init.recording.live_recording import await_answers
+from planc.optional.init.recording.plan_client import send_to
+from planc.optional.init.starting.held_stack import first_node, service_of
+from planc.optional.init.starting.stack_facts import has_containers
+from planc.optional.init.starting.stack_session import NotObserved
+from planc.optional.live.held_cluster import HeldCluster
+from planc.optional.live.loopback_port import LOOPBACK
+from planc_formats.optional.compose.stack import Stack
+
+
+class Touch(NamedTuple):
+    """A change of a table, regardless of its values."""
+
+    table: str
+    aspect: str
+    column: str
+
+    @property
+    def adds_rows(self) -> bool:
+        return self.aspect == "ADDED"
+
+
+Effect = frozenset[Touch]
+
+
+@dataclass(frozen=True)
+class Stores:
+    """What planc can read and restore. Services have their names in a plan."""
+
+    has_tables: bool = False
+    sql_servers: Sequence[str] = ()
+    restore_obstacle: str | None = None
+    unread: Sequence[str] = ()
+    """A sentence for each database or table that is not compared."""
+    session_tables: Sequence[str] = ()
+    has_sql: bool = True
+
+
+class NotRestored(Exception):
+    """The tables cannot be brought back to an earlier state."""
+
+
+class RunningStack:
+    def __init__(self, cluster: HeldCluster, stack: Stack) -> None:
+        self._cluster, self._stack = cluster, stack
+
+    def send(self, door: Door, request: SentRequest) -> Answer:
+        self._cluster.poll()
+        if (node := first_node(self._cluster, door.service)) is None:
+            return Answer(0)
+        port = self._cluster.forward(node, door.port)
+        answer = send_to(LOOPBACK, replace(door, port=port), request)
+        if not answer.status and not has_containers(self._stack):
+            # A made-up value may crash a service, which has no restart policy at its first start.
+            self._cluster.revive()
+        if not answer.status:
+            with suppress(NotObserved):
+                await_answers(self._cluster, self._stack)
+        return answer
+
+    def save(self) -> int:
+        """Return the number of the present state of the tables."""
+        return int(self._cluster.ask("save_tables"))
+
+    def effect(self, before: int, after: int) -> Effect:
+        touches = self._cluster.ask("compare_tables", before=before, after=after)
+        return frozenset(Touch(*touch) for touch in touches)
+
+    def restore(self, state: int) -> None:
+        """Also rewind the counters of ids. Raises NotRestored."""
+        if obstacle := self._cluster.ask("restore_tables", state=state):
+            raise NotRestored(obstacle)
+
+    def spread_ids(self, first: int, last: int) -> bool:
+        """Let each table that got ids between two states go on far from all others, if any did."""
+        return bool(self._cluster.ask("spread_ids", first=first, last=last))
+
+    def stores(self, cookies: Sequence[str] = ()) -> Stores:
+        """Look for databases. A table that has held one of the cookies is one of sessions."""
+        found: dict[str, Any] = self._cluster.ask("describe_tables", cookies=list(cookies))
+        servers = (service_of(self._cluster.on_host(host)) for host in found.pop("servers"))
+        return Stores(sql_servers=list(dict.fromkeys(servers)), **found)

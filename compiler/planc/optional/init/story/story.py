@@ -1,0 +1,89 @@
+"""A recording, with what its replays have shown about each request."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass, field
+from enum import Enum, auto
+
+from planc.optional.init.binding.offers import Page
+from planc.optional.init.binding.steps import (
+    Credential,
+    Given,
+    MadeUp,
+    Script,
+    Slot,
+    Step,
+    Unique,
+)
+from planc.optional.init.story.running_stack import Effect, Stores
+
+
+class Purpose(Enum):
+    READ = auto()
+    WRITE = auto()
+    SESSION_WRITE = auto()
+    """It changes only a table of sessions, as one step of a checkout may."""
+    LOGIN = auto()
+    """It opens or closes a session."""
+
+
+@dataclass(eq=False)
+class Request:
+    step: Step
+    user: int | None
+    """The number of its cookie jar, or None if its client ignores cookies."""
+    purpose: Purpose
+    leads_back: bool = False
+    """Whether it was redirected to its `Referer`, which a plan does not send."""
+    refusal: str = ""
+    """Why it does not replay."""
+    page: Page | None = None
+    """The response to its last accepted replay."""
+    effect: Effect = frozenset()
+    must_wait: bool = False
+    """Whether it needs the late work of an earlier write."""
+    own_pages: list[int] = field(default_factory=list)
+    """The reads that go with each attempt, because their tokens work only once."""
+    bound_path: list[str | Slot] = field(default_factory=list)
+    """The path before its constants were spelled out. A load varies some of them."""
+
+
+@dataclass
+class Story:
+    script: Script
+    requests: list[Request]
+    notes: list[str]
+    stores: Stores = field(default_factory=Stores)
+    templates: dict[Given, Given] = field(default_factory=dict)
+    """For each pattern with a made-up text, the one with the number of a load in its place."""
+
+    varied: dict[Slot, Unique] = field(default_factory=dict)
+    """The made-up texts to which its plan adds a unique number."""
+
+    @property
+    def writes(self) -> list[Request]:
+        return [request for request in self.requests if request.purpose is not Purpose.READ]
+
+    @property
+    def refused_writes(self) -> list[Request]:
+        return [request for request in self.writes if request.refusal]
+
+    @property
+    def secrets(self) -> dict[str, str]:
+        """The recorded secrets by their variables, including those that no request needs."""
+        return {secret.variable: secret.recorded for secret in self.script.credentials}
+
+    @property
+    def private_words(self) -> set[str]:
+        """The words of the values that a plan must not have, except those of its routes."""
+        slots = (e for e in self.script.slots if isinstance(e.origin, MadeUp | Credential))
+        parts = (part for step in self.script.steps for part in step.path if isinstance(part, str))
+        return {word for slot in slots for word in words_of(slot.recorded)}.difference(parts)
+
+    def request_at(self, index: int) -> Request:
+        return next(request for request in self.requests if request.step.index == index)
+
+
+def words_of(value: object) -> set[str]:
+    return set(re.findall(r"[^\W_]+", str(value).lower()))

@@ -1,0 +1,228 @@
+"""The making of a story from a recording, by replays against a stack that is running."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator
+from functools import partial
+from urllib.parse import unquote
+
+from planc.optional.init.binding.credentials import Credentials
+from planc.optional.init.binding.nouns import ID, USER, VERBS, path_noun, path_words, short_name
+from planc.optional.init.binding.offers import Page
+from planc.optional.init.binding.shapes import is_plain, is_trivial
+from planc.optional.init.binding.steps import (
+    Credential,
+    Fixed,
+    FormField,
+    Given,
+    JsonField,
+    Slot,
+    as_constant,
+    slots_of,
+)
+from planc.optional.init.recording.exchanges import Recording
+from planc.optional.init.story.first_draft import first_draft
+from planc.optional.init.story.id_replay import IdReplay
+from planc.optional.init.story.made_up_replay import MadeUpReplay
+from planc.optional.init.story.player import Moment, Player
+from planc.optional.init.story.private_values import PrivateValues
+from planc.optional.init.story.reference_replay import ReferenceReplay
+from planc.optional.init.story.running_stack import RunningStack
+from planc.optional.init.story.story import Purpose, Request, Story, words_of
+from planc.optional.init.story.varied_texts import varied_texts
+from planc_host.secret_variables import PASSWORD_FIELD, SECRET_FIELD
+
+
+def tell(
+    recording: Recording,
+    stack: RunningStack,
+    first_state: int | None,
+    variables: dict[str, str],
+    show: Callable[[str], None],
+) -> Story:
+    """Replay from `first_state`, or else only once, on a stack that must be unused.
+
+    `variables` are the secrets of earlier recordings. Raises NotRestored.
+    """
+    credentials = Credentials(dict(variables))
+    story = first_draft(recording, credentials)
+    player, values = Player(story, stack), PrivateValues(story, credentials)
+    if recording.is_guessed:
+        _publish(story)
+    start = None if first_state is None else Moment(first_state, {}, {})
+    if start is not None:
+        player.return_to(start)
+        ReferenceReplay(story, player).run(partial(_show_progress, show, "recorded values"))
+        player.return_to(start)
+    made_up_replay = MadeUpReplay(story, player, values, start)
+    made_up_replay.run(partial(_show_progress, show, "made-up values"))
+    for slot in story.script.slots:
+        if slot.recorded not in credentials.found:
+            _spell_out_default(slot, player)
+    if start is not None:
+        _check_ids(story, stack, player, start, show)
+    values.finish()
+    private_words = story.private_words
+    for request in story.requests:
+        for slot in request.step.slots:
+            player.bind(slot)
+        request.bound_path = request.step.path
+        request.step.path = [as_constant(part) for part in request.step.path]
+    story.stores = stack.stores(sorted(player.cookies))
+    _find_purposes(story, values)
+    if start is not None:
+        story.varied = varied_texts(story, player, made_up_replay.ends)
+    _rename(story, private_words)
+    for request in story.requests:
+        request.user = request.user if player.cookies or story.refused_writes else None
+        request.refusal = _without_private_paths(request.refusal, private_words)
+    story.requests = list(_without_idle_reads(story))
+    return story
+
+
+def _check_ids(
+    story: Story, stack: RunningStack, player: Player, start: Moment, show: Callable[[str], None]
+) -> None:
+    end, replay = player.now(), IdReplay(story, player)
+    if replay.requests:
+        player.return_to(start)
+        if stack.spread_ids(start.state, end.state):
+            replay.run(partial(_show_progress, show, "other ids"))
+        player.return_to(end)
+
+
+def _show_progress(show: Callable[[str], None], kind: str, request: Request) -> None:
+    if not request.step.is_read:
+        # A label spells out the constant parts of a path, one of which may be a secret.
+        path = "/".join(part if isinstance(part, str) else "{id}" for part in request.step.path)
+        show(f"  replaying {request.step.method} {request.step.routed(f'/{path}')} with {kind}")
+
+
+def _publish(story: Story) -> None:
+    """The values of guessed requests are planc's own."""
+    for slot in story.script.slots:
+        if isinstance(slot.origin, Fixed | Credential):
+            slot.choose(Fixed(slot.recorded))
+            slot.is_choice = True
+
+
+def _spell_out_default(slot: Slot, player: Player) -> None:
+    """An edit sends back many fields of its form or its record, and few are ids or tokens."""
+    given, value = slot.origin, str(slot.recorded)
+    if not isinstance(given, Given) or slot.spelling:
+        return
+    may_be_id = value.isdigit() and value != "0"
+    if not isinstance(given.source, FormField if may_be_id else FormField | JsonField):
+        return
+    is_made = ID.fullmatch(short_name(slot.name)) or SECRET_FIELD.search(slot.name)
+    is_word = (is_plain(value) or is_trivial(value) or value.isdigit()) and sum(
+        map(str.isdigit, value)
+    ) < 5
+    if is_word and not is_made and str(player.value_of(given)) == value:
+        slot.choose(Fixed(slot.recorded))
+        slot.is_choice = True
+
+
+def _find_purposes(story: Story, values: PrivateValues) -> None:
+    sessions = set(story.stores.session_tables)
+    for at, request in enumerate(story.requests):
+        if request.purpose is not Purpose.WRITE:
+            continue
+        tables = {touch.table for touch in request.effect}
+        known = values.made_up_in(story.requests[:at])
+        new = [
+            slots[0] for value, slots in values.made_up_in([request]).items() if value not in known
+        ]
+        if _is_login(story, request, new):
+            request.purpose = Purpose.LOGIN
+        elif request.step.index in story.script.account and any(
+            PASSWORD_FIELD.search(slot.name) for slot in new
+        ):
+            story.script.sign_ups.add(request.step.index)
+        elif tables and tables <= sessions:
+            request.purpose = Purpose.SESSION_WRITE
+    written = {
+        touch.table
+        for each in story.writes
+        if each.purpose is Purpose.WRITE
+        for touch in each.effect
+    }
+    pages = [each for each in story.requests if each.step.is_read and not _may_write(each)]
+    records = written - sessions - {touch.table for page in pages for touch in page.effect}
+    for request in story.requests:
+        tables = {touch.table for touch in request.effect if touch.adds_rows}
+        # Only a run can tell whether the updates of a link that logs in are more than stamps.
+        if tables.isdisjoint(sessions):
+            tables = {touch.table for touch in request.effect}
+        if request.purpose is Purpose.READ and tables & records:
+            request.purpose = Purpose.WRITE
+        if request.purpose is not Purpose.READ and request.step.method == "GET":
+            request.step.is_writing_link = True
+
+
+def _without_private_paths(reason: str, private_words: set[str]) -> str:
+    """A reason may have a path with the recorded values, such as the target of a redirect."""
+
+    def masked(part: re.Match[str]) -> str:
+        return "/***" if words_of(unquote(part[0])) & private_words else part[0]
+
+    return re.sub(r"/[^/\s,;]+", masked, reason)
+
+
+def _rename(story: Story, private_words: set[str]) -> None:
+    """An id is named after the part of the path before it, which may have been typed."""
+    nouns = {path_noun([word]) for word in private_words} | private_words
+    for request in story.requests:
+        step = request.step
+        tables = {touch.table for touch in request.effect} - set(story.stores.session_tables)
+        step.table = min(sorted(tables), key=len, default="")
+        for slot in slots_of(step.path):
+            if words_of(slot.name) & nouns:
+                slot.name = path_noun(step.path[: step.path.index(slot)]) or "record"
+
+
+def _is_login(story: Story, request: Request, new: list[Slot]) -> bool:
+    """A request that accepts a made-up user or password creates an account instead."""
+    step, script = request.step, story.script
+    has_password = any(PASSWORD_FIELD.search(slot.name) for slot in step.slots)
+    creates = any(USER.search(slot.name) or PASSWORD_FIELD.search(slot.name) for slot in new)
+    is_entry = step.index in script.account and step.index not in script.sign_ups
+    gives_token = any(
+        isinstance(slot.origin, Given)
+        and slot.origin.step == step.index
+        and SECRET_FIELD.search(slot.name)
+        for slot in script.slots
+    )
+    opens = (
+        gives_token or step.index in script.logins or bool(request.page and request.page.cookies)
+    )
+    return has_password and is_entry and opens and not creates
+
+
+def _may_write(request: Request) -> bool:
+    """Return whether a GET is like a link "Close". A page may count its views."""
+    step = request.step
+    words = path_words([*step.path, *step.selectors, step.action])
+    has_verb = any(VERBS.get(word, "get") != "get" for word in words)
+    return step.answer.status in (204, 302, 303) or (has_verb and "<" not in Page(step.answer).text)
+
+
+def _without_idle_reads(story: Story) -> Iterator[Request]:
+    """Each trial sends all reads, so one that only repeats another would add nothing but time."""
+    origins = (slot.origin for request in story.requests for slot in request.step.slots)
+    givers = {origin.step for origin in origins if isinstance(origin, Given)}
+    seen = set()
+    for request in story.requests:
+        step, cookies = request.step, request.page.cookies if request.page else {}
+        kind = (
+            request.user,
+            step.door,
+            step.label,
+            *(slot.recorded for slot in step.slots),
+            *cookies,
+        )
+        is_needed = request.purpose is not Purpose.READ or step.index in givers or request.effect
+        if is_needed or kind not in seen:
+            yield request
+        seen.add(kind)

@@ -1,0 +1,1 @@
+"""Readers of the formats that only optional parts need: Compose and protobuf."""

@@ -1,0 +1,1 @@
+"""Compose stacks at run time, whose services become the containers of a scenario."""

@@ -1,0 +1,102 @@
+"""Removal of Secret values from the files and progress lines that leave the runner pod."""
+
+from __future__ import annotations
+
+import asyncio
+import base64
+import json
+import shutil
+from collections.abc import Iterable
+from pathlib import Path
+from typing import Any
+
+from planc_runtime.optional.kubernetes.client import Client
+from planc_runtime.optional.kubernetes.resources import SECRETS
+from planc_runtime.results.redaction import Redactor
+
+MIN_LENGTH = 4
+"""A shorter value, such as `1` or `yes`, would mask ordinary data."""
+_MIN_LINE = 12
+_FLAGS = frozenset({"true", "false", "null", "none"})
+_IDENTITY = (
+    "id", "plan", "plan_title", "source", "title", "test", "line", "folder", "replay", "planted",
+    "control", "kind", "verdict", "backend", "reports", "result", "concern", "log", "node",
+)  # fmt: skip
+"""Fields that come from the plan or from planc. A Secret such as the user name `postgres` must
+not change them, because reports find their files and scenarios through them."""
+
+
+class SecretFilter:
+    def __init__(self) -> None:
+        self._values: set[str] = set()
+        self._redactor = Redactor()
+        self.synced = asyncio.Event()
+
+    def add(self, values: Iterable[str]) -> None:
+        found = set(self._values)
+        for value in values:
+            # Programs also print a value without its line break, or one line of it at a time.
+            found |= {each for each in (value, value.strip()) if len(each.strip()) >= MIN_LENGTH}
+            found |= {line for line in map(str.strip, value.splitlines()) if len(line) >= _MIN_LINE}
+        found = {each for each in found if each.strip().lower() not in _FLAGS}
+        if found != self._values:
+            self._values, self._redactor = found, Redactor(found)
+
+    async def follow(self, client: Client) -> None:
+        """Add the values of the namespace's Secrets, and keep them after a change or deletion."""
+        async for event in client.watch(SECRETS, fields="type!=helm.sh/release.v1"):
+            if event.type == "SYNCED":
+                self.synced.set()
+            for encoded in (event.object.get("data") or {}).values():
+                data = base64.b64decode(encoded or "")
+                try:
+                    self.add([data.decode()])
+                except UnicodeDecodeError:
+                    self.add([encoded, data.hex(), data.decode(errors="replace")])
+
+    def text(self, text: str) -> str:
+        return str(self._redactor.data(text))
+
+    def progress_line(self, line: str) -> str:
+        try:
+            fields = json.loads(line)
+        except ValueError:
+            return ""
+        return json.dumps(_with_identity(self._redactor.data(fields), fields))
+
+    def copy(self, source: Path, folder: Path) -> Path | None:
+        """Return a redacted copy of a file in a new folder, or None if it cannot be redacted."""
+        shutil.rmtree(folder, ignore_errors=True)
+        folder.mkdir()
+        target = folder / source.name
+        try:
+            if source.name in ("summary.json", "run.json") and (data := _object_in(source)):
+                # The manifest has only the names of plans and scenarios.
+                redacted = data if source.name == "run.json" else self._redactor.data(data)
+                target.write_text(json.dumps(_with_identity(redacted, data)), encoding="utf-8")
+            else:
+                shutil.copyfile(source, target)
+                self._redactor.folder(folder)
+        except OSError:
+            return None
+        return target if target.exists() else None
+
+
+def _object_in(path: Path) -> dict[str, Any] | None:
+    """Return the content of one of planc's own records, and None for any other file."""
+    try:
+        data = json.loads(path.read_bytes())
+    except ValueError:
+        return None
+    own = path.parents[1].name == "scenarios" or "scenarios" not in path.parts
+    return data if own and isinstance(data, dict) and "version" in data else None
+
+
+def _with_identity(redacted: dict[str, Any], original: dict[str, Any]) -> dict[str, Any]:
+    """Restore the identifying fields of a record, and of the records in its lists."""
+    for name, value in original.items():
+        if name in _IDENTITY and isinstance(value, str):
+            redacted[name] = value
+        elif name in ("expectations", "nodes") and isinstance(value, list):
+            redacted[name] = [*map(_with_identity, redacted[name], value)]
+    return redacted

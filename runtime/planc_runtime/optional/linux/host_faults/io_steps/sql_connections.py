@@ -1,0 +1,148 @@
+"""The connections of a database server, whose bytes are passed to their sessions exactly once.
+
+Seccomp shows a call only before it executes, and the call can then be partial or repeated. The
+kernel's counters tell where in its stream each call begins. A read is peeked at, and never waits.
+What arrives between the peek and the read is taken from the server's buffer at its next call.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import fcntl
+import os
+import socket
+import struct
+import termios
+from collections.abc import Collection
+from dataclasses import dataclass
+
+from planc_runtime.backend_support.io_steps.sql_sessions import (
+    LONGEST_OPENING,
+    Answered,
+    Session,
+    session_for,
+)
+from planc_runtime.optional.linux.host_faults.io_steps.connections import (
+    INTERNET,
+    MAX_SOCKETS,
+    require_socket,
+)
+from planc_runtime.optional.linux.process import libc
+from planc_runtime.optional.linux.syscalls.caller_state import Caller
+from planc_runtime.optional.linux.syscalls.seccomp import Call
+
+_COUNTERS = struct.Struct("=B119xQQ")
+"""The state and the bytes acknowledged and received, in struct tcp_info."""
+_ESTABLISHED = 1
+_PEEK = int(socket.MSG_PEEK | socket.MSG_DONTWAIT)
+
+
+@dataclass(slots=True)
+class SqlConnection:
+    address: str = ""
+    is_ignored: bool = False
+    obstacle: str = ""
+    _session: Session | None = None
+    _opening: bytes = b""
+    _received: int = 0
+    _sent: int = 0
+    _buffer: int = 0
+    _buffered: range = range(0)
+    """The positions of the stream that the last read can have stored at `_buffer`."""
+
+    def follow(self, call: Call, caller: Caller, *, is_read: bool) -> list[Answered]:
+        """Return the statements whose answers begin with a call. Raises OSError."""
+        _, buffer, size, *_ = call.arguments
+        with require_socket(call) as duplicate:
+            read, written = _positions(duplicate)
+            self._catch_up(read, caller)
+            if is_read and not self.obstacle:
+                self._buffer, self._buffered = buffer, range(read, read + size)
+                self._receive(_peek(duplicate, size)[self._received - read :])
+        repeated = max(0, self._sent - written)
+        if is_read or self._session is None or repeated >= size:
+            return []
+        self._sent = written + size
+        return self._session.answer(caller.memory(buffer + repeated, size - repeated))
+
+    def _catch_up(self, read: int, caller: Caller) -> None:
+        if read <= self._received:
+            return
+        if self._session is not None and self.obstacle:
+            self._session.receive(b"")
+        elif read <= self._buffered.stop:
+            start = self._buffer + self._received - self._buffered.start
+            self._receive(caller.memory(start, read - self._received))
+        else:
+            # The program reads by other calls than a database server does.
+            self.is_ignored = True
+        self._received = read
+
+    def _receive(self, data: bytes) -> None:
+        self._received += len(data)
+        if self._session is None:
+            data = self._opening + data
+            self._opening, self._session = data[:LONGEST_OPENING], session_for(data)
+        if self._session is None:
+            self.is_ignored |= len(data) >= LONGEST_OPENING
+        else:
+            self.obstacle = self._session.obstacle
+            self._session.receive(data)
+
+
+class SqlConnections:
+    def __init__(self) -> None:
+        self.ignored: Collection[str] = ()
+        """The addresses of planc's own clients."""
+        self._known: dict[str, SqlConnection] = {}
+
+    def of(self, name: str, call: Call) -> SqlConnection:
+        """Return the connection of a call by the kernel's name for its socket. Raises OSError."""
+        known = self._known.pop(name, None) or _inspect(call)
+        self._known[name] = known
+        if len(self._known) > MAX_SOCKETS:
+            del self._known[next(iter(self._known))]
+        known.is_ignored |= known.address in self.ignored
+        return known
+
+
+def _inspect(call: Call) -> SqlConnection:
+    with require_socket(call) as found:
+        if found.family in INTERNET and found.type == socket.SOCK_STREAM:
+            return SqlConnection(found.getpeername()[0].removeprefix("::ffff:"))
+        is_hidden = found.family == socket.AF_UNIX and _serves_other_host(found, call)
+        return SqlConnection(is_ignored=True, obstacle="a Unix socket" if is_hidden else "")
+
+
+def _serves_other_host(unix: socket.socket, call: Call) -> bool:
+    """Tell a node from the server's own scripts and health checks, which share its network."""
+    own, other = (f"/proc/{each}/ns/net" for each in (call.thread, libc.peer_of(unix)[0]))
+    with contextlib.suppress(OSError):
+        return bool(unix.getsockname()) and not os.path.samefile(own, other)
+    return False
+
+
+def _peek(connection: socket.socket, size: int) -> bytes:
+    # Without data, a peek would consume the connection's error, which is reported only once.
+    size = min(size, _queued(connection, termios.FIONREAD))
+    return connection.recv(size, _PEEK) if size else b""
+
+
+def _positions(connection: socket.socket) -> tuple[int, int]:
+    """Return how many bytes the program has read and written."""
+    while True:
+        info = _info(connection)
+        unread = _queued(connection, termios.FIONREAD)
+        unacknowledged = _queued(connection, termios.TIOCOUTQ)
+        if _info(connection) == info:
+            state, acknowledged, received = info
+            # The peer's FIN counts as a byte.
+            return received - unread - (state != _ESTABLISHED), acknowledged + unacknowledged
+
+
+def _info(connection: socket.socket) -> tuple[int, ...]:
+    return _COUNTERS.unpack(connection.getsockopt(socket.SOL_TCP, socket.TCP_INFO, _COUNTERS.size))
+
+
+def _queued(connection: socket.socket, request: int) -> int:
+    return int.from_bytes(fcntl.ioctl(connection, request, bytes(4)), "little")

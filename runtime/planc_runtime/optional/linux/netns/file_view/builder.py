@@ -1,0 +1,202 @@
+"""A mount namespace in which all files of this host are copy-on-write, except one folder.
+
+Each file system gets an overlay. A Unix socket is found by its inode, which an overlay replaces, so
+the host's sockets refuse connections. Whatever cannot get an overlay is left out: a read-only mount
+would still lead to its sockets.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import socket
+import stat
+from collections.abc import Callable, Sequence
+from typing import NamedTuple, NoReturn
+
+from planc_runtime.optional.linux.netns import namespaces
+from planc_runtime.optional.linux.netns.file_view import overlay
+from planc_runtime.optional.linux.netns.file_view.mount_table import MountTable, is_below
+
+_OF_KERNEL = ("/proc", "/sys", "/dev")
+_SHARED_MEMORY = "/dev/shm"
+_DATA_FOLDERS = ("/var/tmp", "/var/lib", "/var/log", "/var/cache", "/var/www", "/usr/local/var")
+"""Folders of root in which users commonly have files."""
+_MAX_COPY = 64 << 20
+_MAX_REPLY = 1 << 17
+
+
+class FileView(NamedTuple):
+    """Descriptors that keep a view alive, and its layers."""
+
+    namespace: int
+    root: int
+    store: int
+    layers: dict[str, str]
+    """The folder with the changes below each mount point, relative to `store`."""
+
+
+def create(store: str, real: str, project: str, *, redirects: bool = True) -> FileView:
+    """Build a view. Raises OSError, also if the project or the home directory cannot be shown.
+
+    `real` is the folder that stays as it is, and `store` is a new folder in it for the changes.
+    Neither path may have links. For `redirects`, see `overlay.without_redirects`.
+    """
+    named = (project, os.path.expanduser("~"), os.environ.get("TMPDIR", "/tmp"))
+    needed = [os.path.realpath(each) for each in named if os.access(each, os.R_OK | os.X_OK)]
+    receiver, sender = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
+    with receiver:
+        with sender:
+            if not (child := os.fork()):
+                _build_and_send(lambda: _Builder(store, real, needed, redirects).build(), sender)
+        reply, descriptors, _, _ = socket.recv_fds(receiver, _MAX_REPLY, 3)
+    os.waitpid(child, 0)
+    if not descriptors:
+        raise OSError(*json.loads(reply or '[0, "its builder was terminated"]'))
+    namespace, root, kept = descriptors
+    return FileView(namespace, root, kept, json.loads(reply))
+
+
+def _build_and_send(build: Callable[[], FileView], to: socket.socket) -> NoReturn:
+    try:
+        namespaces.private_mounts()
+        view = build()
+        socket.send_fds(to, [json.dumps(view.layers).encode()], view[:3])
+    except OSError as error:
+        to.send(json.dumps([error.errno, error.strerror, error.filename]).encode())
+    finally:
+        os._exit(0)
+
+
+class _NotShown(OSError):
+    """A folder without which the view is useless got no overlay."""
+
+
+class _Builder:
+    def __init__(self, store: str, real: str, needed: Sequence[str], redirects: bool) -> None:
+        self._store, self._real, self._needed = store, real, (real, *needed)
+        self._root = f"{store}/root"
+        self._mounts = MountTable()
+        self._layers: dict[str, str] = {}
+        self._count = 0
+        os.mkdir(store)
+        options = overlay.prepare_store(store)
+        self._options = options if redirects else overlay.without_redirects(options)
+
+    def build(self) -> FileView:
+        os.mkdir(self._root)
+        self._show("/")
+        namespaces.bind(self._real, self._root + self._real)
+        # A program that watches the project would take the copies of its files for changes.
+        namespaces.mount("tmpfs", self._root + self._store, kind="tmpfs")
+        view = FileView(
+            os.open("/proc/self/ns/mnt", os.O_RDONLY),
+            os.open(self._root, os.O_PATH),
+            os.open(self._store, os.O_PATH),
+            self._layers,
+        )
+        namespaces.replace_root(self._root)
+        return view
+
+    def _show(self, path: str) -> None:
+        if path in _OF_KERNEL:
+            namespaces.bind(path, self._root + path, recursive=True)
+            if is_below(_SHARED_MEMORY, path) and _is_plain_folder(_SHARED_MEMORY):
+                self._show(_SHARED_MEMORY)
+            return
+        try:
+            # Looking at such a folder would mount it, which can take minutes.
+            if self._mounts.kinds.get(path) == "autofs":
+                self._assemble(path, [])
+            elif stat.S_ISDIR(mode := os.lstat(path).st_mode):
+                self._show_folder(path)
+            elif stat.S_ISREG(mode):
+                self._show_file(path)
+            elif stat.S_ISLNK(mode):
+                os.symlink(os.readlink(path), self._root + path)
+        except _NotShown:
+            raise
+        except OSError as error:
+            if any(e == path or is_below(e, path) for e in (*self._needed, _SHARED_MEMORY)):
+                raise _NotShown(error.errno, error.strerror, f"an overlay of {path}") from None
+
+    def _show_folder(self, path: str) -> None:
+        below = self._mounts.below(path)
+        layer = self._new_layer(path)
+        try:
+            overlay.mount(path, f"{self._store}/{layer}", self._root + path, self._options)
+        except OSError:
+            if not below:
+                raise
+            # A user namespace may not uncover what mounts hide, so it gets no overlay above one.
+            self._assemble(path, os.listdir(path) if os.access(path, os.R_OK) else [])
+            return
+        self._layers[path] = f"{layer}/{overlay.CHANGES}"
+        for each in below:
+            # The path of a hidden mount may now have a link, which would lead out of the view.
+            if _is_plain_folder(os.path.dirname(each)):
+                self._show(each)
+
+    def _assemble(self, path: str, names: Sequence[str]) -> None:
+        """Show a new folder with each of the entries of the real one."""
+        self._layers[path] = f"{self._new_layer(path, is_overlay=False)}/{overlay.CHANGES}"
+        namespaces.bind(f"{self._store}/{self._layers[path]}", self._root + path)
+        known = [e for e in (*self._mounts.kinds, *self._needed) if is_below(e, path)]
+        for name in sorted({*names, *(os.path.relpath(e, path).split("/")[0] for e in known)}):
+            entry = os.path.join(path, name)
+            if entry in _OF_KERNEL:
+                os.mkdir(self._root + entry)
+            self._show(entry)
+
+    def _show_file(self, path: str) -> None:
+        """Show a file that has no overlay: as a copy if it is small and writable."""
+        target, status = self._root + path, os.stat(path)
+        if status.st_size <= _MAX_COPY and os.access(path, os.W_OK):
+            with open(path, "rb") as source, open(target, "wb") as copy:
+                copy.write(source.read(_MAX_COPY))
+            _imitate(target, status)
+            return
+        if not os.path.exists(target):
+            os.close(os.open(target, os.O_CREAT))
+        namespaces.bind_read_only(path, target)
+
+    def _new_layer(self, path: str, *, is_overlay: bool = True) -> str:
+        if not os.path.isdir(self._root + path):
+            os.mkdir(self._root + path)
+        self._count += 1
+        changes = f"{self._store}/{self._count}/{overlay.CHANGES}"
+        os.makedirs(changes)
+        if self._mounts.kinds.get(path) != "autofs":
+            _imitate(changes, os.stat(path))
+        if is_overlay:
+            self._copy_folders(path, changes)
+        return str(self._count)
+
+    def _copy_folders(self, path: str, changes: str) -> None:
+        """Create the folders that lead to a user's files.
+
+        overlayfs would copy them at the first write, but fails if a user namespace lacks the owner.
+        """
+        for wanted in (*self._needed, *_DATA_FOLDERS):
+            if not is_below(wanted, path) or os.path.realpath(wanted) != wanted:
+                continue
+            real, copy = path, changes
+            for name in os.path.relpath(wanted, path).split("/"):
+                real, copy = os.path.join(real, name), os.path.join(copy, name)
+                if real in self._mounts.kinds or not os.path.isdir(real):
+                    break
+                os.makedirs(copy, exist_ok=True)
+                _imitate(copy, os.stat(real))
+
+
+def _is_plain_folder(path: str) -> bool:
+    return os.path.isdir(path) and os.path.realpath(path) == path
+
+
+def _imitate(path: str, original: os.stat_result) -> None:
+    with contextlib.suppress(OSError):
+        os.chown(path, original.st_uid, original.st_gid)
+    # The owner must be able to remove what a killed run leaves behind.
+    os.chmod(path, stat.S_IMODE(original.st_mode) | stat.S_IRWXU * stat.S_ISDIR(original.st_mode))
+    os.utime(path, ns=(original.st_atime_ns, original.st_mtime_ns))

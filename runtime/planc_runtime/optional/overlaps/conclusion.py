@@ -1,0 +1,337 @@
+"""The results of an `explore together`: one for each finding, and one for what it has tried."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+from planc_runtime.checkers.operation_formatting import plural
+from planc_runtime.clients.exchange_text import error_text, exchange_of
+from planc_runtime.engine import replay_command
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.history.verdict import Concern, Result, Verdict
+from planc_runtime.optional.overlaps import finding_text
+from planc_runtime.optional.overlaps.accounting import (
+    DECLARE_WRITE,
+    Gap,
+    calls_without_a_run,
+    gaps_of,
+    gaps_of_missed_jobs,
+    gaps_without_trials,
+)
+from planc_runtime.optional.overlaps.answers import is_refusal
+from planc_runtime.optional.overlaps.changes import Aspect, Place
+from planc_runtime.optional.overlaps.invariants import Violation
+from planc_runtime.optional.overlaps.job_repetitions import WINDOW
+from planc_runtime.optional.overlaps.missed_jobs import MissedJobs
+from planc_runtime.optional.overlaps.search import Search
+from planc_runtime.optional.overlaps.trials import Advisory, Alarm, Method, findings_among
+from planc_runtime.optional.overlaps.worker_start import LONGEST_START, WorkerStart
+from planc_runtime.plan.location import SourceLocation
+from planc_runtime.plan.overlaps import ExploreTogether, KnownHarm
+from planc_vocabulary.overlaps import ADVISORY, UNTESTED, Harm
+from planc_vocabulary.result_kinds import DETAIL, ResultKind, Routine
+
+TEXT = "explore together"
+_METHODS = {
+    Method.HOLD: "with one call held",
+    Method.NO_HOLD: "without a hold",
+    Method.LOST_ANSWER: "with a lost answer",
+    Method.SLOW_COMMIT: "with a slow commit",
+    Method.CRASH: "between two commits",
+    Method.INCIDENT: "under an incident",
+}
+_LISTED = 6
+_TESTED = "tested"
+
+
+@dataclass(frozen=True, slots=True)
+class Conclusion:
+    config: ScenarioConfig
+    recorder: Recorder
+    block: ExploreTogether
+    search: Search
+    workers: WorkerStart
+    missed_jobs: MissedJobs
+
+    def announce_findings(self) -> None:
+        # A later alarm may show that an `xfail` line covers an earlier one.
+        for alarm, _ in () if self.block.known else self._findings():
+            self.recorder.announce(_location_of(alarm), TEXT, finding_text.headline(alarm))
+
+    def record_broken_calls(self) -> bool:
+        """Return whether there are any. A recorded request that is refused is merely untested."""
+        has_any = False
+        for entry in self.search.runner.session.refused:
+            is_expected = self.block.is_whole_session or self._is_accepted(Gap(entry.call.name, ""))
+            if is_expected and is_refusal(entry.reply):
+                continue
+            has_any = True
+            error = error_text(entry.reply.last_step or entry.reply) or entry.reply.error
+            measured = f"{entry.call.name} does not work even without an overlap: {error}"
+            examples = [exchange_of(entry.reply)]
+            verdict = Verdict(Result.FAILED, measured, kind=ResultKind.STEP, examples=examples)
+            self.recorder.record_expectation(entry.location, TEXT, verdict, Concern.STEP)
+        return has_any
+
+    def record_findings(self) -> None:
+        for location, measured in self.search.runner.invariants.in_series:
+            self.recorder.record_expectation(location, TEXT, Verdict(Result.FAILED, measured))
+        findings = self._findings()
+        for alarm, known in findings:
+            location = known.location if known else _location_of(alarm)
+            self.recorder.record_expectation(location, TEXT, self._verdict(alarm, known))
+        if len(new := [alarm for alarm, known in findings if known is None]) == 1:
+            self.recorder.summary.replay = self._replay(new[0])
+
+    def record(self, *, is_dry: bool) -> None:
+        self.record_findings()
+        self._record_invariants()
+        findings, has_failed = self._findings(), self.recorder.has_failed
+        tally, doubts = self.search.tally, list(self._doubts())
+        untested = list(calls_without_a_run(self.search, self.recorder.line_of))
+        untested += gaps_without_trials(self.search) if is_dry else gaps_of(self.search)
+        untested += gaps_of_missed_jobs(self.missed_jobs, untested)
+        unaccepted = [each for each in untested if not self._is_accepted(each)]
+        remarks = [
+            *_gap_texts([each for each in untested if each not in unaccepted], with_line=False),
+            *self._advisories([alarm for alarm, _ in findings]),
+            *self._omissions(),
+        ]
+        for known in self.block.known:
+            if self.search.selection or any(known is each for _, each in findings):
+                continue
+            if untested or doubts or tally.left_out or tally.void or not tally.done[Method.HOLD]:
+                remarks.append(f"the known {known.harm} by {known.call} did not show in this run")
+            else:
+                verdict = Verdict(Result.PASSED, "no trial has shown it")
+                self.recorder.record_expectation(known.location, TEXT, verdict)
+        kinds = (f"{tally.done[e]:,} {text}" for e, text in _METHODS.items() if tally.done[e])
+        measured = f"{plural(tally.done.total(), 'trial')}: {', '.join(kinds)}".removesuffix(": ")
+        writes = (each.call.name for each in self.search.runner.session.writes)
+        account = dict.fromkeys(writes, _TESTED) | {e.call: e.reason for e in untested}
+        data = {"trials": tally.done.total(), "trials_left": tally.left_out, "writes": account}
+        tested = [name for name, state in account.items() if state is _TESTED]
+        if tested and tally.done and not self.search.selection:
+            remarks.insert(0, Routine(f"tested: {', '.join(tested)}"))
+        reasons = [*_gap_texts(unaccepted, with_line=True), *doubts]
+        is_excused = is_dry and (untested or self.config.declaration.idle_faults) and not unaccepted
+        if reasons and not (has_failed or is_excused):
+            verdict = Verdict(Result.INCONCLUSIVE, "; ".join(reasons), data=data, remarks=remarks)
+        else:
+            remarks = [Routine(f"`{TEXT}` ran {measured}"), *reasons, *remarks]
+            verdict = Verdict(Result.PASSED, measured, data=data, remarks=remarks)
+        self.recorder.record_expectation(self.block.location, TEXT, verdict)
+
+    def _findings(self) -> list[tuple[Alarm, KnownHarm | None]]:
+        return findings_among(self.search.alarms, self.block.known)
+
+    def _replay(self, alarm: Alarm) -> str:
+        options, summary = self.config.options, self.recorder.summary
+        return replay_command.command(summary, options.stretch, options.allow_hosts, alarm.calls)
+
+    def _verdict(self, alarm: Alarm, known: KnownHarm | None) -> Verdict:
+        telling = finding_text.side_by_side(alarm, is_whole=False)
+        rows = list(finding_text.rows(alarm))
+        is_harm = isinstance(alarm.kind, Harm)
+        xfails = list(self._xfails(alarm)) if is_harm and not known else []
+        data = {
+            "calls": alarm.calls,
+            "tables": alarm.tables,
+            "replay": self._replay(alarm),
+            "side_by_side": finding_text.side_by_side(alarm, is_whole=True),
+            "telling": telling,
+            "rows": rows,
+            "xfails": xfails,
+        }
+        if alarm.trial.incident is not None:
+            data["incident"] = alarm.trial.incident.describe()
+        return Verdict(
+            Result.FAILED,
+            finding_text.headline(alarm),
+            evidence=[*finding_text.evidence(alarm), *xfails],
+            data=data,
+            kind=ResultKind.RACE,
+            symptom=_symptom(alarm),
+        )
+
+    def _harms(self) -> list[Alarm]:
+        return [each for each in self.search.alarms if isinstance(each.kind, Harm)]
+
+    def _xfails(self, finding: Alarm) -> Iterator[str]:
+        """Yield the lines that accept a finding. One cause can do several kinds of harm."""
+        alike = (e for e in self._harms() if e.has_cause_of(finding) and e.kind is not finding.kind)
+        others = {each.kind: each for each in alike if not each.acceptance(self.block.known)}
+        others.pop(Harm.NOT_SERIAL, None)
+        for each in (*others.values(), finding):
+            yield f'xfail {each.kind} {finding_text.target(each)} "REASON"'
+
+    def _advisories(self, findings: Sequence[Alarm]) -> Iterator[str]:
+        reported = list(findings)
+        for alarm in sorted(self.search.alarms, key=lambda each: each.kind is Advisory.REMAINDER):
+            if isinstance(alarm.kind, Advisory) and not any(map(alarm.has_cause_of, reported)):
+                reported.append(alarm)
+                lines = [f"advisory: {finding_text.headline(alarm)}", *finding_text.evidence(alarm)]
+                line = f"expect no {ADVISORY} {finding_text.target(alarm)}"
+                yield DETAIL.join([*lines, f"to fail on it, add to the block: {line}"])
+        if calls := self.search.tally.server_errors:
+            yield (
+                "got a server error or no response only in an overlap, without harm to the "
+                f"tables: {_listed(calls)}"
+            )
+
+    def _is_accepted(self, gap: Gap) -> bool:
+        if gap.is_idle and self.config.declaration.idle_faults:
+            return True
+        return gap.is_accepted_by(self.block.rules)
+
+    def _record_invariants(self) -> None:
+        invariants = self.search.runner.invariants
+        for location in (each.step.location for each in invariants.checks):
+            held, undecided = invariants.held[location], invariants.undecided[location]
+            measured = f"true after {plural(held, 'run')}"
+            unchecked = f"not checked after {plural(undecided, 'run')}, because its read failed"
+            if undecided >= held:
+                verdict = Verdict(Result.INCONCLUSIVE, f"{measured}, and {unchecked}")
+            else:
+                remark = f"the invariant at {self.recorder.line_of(location)} was {unchecked}"
+                verdict = Verdict(Result.PASSED, measured, remarks=[remark] if undecided else [])
+            if location not in invariants.broken:
+                self.recorder.record_expectation(location, TEXT, verdict)
+
+    def _doubts(self) -> Iterator[str]:
+        """Yield the reasons why a pass would claim more than the trials have shown."""
+        tally, session = self.search.tally, self.search.runner.session
+        for alarm, known in findings_among(tally.unconfirmed, self.block.known):
+            alike = (each for each in self._harms() if each.kind is alarm.kind)
+            if known is None and not any(map(alarm.has_cause_of, alike)):
+                yield (
+                    f"a trial went wrong once and could not be repeated: {_symptom(alarm)} by "
+                    f"{alarm.culprit.call.name}; try `{self._replay(alarm)}`"
+                )
+        for worker in sorted(self.workers.late):
+            yield (
+                f"{worker} took over {LONGEST_START:g} s to open a connection, so its jobs may be "
+                "untested: give its service a `ready` line, or a healthcheck in Compose"
+            )
+        statements = [each for entry in session.writes for each in entry.statements]
+        if statements and all(each.is_embedded for each in statements):
+            idle = (e for e in self.block.incidents if not self.search.incidents.ends_service(e))
+            if self.search.runner.observer.databases.servers and (fault := next(idle, None)):
+                yield (
+                    f"`{fault.describe()}` tests nothing, because the writes use only SQLite: "
+                    "point the service at that server, or delete its incidents"
+                )
+        if not session.writes:
+            yield (
+                "no call of the block has changed a table that planc can read: "
+                "add a write, or an SQL client that connects to the service's database"
+            )
+        elif not tally.done:
+            selected = " and ".join(self.search.selection)
+            yield f"no trial has run for {selected}" if selected else "no trial has run"
+        elif self.block.incidents and not (tally.done[Method.INCIDENT] or self.search.selection):
+            yield "no write has met an incident: write a longer time after `for`"
+        elif tally.void > tally.done.total():
+            yield "most trials tested nothing: if the service has a rate limit, turn it off"
+
+    def _omissions(self) -> Iterator[str]:
+        tally, session = self.search.tally, self.search.runner.session
+        observer = self.search.runner.observer
+        # A hunt counts them itself.
+        if tally.left_out and self.config.options.overlap_seconds is None:
+            total = plural(tally.left_out + tally.done.total() + tally.void, "trial")
+            yield f"left out: the last {tally.left_out} of {total}; `planc hunt` runs them"
+        if tally.spared:
+            yield (
+                f"only some writes met {' and '.join(tally.spared)}; `planc hunt` tries the others"
+            )
+        if tally.void:
+            yield f"{plural(tally.void, 'trial')} tested nothing: no call was held or accepted"
+        if tally.behind_mutex:
+            yield (
+                f"in {plural(tally.behind_mutex, 'trial')}, the service made the second call wait; "
+                "a lock of one process or one session does not stop other replicas or users"
+            )
+        for place, entry in tally.without_limit.items():
+            yield (
+                f"{entry.call.name} kept lowering {place.table}.{place.column} and reached no "
+                "limit, so overdrawing is not tested: begin with a smaller amount"
+            )
+        for reason in dict.fromkeys(tally.unreached_limits.values()):
+            names = [e.call.name for e, own in tally.unreached_limits.items() if own == reason]
+            yield f"not tried at a limit, because {reason}: {_listed(names)}"
+        for alarm in tally.allowed:
+            yield Routine(f"the plan allows {alarm.kind} {finding_text.target(alarm)}")
+        if fresh := [each.call.name for each in session.writes if each.needs_fresh_records]:
+            cause = session.restore_obstacle or "they behave differently after a restore"
+            yield f"tried on fresh records ({cause}): {_listed(fresh)}"
+        if idle := [each.call.name for each in session.reads if each.call.may_write]:
+            yield f"taken for reads, because they changed no record: {_listed(idle)}"
+        if reads := [each.entry.call.name for each in tally.writing_reads if not each.is_write]:
+            yield f"taken for reads, but they change a table: {_listed(reads)}; {DECLARE_WRITE}"
+        if single := [each.call.name for each in tally.one_job_at_a_time]:
+            yield (
+                f"acknowledged but ignored while the same job is pending: {_listed(single)}; "
+                "two such jobs at once fail only if they leave other data than in series"
+            )
+        if session.skipped:
+            yield f"only sent in order, as the plan allows: {_listed(sorted(session.skipped))}"
+        if tally.apart:
+            yield f"not paired, because they work in no common state: {_listed(tally.apart)}"
+        if omitted := sorted(observer.relevance.omitted):
+            yield f"taken for logs or sessions, unless a read shows harm: {_listed(omitted)}"
+        if periodic := sorted(map(_timed_text, observer.effects.periodic)):
+            yield f"not compared, because they also arrive without a call: {_listed(periodic)}"
+        of_timers = observer.relevance.timed | session.slow_work.unawaited
+        if timed := sorted(map(_timed_text, of_timers)):
+            yield f"not tested: what a timer or a job of over {WINDOW} s does to {_listed(timed)}"
+        if silent := sorted(self.workers.silent):
+            yield f"not tested: any jobs of {_listed(silent)}, which opened no connection"
+        if refused := [each.call.name for each in self.missed_jobs.refused]:
+            yield f"refused after the trials, so not checked for a late worker: {_listed(refused)}"
+        if shared := sorted(observer.relevance.timer_rows):
+            yield f"not compared: the rows that a timer adds to {_listed(shared)}"
+        if early := [each.call.name for each in session.before_jobs]:
+            yield f"refused after the last write's job, so sent without it: {_listed(early)}"
+        if broken := [each.call.name for each in session.broken_in_order]:
+            yield f"got a server error in order, and worked at another attempt: {_listed(broken)}"
+        if random := observer.relevance.random_columns:
+            yield f"not compared, because they differ between equal runs: {_listed(random)}"
+        yield from observer.databases.unread
+        yield from observer.watch.blind_spots if observer.watch else ()
+
+
+def _location_of(alarm: Alarm) -> SourceLocation:
+    return alarm.kind.location if isinstance(alarm.kind, Violation) else alarm.culprit.location
+
+
+def _symptom(alarm: Alarm) -> str:
+    if isinstance(alarm.kind, Violation):
+        return "invariant"
+    return ADVISORY if isinstance(alarm.kind, Advisory) else str(alarm.kind)
+
+
+def _timed_text(place: Place) -> str:
+    if place.aspect is Aspect.SENT:
+        return f"{place.column} of {place.table}"
+    if place.aspect is not Aspect.CELL:
+        return f"the {'new' if place.aspect is Aspect.ADDED else 'deleted'} rows of {place.table}"
+    column = f"{place.table}.{place.column}"
+    return f"{column} where {place.row}" if place.row else column
+
+
+def _gap_texts(gaps: Sequence[Gap], *, with_line: bool) -> Iterator[str]:
+    for reason in dict.fromkeys(each.reason for each in gaps):
+        names = list(dict.fromkeys(e.call for e in gaps if e.reason == reason))
+        text = f"not tested: {', '.join(names)}, because {reason}"
+        target = next(each for each in gaps if each.reason == reason).target
+        line = f'`allow {UNTESTED} {target} "REASON"` in the block accepts that'
+        yield f"{text} ({line})" if with_line else text
+
+
+def _listed(names: Sequence[str]) -> str:
+    names = list(dict.fromkeys(names))
+    more = f" and {len(names) - _LISTED} more" if len(names) > _LISTED else ""
+    return ", ".join(names[:_LISTED]) + more

@@ -1,0 +1,85 @@
+"""Execution of an `explore together`: the run in order, the trials, and their results."""
+
+from __future__ import annotations
+
+from asyncio import CancelledError
+from functools import partial
+
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.errors import StepFailed
+from planc_runtime.optional.databases.contents import DatabaseError
+from planc_runtime.optional.overlaps.conclusion import Conclusion
+from planc_runtime.optional.overlaps.missed_jobs import MissedJobs
+from planc_runtime.optional.overlaps.runs import Runner
+from planc_runtime.optional.overlaps.search import Search
+from planc_runtime.optional.overlaps.trials import Subject, Trial
+from planc_runtime.optional.overlaps.worker_start import WorkerStart
+from planc_runtime.plan.overlaps import ExploreTogether
+from planc_runtime.results.progress_messages import Phase
+
+
+async def explore(
+    config: ScenarioConfig, recorder: Recorder, block: ExploreTogether, search: Search
+) -> None:
+    session, now = search.runner.session, search.runner.observer.now
+    limits = (config.options.overlap_seconds, block.seconds)
+    seconds = next((each for each in limits if each is not None), None)
+    workers = WorkerStart(search.services.topology, search.runner.observer)
+    if seconds != 0 and search.services.workers:
+        await workers.wait(search.services.workers, session.quiet)
+    began = now()
+    missed_jobs = MissedJobs(session.slow_work, session.send_again, search.services.cluster_of)
+    conclusion = Conclusion(config, recorder, block, search, workers, missed_jobs)
+    search.on_alarm = conclusion.announce_findings
+    if not recorder.quiet:
+        search.on_trial = partial(_show_progress, config)
+    session.slow_work.is_sought = seconds != 0
+    try:
+        await session.run()
+        if conclusion.record_broken_calls() and not block.is_whole_session:
+            return
+        # An invariant may need the result of any call.
+        is_usable = not (session.refused and block.invariants)
+        if is_usable:
+            await _check_run_in_order(search.runner)
+        if is_usable and seconds != 0:
+            await search.run(began + session.slow_work.seconds, seconds)
+        await workers.review(session.entries.values())
+        if is_usable and seconds != 0 and not search.has_new_finding():
+            await _find_missed_jobs(search, workers, missed_jobs)
+        await session.finish()
+    except (DatabaseError, StepFailed, CancelledError):
+        conclusion.record_findings()
+        raise
+    else:
+        conclusion.record(is_dry=seconds == 0)
+    finally:
+        recorder.notes.explorations.append((began, now()))
+
+
+async def _find_missed_jobs(search: Search, workers: WorkerStart, missed_jobs: MissedJobs) -> None:
+    session = search.runner.session
+    entries = session.entries.values()
+    if not (uncalled := search.services.uncalled_by(entry.call for entry in entries)):
+        return
+    await workers.wait_again(uncalled, entries)
+    # A call that leaves all of its work to a missed job has been taken for a read.
+    idle = [entry for entry in session.reads if entry.call.may_write or entry.is_link]
+    writes = session.writes + idle
+    if search.selection:
+        writes = [entry for entry in writes if entry.call.name in search.selection]
+    await missed_jobs.find(entry for entry in writes if entry not in search.tally.unrepeatable)
+
+
+async def _check_run_in_order(runner: Runner) -> None:
+    if runner.session.stages:
+        await runner.session.finish()
+    violations = await runner.invariants.violations(runner.session.last_stage(), ())
+    runner.invariants.note_in_series(violations, "the calls in order")
+
+
+def _show_progress(config: ScenarioConfig, subject: Subject, trial: Trial) -> None:
+    calls = " with ".join(entry.call.name for entry in subject.entries)
+    incident = f" under `{trial.incident.describe()}`" if trial.incident else ""
+    config.show_phase(Phase.CHECK, f"the trials of {calls}{incident}")

@@ -1,0 +1,297 @@
+"""The words for an alarm: the calls in order, the rows, and the usual remedy."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator, Sequence
+from decimal import Decimal
+from typing import Any
+
+from planc_runtime.checkers.operation_formatting import plural
+from planc_runtime.clients.exchange_text import exchange_of
+from planc_runtime.interfaces.sql_statements import SqlStatement
+from planc_runtime.optional.overlaps.changes import Aspect, Place
+from planc_runtime.optional.overlaps.invariants import Violation
+from planc_runtime.optional.overlaps.lost_jobs import abandoned
+from planc_runtime.optional.overlaps.runs import Run
+from planc_runtime.optional.overlaps.sql_traces import mentions
+from planc_runtime.optional.overlaps.trials import Advisory, Alarm, Method
+from planc_runtime.plan.excerpts import EXAMINED, excerpt
+from planc_vocabulary.overlaps import Harm, Incident
+
+_WIDTH = 74
+"""What a terminal of 80 columns leaves for evidence."""
+_LINE = 61
+"""What it leaves for a statement. Only an UPDATE gets more, since its values show the harm."""
+_SHOWN_STATEMENTS, _STORED_STATEMENTS, _SHOWN_COLUMNS = 6, 200, 4
+_COLUMN_LIST = re.compile(r"(?is)(?<=^select ).{24,}?(?= from )")
+_COMMENT = re.compile(r"(?ms)^[ \t]*--[^\n]*|/\*.*?\*/")
+_QUOTING = re.compile(r"""('[^']*')|["`]\w+["`]\.|["`]""")
+"""The quotes and table prefixes of an ORM, outside the literals."""
+_UUID = re.compile(r"([0-9a-f]{8})(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}")
+_REMEDIES = {
+    Harm.LOST_UPDATE: "read the row {lock}, or change only its own columns in one UPDATE",
+    Harm.DUPLICATE: "add a unique index, or lock the row that the check reads {lock}",
+    Harm.BROKEN_READ: "add a unique index or a foreign key, or lock the parent {lock}",
+    Harm.BROKEN_REMAINDER: "make the whole write one transaction",
+    Harm.LOST_DATA: "make the whole write one transaction",
+    Harm.PARTIAL_WRITE: "make the write one transaction, and answer with an error if that fails",
+    Harm.DOUBLE_WRITE: "retry only with a unique key, because a lost COMMIT may have succeeded",
+    Harm.BOTH_SUCCEED: "read the rows that the check depends on {lock}",
+    Harm.NOT_SERIAL: "add a unique index, or read the rows that the write depends on {lock}",
+    Harm.DOUBLE_EFFECT: "read the row {lock}, and send an idempotency key",
+    Harm.LOST_AMOUNT: "make the whole write one transaction",
+}
+_INCIDENT_REMEDIES = {
+    Harm.PARTIAL_WRITE: "answer only after a commit that is durable",
+    Harm.LOST_DATA: "keep the data where a restart finds it, and let no start delete it",
+    Harm.NO_RECOVERY: "connect again after an error, or exit so that the service is restarted",
+}
+_EVENTS = {
+    Method.HOLD: "(held here, so that the other request overtakes it)",
+    Method.LOST_ANSWER: "(the connection is lost before the answer)",
+    Method.SLOW_COMMIT: "(the commit is delayed here)",
+    Method.CRASH: "(the service crashes here, and starts again)",
+}
+
+Line = tuple[str, ...]
+"""One text for each call."""
+
+
+def headline(alarm: Alarm) -> str:
+    return f"{_occasion(alarm)}, {_consequence(alarm)}"
+
+
+def _occasion(alarm: Alarm) -> str:
+    name = alarm.culprit.call.name
+    if (fault := alarm.trial.incident) is not None:
+        if fault.kind in (Incident.CRASH, Incident.UPGRADE):
+            return f"when `{fault.describe()}` follows the answer to {name}"
+        start = " and its service starts meanwhile" if alarm.trial.is_thorough else ""
+        return f"when {name} is sent during `{fault.describe()}`{start}"
+    if alarm.trial.method is Method.CRASH:
+        return f"when the service crashes between two commits of {name}"
+    if alarm.trial.method is Method.LOST_ANSWER:
+        return f"when {name} loses an answer of its database"
+    if alarm.trial.method is Method.SLOW_COMMIT:
+        return f"when the job of {name} runs before a slow commit"
+    other = next((each for each in alarm.calls if each != name), None)
+    calls = f"{name} overlaps {other}" if other else f"two calls of {name} overlap"
+    if repeated := alarm.run.stage.start.repeated:
+        calls += f" after {plural(len(repeated), 'call')} of {repeated[0].call.name}"
+    return f"when {calls}" if alarm.held else f"when {calls} (without a hold)"
+
+
+def _consequence(alarm: Alarm) -> str:
+    place = _name_of(alarm.places[0]) if alarm.places else "a read"
+    if isinstance(kind := alarm.kind, Violation):
+        return f"the invariant is false: {kind.measured}"
+    match kind:
+        case Harm.LOST_UPDATE if alarm.places[0].aspect is Aspect.SENT:
+            return f"both succeed, but a request to {place} is missing"
+        case Harm.DOUBLE_EFFECT:
+            return f"{place} gets more requests than in either serial order"
+        case Harm.BOTH_SUCCEED:
+            return f"both succeed and change {place}, although in series the second is refused"
+        case Harm.NOT_SERIAL:
+            assert alarm.telltale is not None
+            read = alarm.telltale.read.call.name
+            return f"{place} and the response of {read} are as after neither serial order"
+        case Harm.LOST_AMOUNT:
+            return (
+                f"it changes {place} without the rest of the write, and a retry does not undo that"
+            )
+        case Advisory.STALE_READ:
+            return "it keeps returning the old data for 5 s"
+        case Advisory.EFFECT_AGAIN:
+            return f"a retry sends its request to {place} again"
+        case Advisory.REPAIRED:
+            return f"{place} is incomplete until the service repairs it"
+        case Harm.LOST_UPDATE if _outlives_deletion(alarm):
+            return f"a row of {alarm.tables[0]} outlives its deletion"
+        case Harm.LOST_UPDATE:
+            return f"an acknowledged change of {place} is lost"
+        case Harm.DUPLICATE:
+            return f"both are stored in {place}, although in series only the first is"
+        case Harm.BROKEN_READ | Harm.BROKEN_REMAINDER | Harm.NO_RECOVERY:
+            return f"{next(iter(alarm.broken)).call.name} fails from then on"
+        case Harm.LOST_DATA:
+            return f"data in {place} is gone that exists both before and after the whole write"
+        case Harm.PARTIAL_WRITE:
+            return f"it is acknowledged, but its change of {place} is missing"
+        case Harm.DOUBLE_WRITE:
+            return f"it is acknowledged once, and stored twice in {place}"
+        case Advisory.NOT_SERIAL:
+            return f"{place} is as after neither serial order"
+        case Advisory.NOT_RECURRING:
+            return f"{place} was wrong once, but not when the trial was repeated"
+        case Advisory.UNFINISHED_BY_RETRY:
+            assert alarm.retry is not None
+            response = _cut(exchange_of(alarm.retry).response, _WIDTH)
+            return f"{place} stays incomplete, and a retry cannot finish it: it gets {response}"
+        case Advisory.DOUBTFUL_ACKNOWLEDGEMENT:
+            return f"its response looks as usual, but its change of {place} is missing"
+        case Advisory.NEEDS_RESTART:
+            return "it keeps failing for 3 s, so planc restarted the service"
+        case Advisory.REMAINDER:
+            return "it leaves a part of its rows, which breaks no read of the block"
+
+
+def _name_of(place: Place) -> str:
+    if place.aspect is Aspect.SENT:
+        return f"{place.column} of the mock {place.table}"
+    return f"{place.table}.{place.column}" if place.column else f"the table {place.table}"
+
+
+def _outlives_deletion(alarm: Alarm) -> bool:
+    place, serial = alarm.places[0], [each.change.facts for each in alarm.references.values()]
+    if place.aspect is Aspect.ADDED:
+        deletes = any(each.aspect is Aspect.REMOVED for each in serial[0])
+        return deletes and all(place not in each for each in serial)
+    return place.aspect is Aspect.REMOVED and place not in alarm.run.change.facts
+
+
+def side_by_side(alarm: Alarm, *, is_whole: bool) -> list[Line]:
+    """Return the requests, their statements in order, and their responses."""
+    exchanges = [exchange_of(each) for each in alarm.run.replies]
+    letters = ("A: ", "B: ") if len(exchanges) > 1 else ("",)
+    lines = [tuple(a + b.request for a, b in zip(letters, exchanges, strict=True))]
+    senders = {statement.sender for _, statement in alarm.order}
+    called = {node.machine for write in alarm.run.writes for node in write.entry.call.nodes}
+    for index, statement in alarm.order[:_STORED_STATEMENTS] if is_whole else _telling(alarm):
+        texts = [_sql(statement, is_whole=is_whole)]
+        if statement.is_embedded:
+            texts = ["(a write transaction of SQLite)"] if statement.commits else []
+        if len(senders) > 1 and statement.sender not in called:
+            texts = [f"(on {statement.sender}) {text}" for text in texts]
+        if statement is alarm.held:
+            texts.append(_EVENTS[alarm.trial.method])
+        lines += [tuple(e if at == index else "" for at in range(len(letters))) for e in texts]
+    return [*lines, tuple(f"-> {each.response}" for each in exchanges)]
+
+
+def _telling(alarm: Alarm) -> list[tuple[int, SqlStatement]]:
+    """Return the statements that concern the harm, or those nearest to the hold."""
+    held = next((at for at, (_, each) in enumerate(alarm.order) if each is alarm.held), 0)
+
+    columns = [each.column for each in alarm.places if each.column]
+
+    def rank(at: int) -> tuple[bool, bool, bool, int]:
+        each = alarm.order[at][1]
+        does_harm = each.changes and (not columns or mentions(each, columns))
+        return at != held, not mentions(each, alarm.tables), not does_harm, abs(at - held)
+
+    chosen = (
+        at
+        for at, (_, each) in enumerate(alarm.order)
+        if at == held or each.changes or each.commits or mentions(each, alarm.tables)
+    )
+    return [alarm.order[at] for at in sorted(sorted(chosen, key=rank)[:_SHOWN_STATEMENTS])]
+
+
+def _sql(statement: SqlStatement, *, is_whole: bool) -> str:
+    text = _COMMENT.sub("", statement.sql[:EXAMINED] or statement.label)
+    text = _COLUMN_LIST.sub("…", " ".join(text.split()))
+    if is_whole:
+        return excerpt(text)
+    text = excerpt(_UUID.sub(r"\1…", _QUOTING.sub(r"\1", text)))
+    return text if text.upper().startswith("UPDATE") else _cut(text, _LINE)
+
+
+def _in_order(lines: Sequence[Line]) -> list[str]:
+    """Return the texts of all calls in one column."""
+    requests, *rest = lines
+    letters = ("A: ", "B: ") if len(requests) > 1 else ("",)
+    return [*requests, *(a + b for line in rest for a, b in zip(letters, line, strict=True) if b)]
+
+
+def rows(alarm: Alarm) -> Iterator[str]:
+    """Yield the damaged row after each serial order and now, the broken read, and the remedy."""
+    for place in (*alarm.places[:1], *alarm.missing[:1]):
+        runs = {**alarm.references, "now": alarm.run}
+        # The damaged columns come first, and then the others that the calls change.
+        changed = (*alarm.places, *(e for run in runs.values() for e in run.change.facts))
+        in_row = (each for each in changed if (each.table, each.row) == (place.table, place.row))
+        own = (each.column for each in in_row if each.column)
+        names = list(dict.fromkeys(own))[:_SHOWN_COLUMNS]
+        yield excerpt(f"{place.table} where {place.row}" if place.row else place.table)
+        previous = ""
+        for caption, run in runs.items():
+            row = excerpt(_row_after(run, place, names, alarm))
+            yield f"  {caption + ':':<11}{'the same' if row == previous else row}"
+            previous = row
+    for reply in list(alarm.broken.values())[:1]:
+        exchange = exchange_of(reply)
+        yield f"from then on, {exchange.request} gets {_cut(exchange.response, _WIDTH)}"
+    if telltale := alarm.telltale:
+        field = ".".join(telltale.path) or "the value"
+        yield excerpt(f"{field} in the response to {exchange_of(telltale.reply).request}")
+        yield f"  in series: {excerpt(', '.join(telltale.in_series))}"
+        yield f"  now:       {excerpt(', '.join(telltale.now)) or 'none'}"
+    if isinstance(alarm.kind, Harm):
+        yield f"usual remedy: {_remedy(alarm, alarm.kind)}"
+
+
+def _remedy(alarm: Alarm, harm: Harm) -> str:
+    if alarm.trial.incident is not None and harm in _INCIDENT_REMEDIES:
+        return _INCIDENT_REMEDIES[harm]
+    remedy = _REMEDIES[harm]
+    if harm is Harm.LOST_UPDATE and _outlives_deletion(alarm):
+        remedy = "add a foreign key, or read the record {lock} before the write"
+    elif _has_lost_job(alarm):
+        remedy = "hand the job to its worker only after the commit"
+    elif harm is Harm.DUPLICATE and alarm.places[0].aspect is Aspect.CELL:
+        remedy = _REMEDIES[Harm.BOTH_SUCCEED]
+    is_sqlite = any(each.is_embedded for each in alarm.culprit.statements)
+    return remedy.format(lock="after BEGIN IMMEDIATE" if is_sqlite else "with FOR UPDATE")
+
+
+def _has_lost_job(alarm: Alarm) -> bool:
+    if alarm.kind is not Harm.LOST_UPDATE:
+        return alarm.trial.method is Method.SLOW_COMMIT
+    place, writes = alarm.places[0], [write.entry for write in alarm.run.writes]
+    serial = [run.change for run in alarm.references.values()]
+    return place.aspect is Aspect.SENT or place in abandoned(writes, alarm.run.change, serial)
+
+
+def evidence(alarm: Alarm) -> list[str]:
+    return [*_in_order(side_by_side(alarm, is_whole=False)), *rows(alarm)]
+
+
+def target(alarm: Alarm) -> str:
+    return target_text(alarm.culprit.call.name, alarm.tables)
+
+
+def target_text(call: str, tables: Sequence[str]) -> str:
+    """Return the words by which a line of the plan names a call, and the first of some tables."""
+    table = f" in {json.dumps(tables[0], ensure_ascii=False)}" if tables else ""
+    return f"by {call}{table}"
+
+
+def _row_after(run: Run, place: Place, names: Sequence[str], alarm: Alarm) -> str:
+    if place.aspect is Aspect.SENT:
+        return f"{plural(run.sent[place], 'request')} to {place.column}"
+    if not place.row:
+        added = run.change.added.get(place.table, [])
+        shown = "; ".join(dict.fromkeys(_cells(each, names) for each in added[:2]))
+        return f"{plural(len(added), 'new row')}: {shown}" if added else "no new row"
+    key = place.table, place.row
+    changes = (each.change for each in (alarm.run, *alarm.references.values()))
+    before = next((each.rows[key][0] for each in changes if key in each.rows), {})
+    _, after = run.change.rows.get(key, (before, before))
+    return "deleted" if after is None else _cells(after, names or list(after)[:_SHOWN_COLUMNS])
+
+
+def _cells(row: Any, names: Sequence[str]) -> str:
+    return ", ".join(f"{each} = {_value(row.get(each))}" for each in names)
+
+
+def _value(cell: Any) -> str:
+    if cell is None:
+        return "NULL"
+    return str(cell) if isinstance(cell, Decimal | bool) else f"'{_cut(excerpt(cell), 40)}'"
+
+
+def _cut(text: str, width: int) -> str:
+    return text if len(text) <= width else f"{text[: width - 1]}…"

@@ -1,0 +1,35 @@
+"""The rule for a job that has not done its work, as when it is queued before the commit."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from planc_runtime.optional.overlaps.changes import Aspect, Change, Place
+from planc_runtime.optional.overlaps.job_progress import new_values
+from planc_runtime.optional.overlaps.oracle import Outcome, Serial
+from planc_runtime.optional.overlaps.stages import Entry
+
+
+def lost_jobs(writes: Sequence[Entry], trial: Outcome, serial: Serial) -> list[Place]:
+    def is_lost(place: Place, order: Outcome) -> bool:
+        # A further row may be a timer's, or wait in a queue for its retry.
+        has_same_rows = trial.facts.get(place.part) == order.facts.get(place.part)
+        return has_same_rows and trial.facts.get(place) != order.facts.get(place)
+
+    if not all(trial.acknowledged):
+        return []
+    places = abandoned(writes, trial.change, [each.change for each in serial])
+    return sorted(each for each in places if is_lost(each, serial.ab) and is_lost(each, serial.ba))
+
+
+def abandoned(writes: Sequence[Entry], trial: Change, serial: Sequence[Change]) -> set[Place]:
+    """Return the columns in which a new row is as before its job, unlike any row in series."""
+    places = set()
+    for write in writes:
+        cells = (place for place in write.late.places if place.aspect is Aspect.CELL)
+        for table, column in {(cell.table, cell.column) for cell in cells}:
+            unfinished = new_values(write.prompt, table, column)
+            unfinished.difference_update(*(new_values(each, table, column) for each in serial))
+            if unfinished & new_values(trial, table, column):
+                places.add(Place(Aspect.VALUES, table, column=column))
+    return places

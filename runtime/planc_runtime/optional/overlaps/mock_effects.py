@@ -1,0 +1,62 @@
+"""What a run has asked other services to do, as the plan's mocks have recorded it."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Hashable, Mapping, Sequence
+from typing import Any
+
+from planc_runtime.engine.startup.mock_server import MockServer
+from planc_runtime.optional.overlaps.changes import Aspect, Place
+
+_SAFE_METHODS = ("GET", "HEAD", "OPTIONS")
+_IDEMPOTENT_METHODS = ("PUT", "DELETE")
+_KEY = "idempoten"
+"""The stem that `Idempotency-Key`, `X-Idempotence-Key` and `idempotency_key` have in common."""
+
+
+class MockEffects:
+    """While it is open, the mocks show only the requests that have led to the present state."""
+
+    def __init__(self, mocks: Sequence[MockServer]) -> None:
+        self._before_block = {mock: list(mock.requests) for mock in mocks}
+        self.periodic: set[Place] = set()
+        self.clear()
+
+    def close(self) -> None:
+        for mock, requests in self._before_block.items():
+            mock.requests[:0] = requests
+
+    def clear(self) -> None:
+        for mock in self._before_block:
+            mock.requests.clear()
+
+    def checkpoint(self) -> Callable[[], None]:
+        """Return a function that brings back the present requests."""
+        present = {mock: list(mock.requests) for mock in self._before_block}
+
+        def restore() -> None:
+            for mock, requests in present.items():
+                mock.requests[:] = requests
+
+        return restore
+
+    def count(self) -> Counter[Place]:
+        """Count the effects by route. A request that its receiver may repeat safely counts once."""
+        effects = {
+            (Place(Aspect.SENT, mock.name, column=mock.route_of(request)), _identity(request))
+            for mock in self._before_block
+            for request in mock.requests
+            if request["method"] not in _SAFE_METHODS and not mock.has_refused(request)
+        }
+        return Counter(place for place, _ in effects if place not in self.periodic)
+
+
+def _identity(request: Mapping[str, Any]) -> Hashable:
+    body = request["json"] if isinstance(request["json"], Mapping) else {}
+    for name, value in (*request["headers"].items(), *body.items()):
+        if _KEY in name.lower() and value:
+            return str(value)
+    if request["method"] in _IDEMPOTENT_METHODS:
+        return request["path"], request["query"]
+    return id(request)

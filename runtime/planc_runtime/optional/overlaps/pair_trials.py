@@ -1,0 +1,413 @@
+"""The trials of two calls that overlap: one is held at a statement while the other one runs."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.sql_statements import SqlStatement
+from planc_runtime.optional.overlaps.answers import is_broken, is_throttled
+from planc_runtime.optional.overlaps.broken_reads import BrokenReads
+from planc_runtime.optional.overlaps.changes import tables_at
+from planc_runtime.optional.overlaps.invariants import Violation, violation_in
+from planc_runtime.optional.overlaps.limits import is_stored_refusal
+from planc_runtime.optional.overlaps.lost_jobs import lost_jobs
+from planc_runtime.optional.overlaps.observer import TICK
+from planc_runtime.optional.overlaps.oracle import (
+    Difference,
+    Serial,
+    differing,
+    judge_effects,
+    judge_overlap,
+)
+from planc_runtime.optional.overlaps.pending_jobs import ignores_repetition
+from planc_runtime.optional.overlaps.points import Distance, Tier, holds, tables_of
+from planc_runtime.optional.overlaps.runs import Run, Runner
+from planc_runtime.optional.overlaps.services import Services
+from planc_runtime.optional.overlaps.sql_traces import queried_in
+from planc_runtime.optional.overlaps.stages import Entry, Stage, Start, Write
+from planc_runtime.optional.overlaps.timers import ignore_periodic_requests
+from planc_runtime.optional.overlaps.trials import (
+    Advisory,
+    Alarm,
+    Method,
+    Rank,
+    Round,
+    Tally,
+    Trial,
+    Void,
+    await_hold,
+)
+from planc_runtime.optional.overlaps.views import Views
+from planc_vocabulary.overlaps import Harm
+
+_HEAD_STARTS = (0.0, 0.0, 0.25, 0.5, 0.1, 0.0)
+_MIN_STALL, _MAX_STALL = 0.3, 4.0
+"""The bounds of the silence after which a call counts as waiting for the held one."""
+_WORKER_TIME = 0.2
+_SURE_HOLDS = {
+    Distance.SAME_ROWS: 3,
+    Distance.SAME_TABLE: 2,
+    Distance.READS_TABLE: 1,
+    Distance.OTHER_RECORD: 0,
+}
+"""How many holds of each call come before the round `FURTHER`."""
+
+Order = list[tuple[int, SqlStatement]]
+Choice = tuple[Write, Write, Start]
+
+
+class Pair:
+    """A `Subject`. `choices` are the calls and the states to try, in order."""
+
+    def __init__(
+        self,
+        runner: Runner,
+        services: Services,
+        tally: Tally,
+        choices: Sequence[Choice],
+        distance: Distance,
+        rounds: int,
+    ) -> None:
+        self._runner = runner
+        self._observer = runner.observer
+        self._services = services
+        self._reads = BrokenReads(runner, services)
+        self._views = Views(runner)
+        self._tally = tally
+        self._choices = choices
+        self._distance = distance
+        self._rounds = rounds
+        self._writes = choices[0][:2]
+        self._start = choices[0][2]
+        self.entries = [each.entry for each in self._writes]
+        self._serial: Sequence[Run] = ()
+        self.pending = self._plan([each.entry.trace for each in self._writes])
+
+    async def study(self) -> bool:
+        earlier = self._serial
+        is_fresh = any(entry.needs_fresh_records for entry in self.entries)
+        if is_fresh and not self._start.is_fresh:
+            self._choices = [(a, b, at._replace(is_fresh=True)) for a, b, at in self._choices]
+            earlier = ()
+        for a, b, start in self._choices:
+            if serial := await self._in_series(start, a, b):
+                self._choices = [(a, b, start)]
+                self._writes, self._start, self._serial = (a, b), start, serial
+                for old, new in zip(earlier, serial, strict=False):
+                    self._observer.relevance.learn_repetition(old.change, new.change)
+                self._observer.relevance.learn_counters([run.change for run in serial])
+                if not earlier:
+                    self.pending = self._plan([each.trace for each in serial[:2]])
+                await self._reads.prepare(start, self._orders(has_refusal=True))
+                return True
+        one, other = (each.entry for each in self._writes)
+        # A call that needs the other's result is not expected to work beside it.
+        if not earlier and one.home >= other.earliest and not self._start.repeated:
+            self._tally.apart.append(f"{one.call.name} with {other.call.name}")
+        return False
+
+    async def _in_series(self, start: Start, a: Write, b: Write) -> Sequence[Run]:
+        runner = self._runner
+        # A second study must show which values are random, so it repeats every run.
+        alone = runner.alone if self._serial else runner.shared
+        if not runner.has_worked(only_b := await alone(start, b)):
+            return ()
+        ab = ba = await runner.then(only_b, a)
+        only_a = only_b
+        if a != b:
+            if not runner.has_worked(only_a := await alone(start, a)):
+                return ()
+            ab = await runner.then(only_a, b)
+        # A limiter's refusal says nothing about what the service may store.
+        for second, run in {b: ab, a: ba}.items():
+            if _was_throttled(run) and not await is_stored_refusal(runner, start, run, second):
+                self._tally.void += len(self.pending)
+                return ()
+        return only_a, only_b, ab, replace(ba, writes=(a, b), replies=ba.replies[::-1])
+
+    def _plan(self, traces: Sequence[Sequence[SqlStatement]]) -> list[Trial]:
+        trials = []
+        for first in self._directions():
+            own, other = self._writes[first].entry, self._writes[1 - first].entry
+            turns, by_group = Counter[Tier](), Counter[tuple[str, bool]]()
+            workers = self._workers_in(traces[first], own) if self._serial else set()
+            for tier, point in holds(traces[first], own, other):
+                sender = point.statement.sender
+                is_late = bool(self._serial) and point.statement.time > self._serial[first].answered
+                is_of_worker = is_late and sender in workers
+                # The many holds of a request or of a queue must not displace those of the job.
+                group = (
+                    sender,
+                    is_of_worker and bool(queried_in([point.statement], tables_of(other))),
+                )
+                earlier = by_group[group] if tier is Tier.AFTER_READ else turns.total()
+                is_needed = earlier < _SURE_HOLDS[self._distance]
+                turn = self._distance + turns[tier]
+                rank = Rank(Round.SECOND if is_needed else Round.FURTHER, tier, turn)
+                held = point.of_job(traces[first]) if is_of_worker else point
+                trial = Trial(Method.HOLD, rank, held, first)
+                trials.append(trial._replace(is_late=is_late, is_of_worker=is_of_worker))
+                turns[tier] += 1
+                by_group[group] += 1
+        trials.sort(key=lambda each: each.rank)
+        if not all(traces):
+            trials += self._without_hold(self._rounds)
+        elif all(each.rank.tier is not Tier.AFTER_READ for each in trials):
+            # The calls may still race in the service's memory, or inside one statement.
+            trials += self._without_hold(self._rounds // 4)
+        best, *others = trials
+        return [best._replace(rank=Rank(Round.FIRST, turn=self._distance)), *others]
+
+    def _workers_in(self, trace: Sequence[SqlStatement], write: Entry) -> set[str]:
+        """A worker may have a port. Behind a proxy, it looks like the service."""
+        senders = {statement.sender for statement in trace}
+        called = {node.machine for node in write.call.nodes}
+        return senders - called if senders & called else self._services.workers
+
+    def _directions(self) -> range:
+        return range(1 if self._writes[0].entry is self._writes[1].entry else 2)
+
+    def _without_hold(self, rounds: int) -> Iterator[Trial]:
+        for turn in range(rounds):
+            head_start = _HEAD_STARTS[turn // 2 % len(_HEAD_STARTS)]
+            is_needed = self._distance is Distance.SAME_ROWS
+            rank = Rank(Round.SECOND if is_needed else Round.FURTHER, turn=self._distance + turn)
+            yield Trial(Method.NO_HOLD, rank, None, turn % 2, head_start)
+
+    def _give_up_holds(self) -> None:
+        if not any(each.method is Method.NO_HOLD for each in self.pending):
+            self.pending += self._without_hold(self._rounds // 2)
+
+    async def attempt(self, trial: Trial) -> list[Alarm]:
+        runner, order = self._runner, Order()
+        stage = await runner.session.stage(self._start)
+        calls: dict[int, asyncio.Task[Reply]] = {}
+        held, has_waited = None, False
+        try:
+            if trial.method is Method.HOLD:
+                held, has_waited = await self._hold(stage, trial, calls, order)
+            else:
+                calls[trial.first] = self._send(stage, trial.first)
+                await asyncio.sleep(trial.head_start * self._duration(trial.first))
+                calls[1 - trial.first] = self._send(stage, 1 - trial.first)
+        except Void:
+            if not self.pending:
+                self._give_up_holds()
+            replies = await asyncio.gather(*calls.values())
+            await runner.conclude(stage, [self._writes[each] for each in calls], replies)
+            raise
+        replies = list(await asyncio.gather(calls[0], calls[1]))
+        run = await runner.conclude(
+            stage, self._writes, replies, has_held_worker=trial.is_of_worker
+        )
+        alarms = await self._judge(trial, run, has_waited=has_waited)
+        has_loss = any(each.kind is Harm.LOST_UPDATE for each in alarms)
+        if has_loss and await self._is_ignored_repetition(trial, run):
+            alarms = [each for each in alarms if each.kind is not Harm.LOST_UPDATE]
+        if held is None:
+            return alarms
+        for each in run.statements[len(order) :]:
+            is_second = has_waited and each.connection != held.connection
+            order.append((1 - trial.first if is_second else trial.first, each))
+        return [replace(each, order=order, held=held) for each in alarms]
+
+    async def _is_ignored_repetition(self, trial: Trial, run: Run) -> bool:
+        """Return whether a call and its copy leave the same as when they are sent in series."""
+        runner, (a, b), alone = self._runner, self._writes, self._serial[0]
+        if a != b or not runner.outcome(run).has_effect_of(runner.outcome(alone)):
+            return False
+        if a.entry not in self._tally.one_job_at_a_time:
+            trials = (trial, *self._plan([alone.trace] * 2))
+            in_job = next((each.point for each in trials if each.is_late), None)
+            if not await ignores_repetition(runner, alone, self._serial[2], in_job):
+                return False
+            self._tally.one_job_at_a_time.append(a.entry)
+        return True
+
+    def differs(self, run: Run) -> bool:
+        """Return whether an earlier trial matches no serial run, by all that is known now."""
+        outcome = self._runner.outcome
+        return judge_overlap(outcome(run), Serial(*map(outcome, self._serial))) is not None
+
+    def _send(self, stage: Stage, index: int) -> asyncio.Task[Reply]:
+        self._runner.keep_anonymous(stage, self._writes[index])
+        return asyncio.create_task(self._runner.send(stage, self._writes[index], index))
+
+    def _duration(self, index: int) -> float:
+        return self._serial[index].answered - self._serial[index].began
+
+    async def _hold(
+        self, stage: Stage, trial: Trial, calls: dict[int, asyncio.Task[Reply]], order: Order
+    ) -> tuple[SqlStatement, bool]:
+        """Return the held statement, and whether the second call had to wait for the first."""
+        watch, first, second = self._observer.watch, trial.first, 1 - trial.first
+        assert watch is not None
+        assert trial.point is not None
+        call = self._writes[second].entry.call
+        grace = self.entries[first].late.with_margin().seconds if trial.is_late else 0.0
+
+        def is_unheard() -> bool:
+            senders = {each.sender for each in watch.statements[len(order) :]}
+            return not calls[second].done() and held.sender not in senders
+
+        parked, hold = None, await watch.hold(trial.point.matcher())
+        try:
+            calls[first] = self._send(stage, first)
+            held = await await_hold(hold, calls[first], grace)
+            order += [(first, each) for each in watch.statements]
+            calls[second] = self._send(stage, second)
+            waits_for_lock = await self._await_end_or_lock(calls[second], second)
+            is_stalled = not waits_for_lock and is_unheard()
+            if is_stalled and not await self._services.has_free_worker(call) and is_unheard():
+                self._tally.single_workers.add(call.nodes[0].cluster)
+                self.pending = [each for each in self.pending if each.method is not Method.HOLD]
+                self._give_up_holds()
+                raise Void
+            if calls[first].done() and not trial.is_late:
+                # It has not waited for its answer, as SQLite does not without a busy timeout.
+                self._give_up_holds()
+                raise Void
+            self._tally.behind_mutex += is_stalled and is_unheard()
+            if trial.is_late or any(each.changes for index, each in order if index == first):
+                await self._await_workers()
+            order += [(second, each) for each in watch.statements[len(order) :]]
+            has_waited = not calls[second].done()
+            if waits_for_lock and not held.is_embedded:
+                # Only one call runs at a time, or the two would race again after the commit.
+                parked = await watch.hold(lambda each: each.connection != held.connection)
+                await hold.release()
+                await self._await_end_or_lock(calls[first], first, parked_on=held.connection)
+            return held, has_waited
+        finally:
+            await hold.release()
+            if parked is not None:
+                await parked.release()
+
+    async def _await_workers(self) -> None:
+        """Keep the hold until a worker has had time to act on what is not committed yet."""
+        for entry in self.entries:
+            connections = {each.connection for each in entry.statements if not each.is_embedded}
+            if entry.late.tables or len(connections) > 1:
+                await asyncio.sleep(_WORKER_TIME + max(e.late.seconds for e in self.entries))
+                return
+
+    async def _await_end_or_lock(
+        self, call: asyncio.Task[Reply], index: int, parked_on: str | None = None
+    ) -> bool:
+        """Wait until a call ends or stalls, and return whether it waits for a database's lock."""
+        observer = self._observer
+        stall = min(_MAX_STALL, _MIN_STALL + 3 * self._duration(index))
+        began = last = observer.now()
+        count = start = len(observer.statements)
+        while observer.now() < min(last, began + _MAX_STALL) + stall:
+            await asyncio.wait([call], timeout=TICK + (observer.now() - began) / 4)
+            if call.done():
+                break
+            # Until the other call is parked, it is the one that waits.
+            others = (each.connection != parked_on for each in observer.statements[start:])
+            if len(observer.statements) > count:
+                count, last = len(observer.statements), observer.now()
+            elif (parked_on is None or any(others)) and await observer.databases.has_lock_wait():
+                return True
+        return False
+
+    async def _judge(self, trial: Trial, run: Run, *, has_waited: bool) -> list[Alarm]:
+        runner = self._runner
+        outcome, serial = runner.outcome(run), Serial(*map(runner.outcome, self._serial))
+        if runner.is_patient and not any(map(outcome.is_like, (serial.ab, serial.ba))):
+            run = await self._after_delayed_jobs(await runner.later(run))
+            extra = runner.outcome(run).sent - (serial.ab.sent | serial.ba.sent)
+            await ignore_periodic_requests(self._observer, extra)
+            outcome, serial = runner.outcome(run), Serial(*map(runner.outcome, self._serial))
+        notes = self._observer.relevance.bookkeeping.notes_in(run.change)
+        difference = judge_overlap(outcome, serial, notes)
+        if (
+            difference
+            and not difference.harm
+            and (lost := lost_jobs(self.entries, outcome, serial))
+        ):
+            difference = Difference(Harm.LOST_UPDATE, lost)
+        # A call that has waited for the held one writes last.
+        suspect = self._writes[1 - trial.first if has_waited else trial.first].entry
+        references = {"A, then B": self._serial[2], "B, then A": self._serial[3]}
+        places = difference.places if difference else ()
+        alarm = Alarm(Advisory.NOT_SERIAL, suspect, trial, run, places, references)
+        alarms = alarm.of_violations([*await runner.violations(run), *self._stopped_flows(run)])
+        were_apart = trial.method is Method.HOLD and not has_waited
+        if (effects := judge_effects(outcome, serial, were_apart=were_apart)) and effects.harm:
+            alarms.append(replace(alarm, kind=effects.harm, places=effects.places))
+        if difference is not None or any(map(is_broken, run.replies)):
+            return alarms + await self._judge_tables(alarm, difference)
+        has_met_limiter = _was_throttled(run) and not any(map(_was_throttled, self._serial))
+        if not alarms and (has_met_limiter or not any(outcome.acknowledged)):
+            raise Void
+        return alarms
+
+    async def _after_delayed_jobs(self, run: Run) -> Run:
+        """A worker that was held may miss a notification, and take that job at its next poll."""
+        if self._has_wrong_late_work(run):
+            async for _ in self._observer.while_repairable(run.change.tables):
+                if not self._has_wrong_late_work(run := await self._runner.reread(run)):
+                    break
+        return run
+
+    def _has_wrong_late_work(self, run: Run) -> bool:
+        late = {table for entry in self.entries for table in entry.late.tables}
+        now, *orders = (self._runner.outcome(each).facts for each in (run, *self._serial[2:]))
+        return all(late & tables_at(differing(now, facts)) for facts in orders)
+
+    async def _judge_tables(self, alarm: Alarm, difference: Difference | None) -> list[Alarm]:
+        run = alarm.run
+        both_succeed = all(self._runner.outcome(run).acknowledged)
+        is_open = both_succeed and difference is not None and difference.harm is None
+        view = await self._views.read(run.stage) if is_open else {}
+        orders = self._orders(has_refusal=not both_succeed)
+        broken: dict[Entry, Reply] = {}
+        # If the tables prove the harm, the reads only add to the evidence of its confirmation.
+        is_proven = both_succeed and not is_open and self._runner.session.may_restore
+        if self._runner.is_patient or not is_proven:
+            broken, _ = await self._reads.after(run.stage, self._start, orders)
+        if difference is not None and difference.culprit is not None:
+            alarm = replace(alarm, culprit=self._writes[difference.culprit].entry)
+        if difference is not None and difference.harm is not None:
+            return [replace(alarm, kind=difference.harm, broken=broken)]
+        if broken:
+            return [replace(alarm, kind=Harm.BROKEN_READ, broken=broken)]
+        if telltale := await self._views.telltale(view, self._start, orders):
+            return [replace(alarm, kind=Harm.NOT_SERIAL, telltale=telltale)]
+        if difference is None or (difference.is_bookkeeping and not both_succeed):
+            self._count_server_errors(run)
+            return []
+        return [alarm]
+
+    def _stopped_flows(self, run: Run) -> list[Violation]:
+        """Return the false expectations in the writes. In series, such a flow is a refusal."""
+        usual = {each.location for serial in self._serial for each in _violations_in(serial)}
+        usual |= self._runner.invariants.broken
+        return [each for each in _violations_in(run) if each.location not in usual][:1]
+
+    def _count_server_errors(self, run: Run) -> None:
+        """A failed call that leaves the tables intact is no harm, but its caller still sees it."""
+        if any(is_broken(reply) for each in self._serial for reply in each.replies):
+            return
+        names = [each.entry.call.name for each in self._writes]
+        for name, other, reply in zip(names, names[::-1], run.replies, strict=True):
+            if is_broken(reply):
+                self._tally.server_errors.append(f"{name} beside {other}")
+
+    def _orders(self, *, has_refusal: bool) -> list[tuple[Write, ...]]:
+        a, b = self._writes
+        return [(a, b), (b, a), (), (a,), (b,)] if has_refusal else [(a, b), (b, a)]
+
+
+def _was_throttled(run: Run) -> bool:
+    return any(map(is_throttled, run.replies))
+
+
+def _violations_in(run: Run) -> list[Violation]:
+    calls = zip(run.writes, run.replies, strict=True)
+    return list(filter(None, (violation_in(write.entry, reply) for write, reply in calls)))

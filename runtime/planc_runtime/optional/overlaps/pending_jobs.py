@@ -1,0 +1,97 @@
+"""The serial order in which a call is repeated before its job has ended.
+
+A service may allow one export at a time, and answer the second request as it did the first.
+The other serial runs await each job, so they would make that look like a lost update.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+from collections.abc import Collection
+from contextlib import suppress
+
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.optional.overlaps.changes import (
+    Aspect,
+    Change,
+    amount_at,
+    change_between,
+    parts_of,
+    tables_at,
+)
+from planc_runtime.optional.overlaps.observer import LATE_WAIT
+from planc_runtime.optional.overlaps.oracle import exceeds
+from planc_runtime.optional.overlaps.points import Point, tables_of
+from planc_runtime.optional.overlaps.runs import Run, Runner
+from planc_runtime.optional.overlaps.sql_traces import mentions, without_literals
+
+
+async def ignores_repetition(runner: Runner, alone: Run, apart: Run, in_job: Point | None) -> bool:
+    """Return whether an early second request starts nothing. In `apart`, it followed the job."""
+    entry, once = alone.writes[0].entry, runner.outcome(alone).facts
+    doubled = {place for place in once if exceeds(place, runner.outcome(apart).facts, once)}
+    adds_record = any(place.aspect is Aspect.ADDED for place in doubled & entry.prompt.facts.keys())
+    counters = tables_at(place for place in doubled if place.aspect is Aspect.CELL)
+    sets_flag = bool(parts_of(entry.prompt.facts) & parts_of(entry.late.places))
+    if not (entry.late.places and (adds_record or sets_flag)):
+        return False
+    # The second request is sent while the job is queued, and then while it is running.
+    for point in dict.fromkeys([None, in_job]):
+        twice = await _twice_in_series(runner, alone, point)
+        if twice is not None and runner.outcome(twice).has_effect_of(runner.outcome(alone)):
+            if adds_record and not counters:
+                return True
+            return _has_one_job(twice, alone, counters or tables_of(entry))
+    return False
+
+
+async def _twice_in_series(runner: Runner, alone: Run, in_job: Point | None) -> Run | None:
+    """Return None if the second request was stored, which the held job may then overwrite."""
+    (write,), watch, databases = alone.writes, runner.observer.watch, runner.observer.databases
+    delay = write.entry.late.with_margin().seconds
+    stage = await runner.session.stage(alone.stage.start)
+    hold = await watch.hold(in_job.matcher()) if watch and in_job else None
+
+    async def send_both() -> tuple[list[Reply], bool]:
+        first = await runner.send(stage, write)
+        if hold is None:
+            return [first, await runner.send(stage, write)], False
+        with suppress(TimeoutError):
+            async with asyncio.timeout(delay):
+                await hold.reached()
+        before = await databases.read()
+        second = await runner.send(stage, write)
+        of_second = change_between(before, await databases.read())
+        return [first, second], _adds_again(runner, write.entry.prompt, of_second)
+
+    sending = asyncio.create_task(send_both())
+    try:
+        # A request may wait for a lock of the held job.
+        await asyncio.wait([sending], timeout=delay + LATE_WAIT)
+    finally:
+        if hold is not None:
+            await hold.release()
+    replies, is_stored = await sending
+    twice = await runner.conclude(stage, (write, write), replies, has_held_worker=bool(hold))
+    return None if is_stored else twice
+
+
+def _adds_again(runner: Runner, of_first: Change, of_second: Change) -> bool:
+    """Return whether the second request has added the same amount or row as the first."""
+    first, second = map(runner.observer.relevance.of, (of_first, of_second))
+    return any(amount_at(place, second) == amount_at(place, first) != 0 for place in first)
+
+
+def _has_one_job(twice: Run, alone: Run, tables: Collection[str]) -> bool:
+    """Two jobs leave the same tables as one if the second overwrites the first."""
+    of_job = {
+        without_literals(each.sql)
+        for each in alone.statements
+        if each.time > alone.answered and each.changes and mentions(each, tables)
+    }
+    once, now = (
+        Counter(without_literals(each.sql) for each in run.statements if each.changes)
+        for run in (alone, twice)
+    )
+    return bool(of_job) and all(now[sql] <= once[sql] for sql in of_job)

@@ -1,0 +1,161 @@
+"""The statements at which a call is held or stopped, and the order in which they are tried."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Collection, Iterator, Sequence
+from enum import IntEnum
+from itertools import pairwise
+from typing import NamedTuple
+
+from planc_runtime.interfaces.sql_statements import SqlStatement
+from planc_runtime.optional.overlaps.sql_traces import mentions, queried_in
+from planc_runtime.optional.overlaps.stages import Entry
+
+
+class Point(NamedTuple):
+    """The answer to a statement. Pings shift positions, so it is named by label and occurrence."""
+
+    statement: SqlStatement
+    occurrence: int
+    other_senders: frozenset[str]
+    """A worker may send the same statement. Another replica may take the sender's place."""
+    follows_commit: bool = False
+    """Whether it is counted from the first commit of another sender."""
+
+    def of_job(self, trace: Sequence[SqlStatement]) -> Point:
+        """Leave out the polls of a worker before its job is stored, because their number varies."""
+        own = self.statement
+        commits = (each for each in trace if each.commits and each.sender != own.sender)
+        if (commit := next(commits, None)) is None or commit.time >= own.time:
+            return self
+        alike = (each for each in trace if (each.sender, each.label) == (own.sender, own.label))
+        polls = sum(each.time < commit.time for each in alike)
+        return self._replace(occurrence=self.occurrence - polls, follows_commit=True)
+
+    def matcher(self) -> Callable[[SqlStatement], bool]:
+        seen, is_counting = 0, not self.follows_commit
+
+        def is_wanted(statement: SqlStatement) -> bool:
+            nonlocal seen, is_counting
+            if statement.sender in self.other_senders:
+                is_counting |= statement.commits
+                return False
+            seen += is_counting and statement.label == self.statement.label
+            return seen == self.occurrence
+
+        return is_wanted
+
+
+def points_of(statements: Sequence[SqlStatement]) -> Iterator[Point]:
+    seen, senders = Counter[tuple[str, str]](), frozenset(each.sender for each in statements)
+    for each in statements:
+        seen[each.sender, each.label] += 1
+        yield Point(each, seen[each.sender, each.label], senders - {each.sender})
+
+
+class Tier(IntEnum):
+    """How likely a hold shows a race. Nearly all show between a read and a change."""
+
+    AFTER_READ = 0
+    AFTER_CONFLICT = 1
+    OTHER = 2
+
+
+def holds(statements: Sequence[SqlStatement], own: Entry, other: Entry) -> list[tuple[Tier, Point]]:
+    """Return the points at which another call can interfere, the most promising first."""
+    found = []
+    # A worker's polls are mixed with the statements of the request.
+    for sender in dict.fromkeys(each.sender for each in statements):
+        points = [each for each in points_of(statements) if each.statement.sender == sender]
+        found += _distinct_holds(points, own, other)
+    return sorted(found, key=lambda each: each[0])
+
+
+def _distinct_holds(points: Sequence[Point], own: Entry, other: Entry) -> list[tuple[Tier, Point]]:
+    """Two holds are equivalent unless a conflicting statement or a commit lies between them."""
+    changed, seen = tables_of(other), tables_seen(other, tables_of(own))
+    last_change = max((e.statement.time for e in points if _stores(e.statement)), default=0.0)
+    best: dict[int, tuple[Tier, Point]] = {}
+    conflicts, committed, has_read = 0, 0, False
+    for point, following in pairwise(points):
+        this, coming = point.statement, following.statement
+        is_conflict = mentions(this, changed | seen if this.changes else changed)
+        conflicts += is_conflict or (this.commits and conflicts > committed)
+        committed = conflicts if this.commits else committed
+        has_read |= not (this.changes and this.sql) and mentions(this, changed)
+        if this.is_embedded and this.commits:
+            continue
+        reads_again = conflicts and mentions(coming, changed) and coming.time < last_change
+        if coming.changes and has_read and mentions(coming, tables_of(own)):
+            tier = Tier.AFTER_READ
+        elif conflicts and _stores(coming):
+            tier = Tier.AFTER_CONFLICT
+        elif reads_again or (coming.changes and mentions(coming, changed | seen)):
+            tier = Tier.OTHER
+        else:
+            continue
+        if conflicts not in best or tier <= best[conflicts][0]:
+            best[conflicts] = tier, point
+    return list(best.values())
+
+
+def commits_of_records(points: Sequence[Point], entry: Entry) -> Iterator[Point]:
+    """Yield the commits that store more than bookkeeping."""
+    unfinished = set()
+    for point in points:
+        statement = point.statement
+        if statement.changes and mentions(statement, tables_of(entry)):
+            unfinished.add(statement.connection)
+        if statement.commits and statement.connection in unfinished:
+            unfinished.remove(statement.connection)
+            yield point
+
+
+def gaps_between_commits(points: Sequence[Point]) -> list[Point]:
+    """Return a point after each commit but the last. A change without a text may be one."""
+    statements = [each.statement for each in points]
+    commits = [at for at, e in enumerate(statements) if e.commits or (e.changes and not e.sql)]
+    # SQLite can be held only at the beginning of its next transaction.
+    return [points[at + statements[at].is_embedded] for at in commits[:-1]]
+
+
+class Distance(IntEnum):
+    SAME_ROWS = 0
+    SAME_TABLE = 1
+    READS_TABLE = 2
+    OTHER_RECORD = 3
+
+
+def distance(one: Entry, other: Entry) -> Distance | None:
+    """Return how closely two writes are tied, or None if they do not conflict."""
+    if one is other or _rows_of(one) & _rows_of(other):
+        return Distance.SAME_ROWS
+    if tables_of(one) & tables_of(other):
+        return Distance.SAME_TABLE
+    is_tied = tables_seen(one, tables_of(other)) or tables_seen(other, tables_of(one))
+    return Distance.READS_TABLE if is_tied else None
+
+
+def _rows_of(entry: Entry) -> set[tuple[str, str]]:
+    return {(place.table, place.row) for place in entry.places if place.row}
+
+
+def tables_of(entry: Entry) -> set[str]:
+    return {place.table for place in entry.places}
+
+
+def tables_seen(entry: Entry, tables: Collection[str]) -> set[str]:
+    """Return those of some tables that a call may read or write."""
+    if not entry.trace:
+        return set(tables)
+    return {name for name in tables if any(mentions(e, [name]) for e in entry.trace)}
+
+
+def cached_reads(reads: Sequence[Entry], write: Entry) -> list[Entry]:
+    """Return the reads that keep in a cache what a write changes."""
+    return [e for e in reads if e.is_cached and queried_in(e.statements, tables_of(write))]
+
+
+def _stores(statement: SqlStatement) -> bool:
+    return statement.changes or statement.commits

@@ -1,0 +1,222 @@
+"""Runs of calls from a prepared state, one after the other. The trials are compared with these."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, field, replace
+from itertools import groupby
+
+from planc_runtime.checkers.operation_formatting import plural
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.sql_statements import SqlStatement
+from planc_runtime.optional.databases.contents import Contents
+from planc_runtime.optional.overlaps.answers import is_served, values_in
+from planc_runtime.optional.overlaps.changes import Change, Place, change_between
+from planc_runtime.optional.overlaps.invariants import Invariants, Violation
+from planc_runtime.optional.overlaps.job_progress import JobProgress
+from planc_runtime.optional.overlaps.job_repetitions import LONGEST_DELAY
+from planc_runtime.optional.overlaps.observer import LATE_WAIT, LateWork, Observer
+from planc_runtime.optional.overlaps.oracle import Outcome
+from planc_runtime.optional.overlaps.sender import Sender
+from planc_runtime.optional.overlaps.session import Session
+from planc_runtime.optional.overlaps.sql_traces import interpreted
+from planc_runtime.optional.overlaps.stages import Entry, Stage, Start, State, Write
+
+_QUICK, _LONGEST_QUIET = 0.1, 0.25
+"""Seconds."""
+
+
+@dataclass(frozen=True, slots=True)
+class Run:
+    """What was seen. `Runner.outcome` interprets it with all that has been learned since."""
+
+    stage: Stage
+    writes: Sequence[Write]
+    replies: Sequence[Reply]
+    change: Change
+    sent: Counter[Place]
+    end: State
+    statements: Sequence[SqlStatement]
+    began: float
+    answered: float
+
+    @property
+    def trace(self) -> list[SqlStatement]:
+        """The statements of a single call, as the choice of points needs them."""
+        return interpreted(self.statements, self.end.contents, self.change.tables)
+
+
+@dataclass(slots=True)
+class Runner:
+    session: Session
+    sender: Sender
+    observer: Observer
+    invariants: Invariants
+    is_patient: bool = False
+    _shared: dict[tuple[Start, Write], Run] = field(default_factory=dict)
+
+    @contextmanager
+    def patiently(self) -> Iterator[None]:
+        """Wait longer for late work and for reads, so that an alarm does not rest on haste."""
+        self.is_patient = True
+        try:
+            yield
+        finally:
+            self.is_patient = False
+
+    def outcome(self, run: Run) -> Outcome:
+        pairs = zip(run.writes, run.replies, strict=True)
+        acknowledged = tuple(write.entry.acknowledgement.matches(reply) for write, reply in pairs)
+        relevance = self.observer.relevance
+        facts, all_facts = relevance.of(run.change), relevance.with_bookkeeping(run.change)
+        periodic = self.observer.effects.periodic
+        sent = Counter({place: count for place, count in run.sent.items() if place not in periodic})
+        return Outcome(facts, acknowledged, run.change, all_facts, sent)
+
+    def has_worked(self, run: Run) -> bool:
+        outcome = self.outcome(run)
+        return all(outcome.acknowledged) and bool(outcome.facts or run.sent)
+
+    async def send(self, stage: Stage, write: Write, lane: int = 0) -> Reply:
+        return await self.sender.send(stage.call_of(write.entry, is_variant=write.is_variant), lane)
+
+    def keep_anonymous(self, stage: Stage, write: Write) -> None:
+        """A request cannot have the first cookie from the response that it overlaps."""
+        call = stage.call_of(write.entry)
+        may_log_in = call.client.token is not None or call.is_flow
+        if not (call.user in stage.with_cookies or may_log_in):
+            self.sender.forget_cookies_of(call.user)
+
+    async def begin(self, start: Start) -> Run:
+        stage = await self.session.stage(start)
+        return self._run(stage, (), (), stage.contents)
+
+    async def alone(self, start: Start, write: Write) -> Run:
+        run = await self.then(await self.begin(start), write)
+        if not start.is_fresh:
+            self._shared[start, write] = run
+        return run
+
+    async def shared(self, start: Start, write: Write) -> Run:
+        """Like `alone`, but restore the end of an earlier run instead of repeating it."""
+        if (run := self._shared.get((start, write))) is None or not self.has_worked(run):
+            return await self.alone(start, write)
+        await self.session.return_to(run.end)
+        return run
+
+    async def in_order(self, start: Start, writes: Sequence[Write]) -> Run:
+        run = await self.begin(start)
+        for write in writes:
+            run = await self.then(run, write)
+        return run
+
+    async def then(self, earlier: Run, write: Write) -> Run:
+        """Continue the latest serial run with another call, and check the invariants."""
+        self.keep_anonymous(earlier.stage, write)
+        run = await self.extended(earlier, write)
+        await self.check_in_series(run)
+        return run
+
+    async def check_in_series(self, run: Run) -> None:
+        start = run.stage.start
+        entries = [each for each in self.session.writes if each.position < start.position]
+        entries += (*start.repeated, *(each.entry for each in run.writes))
+        groups = groupby(each.call.name for each in entries)
+        calls = (f"{plural(len(list(group)), 'call')} of {name}" for name, group in groups)
+        self.invariants.note_in_series(await self.violations(run), " and then ".join(calls))
+
+    async def extended(self, earlier: Run, write: Write) -> Run:
+        """Continue the latest run with another call."""
+        observer, stage = self.observer, earlier.stage
+        observer.clear()
+        began = observer.now()
+        reply = await self.send(stage, write)
+        answered = observer.now()
+        before = replace(stage, contents=earlier.end.contents, sent=stage.sent + earlier.sent)
+        contents = await self._settled(before, [write.entry] if is_served(reply) else [], ())
+        run = self._run(stage, (*earlier.writes, write), (*earlier.replies, reply), contents)
+        if observer.relevance.of(run.change) != observer.relevance.of(earlier.change):
+            write.entry.acknowledgement.learn(reply)
+        if earlier.writes == (write,):
+            # What differs between two equal calls is no echo of the request.
+            revealed = values_in(reply) - values_in(earlier.replies[0])
+            observer.relevance.bookkeeping.learn_shown(run.change, revealed)
+        return replace(run, began=began, answered=answered)
+
+    async def violations(self, run: Run) -> list[Violation]:
+        """Check the invariants at the end of the latest run."""
+        calls = zip(run.writes, run.replies, self.outcome(run).acknowledged, strict=True)
+        answers = [(write.entry, reply) for write, reply, ok in calls if ok and write.entry.places]
+        return await self.invariants.violations(run.stage, answers)
+
+    async def conclude(
+        self,
+        stage: Stage,
+        writes: Sequence[Write],
+        replies: Sequence[Reply],
+        ended: Collection[str] = (),
+        *,
+        has_held_worker: bool = False,
+    ) -> Run:
+        """Read what a trial has left. `ended` has the connections that it has broken."""
+        observer, began = self.observer, self.observer.now()
+        entries = [write.entry for write in writes]
+        served = [entry for entry, reply in zip(entries, replies, strict=True) if is_served(reply)]
+        contents = await self._settled(stage, entries, ended)
+        late = LateWork(seconds=max((entry.late.seconds for entry in served), default=0.0))
+        # A worker that was held may have missed a notification, so a job awaits its next poll.
+        limit = late.allowing(LONGEST_DELAY if has_held_worker else 0.0).with_margin().seconds
+        # The first of two jobs ends the usual wait, and looks as if nothing had happened twice.
+        has_several_jobs = sum(bool(entry.late.places) for entry in served) > 1
+        while has_several_jobs and observer.now() < began + limit:
+            if not JobProgress.since(stage, contents, observer).may_lack_a_job(served):
+                break
+            contents, _ = await observer.settle(contents, _LONGEST_QUIET)
+        return self._run(stage, writes, replies, contents)
+
+    async def later(self, run: Run) -> Run:
+        """Read the tables of the latest run again, when a worker has had time to repair them."""
+        await self.observer.settle(await self.observer.read(), self.session.quiet)
+        return await self.reread(run)
+
+    async def reread(self, run: Run) -> Run:
+        present = self._run(run.stage, (), (), await self.observer.databases.read())
+        return replace(run, change=present.change, sent=present.sent, end=present.end)
+
+    def _run(
+        self, stage: Stage, writes: Sequence[Write], replies: Sequence[Reply], contents: Contents
+    ) -> Run:
+        observer = self.observer
+        return Run(
+            stage,
+            writes,
+            replies,
+            change_between(stage.contents, contents, stage.fresh),
+            observer.effects.count() - stage.sent,
+            self.session.state_with(contents),
+            tuple(observer.statements),
+            began=observer.now(),
+            answered=observer.now(),
+        )
+
+    async def _settled(
+        self, before: Stage, writes: Sequence[Entry], ended: Collection[str]
+    ) -> Contents:
+        observer = self.observer
+        contents = await observer.read(ended)
+        if not (with_jobs := [write for write in writes if write.late.tables]):
+            return contents
+        seconds = max(write.late.seconds for write in with_jobs)
+        limit = max(LATE_WAIT, 2 * seconds)
+        progress, awaited = JobProgress.since(before, contents, observer), set[Place]()
+        for write in with_jobs:
+            # A worker that is quick may have finished before the first read.
+            is_quick = write.late.seconds <= _QUICK
+            awaited |= progress.outstanding(write) if is_quick else write.late.places
+        quiet = min(seconds + 0.05, _LONGEST_QUIET)
+        if self.is_patient:
+            quiet = min(limit, 3 * seconds + 0.3)
+        contents, _ = await observer.settle(contents, quiet, LateWork(frozenset(awaited), limit))
+        return contents

@@ -1,0 +1,305 @@
+"""The loop that goes round the pairs and the writes of a block, and confirms each alarm."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from math import isfinite
+
+from planc_runtime.optional.overlaps.changes import Aspect, Place, parts_of
+from planc_runtime.optional.overlaps.incidents import Incidents
+from planc_runtime.optional.overlaps.invariants import Violation
+from planc_runtime.optional.overlaps.pair_trials import Pair
+from planc_runtime.optional.overlaps.repeatability import turns_to_fresh_records
+from planc_runtime.optional.overlaps.runs import Runner
+from planc_runtime.optional.overlaps.services import Services
+from planc_runtime.optional.overlaps.session import NoFreshRecords, RestoreFailed
+from planc_runtime.optional.overlaps.stages import Entry
+from planc_runtime.optional.overlaps.subjects import Subjects
+from planc_runtime.optional.overlaps.timers import (
+    LONGEST_PERIOD,
+    Pause,
+    ignore_ticks,
+    possibly_timed,
+    watch_ticks,
+)
+from planc_runtime.optional.overlaps.trials import (
+    Advisory,
+    Alarm,
+    Method,
+    Rank,
+    Round,
+    Subject,
+    Tally,
+    Trial,
+    Void,
+    findings_among,
+)
+from planc_runtime.optional.overlaps.writing_reads import writing_reads
+from planc_runtime.plan.overlaps import ExploreTogether
+from planc_vocabulary.overlaps import Harm
+
+_REPETITIONS, _REPETITIONS_WITHOUT_HOLD = 3, 40
+_FURTHER_TRIALS = 24
+"""The size of the round `FURTHER` without `for`. Unlike a time, it is the same on every host."""
+_LONGEST_SEARCH = 1200.0
+_SHARES = {Round.SECOND: 0.7, Round.FURTHER: 0.7, Round.LIMITS: 0.85}
+"""The share of the time after which each round leaves the rest to the later ones."""
+_INCIDENT_SHARE = 0.3
+
+
+@dataclass(slots=True)
+class Search:
+    runner: Runner
+    services: Services
+    selection: Sequence[str]
+    """The names of the one or two calls of a replay."""
+    block: ExploreTogether
+    incidents: Incidents
+    tally: Tally = field(default_factory=Tally)
+    alarms: list[Alarm] = field(default_factory=list)
+    on_alarm: Callable[[], None] = lambda: None
+    on_trial: Callable[[Subject, Trial], None] = lambda _subject, _trial: None
+    _subjects: list[Subject] = field(default_factory=list)
+    _studied: set[Subject] = field(default_factory=set)
+    _harmed: set[Subject] = field(default_factory=set)
+    _further_trials: int = 0
+    _watched: set[Place] = field(default_factory=set)
+    """The parts of tables that have been watched for the ticks of a timer."""
+
+    async def run(self, began: float, seconds: float | None) -> None:
+        try:
+            await self._run_rounds(began, seconds)
+        except RestoreFailed:
+            self._further_trials = 0
+            await self._run_rounds(began, seconds)
+
+    async def _run_rounds(self, began: float, seconds: float | None) -> None:
+        now, time = self.runner.observer.now, seconds or _LONGEST_SEARCH
+        subjects = Subjects(self.runner, self.services, self.tally, self.selection)
+        await subjects.find_writes_outside_tables()
+        if not self.selection:
+            self.tally.writing_reads = await writing_reads(self.runner)
+        runs = await subjects.repeatable_writes()
+        self._subjects = await subjects.of(runs) + subjects.under(self.incidents, runs)
+        # The first runs of a slow service must not leave the trials without any time.
+        end = max(began + time, now() + time / 2)
+        usable = 1 - _INCIDENT_SHARE if self.block.incidents else 1.0
+        ends = dict.fromkeys(Round, end)
+        # A replay has no end from which a share could be taken.
+        if isfinite(time):
+            ends |= {each: end - time * (1 - usable * share) for each, share in _SHARES.items()}
+        is_counted = seconds is None and not self.selection
+        for each in (Round.FIRST, Round.SECOND):
+            await self._try_rounds([each], ends[each])
+        most = _FURTHER_TRIALS if is_counted else None
+        await self._try_rounds([Round.SECOND, Round.FURTHER], ends[Round.FURTHER], most)
+        unwalked = [entry for entry in runs if not self._loses_own_updates(entry)]
+        while unwalked and now() < ends[Round.LIMITS] and not self._has_replayed():
+            self._subjects += await subjects.at_limit(unwalked.pop(0), list(runs))
+            await self._try_rounds([Round.FIRST], end)
+            await self._try_rounds([Round.SECOND], ends[Round.LIMITS])
+        await self._try_rounds([Round.SECOND, Round.FURTHER], ends[Round.LIMITS], most)
+        await self._try_rounds([Round.INCIDENTS, Round.CRASHES, Round.RESTARTS], end)
+        if not is_counted:
+            await self._try_rounds(list(Round), end)
+        if not self._has_replayed():
+            self._count_left_out(unwalked, is_counted=is_counted)
+
+    def _count_left_out(self, unwalked: Sequence[Entry], *, is_counted: bool) -> None:
+        """A time in the plan accepts that trials are left out, except those of the first round."""
+        rounds = [trial.rank.round for subject in self._subjects for trial in subject.pending]
+        self.tally.left_out = len(unwalked) + len(rounds) - rounds.count(Round.MORE_RESTARTS)
+        needed = set(Round) - {Round.FURTHER, Round.MORE_RESTARTS} if is_counted else {Round.FIRST}
+        faults = (trial.incident for subject in self._subjects for trial in subject.pending)
+        slow = (fault for fault in faults if fault and self.incidents.is_slow(fault))
+        self.tally.spared = list(dict.fromkeys(f"`{fault.describe()}`" for fault in slow))
+        self.tally.out_of_time.update(unwalked if is_counted else ())
+        for subject in self._subjects:
+            if any(trial.rank.round in needed for trial in subject.pending):
+                self.tally.out_of_time.update(subject.entries)
+
+    async def _try_rounds(
+        self, rounds: Sequence[Round], end: float, most: int | None = None
+    ) -> None:
+        while self.runner.observer.now() < end and not self._has_replayed():
+            if self._further_trials == most:
+                rounds = [each for each in rounds if each is not Round.FURTHER]
+            trials = [
+                (subject, trial)
+                for subject in self._subjects
+                for trial in subject.pending
+                if trial.rank.round in rounds
+            ]
+            if not trials:
+                return
+            subject, trial = min(trials, key=lambda each: self._priority(*each))
+            self.on_trial(subject, trial)
+            try:
+                if subject in self._studied:
+                    subject.pending.remove(trial)
+                    self._further_trials += trial.rank.round is Round.FURTHER
+                    await self._try(subject, trial)
+                elif await subject.study():
+                    self._studied.add(subject)
+                elif len(set(subject.entries)) > 1 or not await self._renews(subject):
+                    self._subjects.remove(subject)
+            except Void:
+                if await self._renews(subject):
+                    subject.pending.append(trial)
+                    continue
+                self.tally.void += 1
+                self._note_unmet(subject, trial)
+            except NoFreshRecords:
+                self.tally.void += len(subject.pending)
+                self._note_unmet(subject, trial)
+                self._subjects.remove(subject)
+
+    async def _renews(self, subject: Subject) -> bool:
+        """Return whether a refused write works on fresh records, which it gets from now on."""
+        for entry in dict.fromkeys(subject.entries):
+            if await turns_to_fresh_records(self.runner, entry):
+                self._studied = {each for each in self._studied if entry not in each.entries}
+                return True
+        return False
+
+    def _priority(self, subject: Subject, trial: Trial) -> tuple[Round, bool, Rank]:
+        """The further trials of a pair that has failed mostly show the same harm again."""
+        is_postponed = trial.rank.round is Round.FURTHER and subject in self._harmed
+        return trial.rank.round, is_postponed, trial.rank
+
+    def _note_unmet(self, subject: Subject, trial: Trial) -> None:
+        if trial.incident is not None:
+            self.tally.unmet[subject.entries[0]] = trial.incident
+
+    def _loses_own_updates(self, entry: Entry) -> bool:
+        """Such a write would also exceed its limit, which is no second finding.
+
+        A line that accepts the lost update does not accept that, so the limit is then tried.
+        """
+        losses = [each for each in self.alarms if each.kind is Harm.LOST_UPDATE]
+        accepted = [each for each in losses if each.acceptance(self.block.known)]
+        return any(
+            not any(map(alarm.has_cause_of, accepted))
+            and alarm.places[0].aspect is Aspect.CELL
+            and all(write.entry is entry for write in alarm.run.writes)
+            for alarm in losses
+        )
+
+    def has_new_finding(self) -> bool:
+        return any(line is None for _, line in findings_among(self.alarms, self.block.known))
+
+    def _has_replayed(self) -> bool:
+        return bool(self.selection) and self.has_new_finding()
+
+    async def _attempt(self, subject: Subject, trial: Trial) -> list[Alarm]:
+        """Return the alarms that need a confirmation. An invariant that stays false needs none."""
+        alarms, rules = [], self.block.rules
+        for alarm in map(self._with_logs_last, await subject.attempt(trial)):
+            if isinstance(alarm.kind, Violation):
+                self.runner.invariants.broken.add(alarm.kind.location)
+                self._report(alarm)
+            elif (rest := alarm.without_allowed(rules)) is None:
+                self.tally.allowed.append(alarm)
+            else:
+                alarms.append(replace(rest, is_forbidden=rest.is_forbidden_by(rules)))
+        return alarms
+
+    def _with_logs_last(self, alarm: Alarm) -> Alarm:
+        bookkeeping = self.runner.observer.relevance.bookkeeping
+        return replace(alarm, places=sorted(alarm.places, key=bookkeeping.is_secondary))
+
+    async def _try(self, subject: Subject, trial: Trial) -> None:
+        alarms = [each for each in await self._attempt(subject, trial) if not self._is_known(each)]
+        self.tally.done[trial.method] += 1
+        if trial.method.is_overlap and len(set(subject.entries)) == 1:
+            self.tally.overlapped.update(subject.entries)
+        is_doubtful = [each.kind for each in alarms] == [Advisory.NOT_SERIAL]
+        if is_doubtful and isinstance(subject, Pair) and await subject.study():
+            # The second serial runs show which values are random. Only that refutes the first
+            # attempt, because the second may miss the race.
+            alarms = [each for each in alarms if subject.differs(each.run)]
+            with suppress(Void):
+                alarms = await self._attempt(subject, trial) or alarms
+        # Ticks would use up the repetitions, and the confirmation may show those of another timer.
+        alarms = await self._without_ticks(subject, alarms)
+        if failures := [alarm for alarm in alarms if alarm.fails]:
+            alarms = await self._without_ticks(subject, await self._confirmed(subject, failures))
+        for alarm in alarms:
+            self._report(alarm)
+            if alarm.fails:
+                self._harmed.add(subject)
+
+    async def _without_ticks(self, subject: Subject, alarms: list[Alarm]) -> list[Alarm]:
+        """Watch the harmed places that a timer may change, and ignore its ticks."""
+        observer, session = self.runner.observer, self.runner.session
+        failures = [alarm for alarm in alarms if alarm.fails]
+        own = parts_of(place for write in session.writes for place in write.change.facts)
+        harmed = parts_of(place for alarm in failures for place in alarm.places)
+        # An advisory is no reason to stop comparing what a write changes.
+        unlike = (alarm for alarm in alarms if alarm.kind is Advisory.NOT_SERIAL)
+        harmed |= parts_of(place for alarm in unlike for place in alarm.places) - own
+        late = session.slow_work.places | session.slow_work.unawaited
+        late |= {place for write in session.writes for place in write.first_run_only}
+        parts = possibly_timed(observer, harmed, session.writes, late)
+        parts -= self._watched
+        if not parts:
+            return alarms
+        self._watched |= parts
+        ticks = await watch_ticks(observer, parts, LONGEST_PERIOD)
+        runs = (run for alarm in alarms for run in (alarm.run, *alarm.references.values()))
+        compared = Pause({}, statements=[each for run in runs for each in run.statements])
+        ticking = parts & ticks.parts
+        # The polls for a job look like ticks that change nothing, so a write's parts must change.
+        ticking |= {part for part in parts - own if ticks.store_again(part, compared)}
+        if not ticking:
+            return alarms
+        for part in ticking:
+            if marks := ticks.marks_of(part, session.writes):
+                observer.relevance.timer_rows[part.table] = marks
+                continue
+            ignore_ticks(observer, [part], session.writes)
+            if any(part in parts_of(each.places) - each.first_run_only for each in session.writes):
+                # A write changes that place too, so the harm is neither proven nor refuted.
+                self.tally.unconfirmed += (e for e in failures if part in parts_of(e.places))
+        # The ticks may have hidden another harm, so the repetition must not be left out.
+        trial = alarms[0].trial
+        if trial.rank.round is Round.FURTHER:
+            trial = trial._replace(rank=Rank(Round.SECOND))
+        needs_luck = failures and trial.method is Method.NO_HOLD
+        subject.pending.extend([trial] * (_REPETITIONS_WITHOUT_HOLD if needs_luck else 1))
+        return [alarm for alarm in alarms if ticking.isdisjoint(parts_of(alarm.places))]
+
+    def _report(self, alarm: Alarm) -> None:
+        if self._is_known(alarm):
+            return
+        self.alarms.append(alarm)
+        self.on_alarm()
+        session = self.runner.session
+        if not session.may_restore:
+            session.reads = [each for each in session.reads if each not in alarm.broken]
+
+    def _is_known(self, alarm: Alarm) -> bool:
+        # Each call and kind keeps its own alarm, because an `xfail` line may name any of them.
+        own = (each for each in self.alarms if each.culprit.call.name == alarm.culprit.call.name)
+        alike = (each for each in own if (each.kind, each.fails) == (alarm.kind, alarm.fails))
+        return any(map(alarm.has_cause_of, alike))
+
+    async def _confirmed(self, subject: Subject, alarms: Sequence[Alarm]) -> list[Alarm]:
+        """Repeat the serial runs and the trial, with more time for late work."""
+        trial = alarms[0].trial
+        repetitions = _REPETITIONS_WITHOUT_HOLD if trial.method is Method.NO_HOLD else _REPETITIONS
+        is_repeated = False
+        with self.runner.patiently(), suppress(NoFreshRecords):
+            for _ in range(repetitions if await subject.study() else 0):
+                with suppress(Void):
+                    again = await self._attempt(subject, trial)
+                    if any(each.fails or each.kind is Advisory.REPAIRED for each in again):
+                        return again
+                    is_repeated = True
+        if is_repeated:
+            once = (replace(each, kind=Advisory.NOT_RECURRING) for each in alarms)
+            return [replace(e, is_forbidden=e.is_forbidden_by(self.block.rules)) for e in once]
+        self.tally.unconfirmed += alarms
+        return []

@@ -1,0 +1,91 @@
+"""The nodes that serve the calls of `explore together`: their crashes, and their way back."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Collection, Iterable
+from dataclasses import dataclass
+
+from planc_runtime.clients.spec import HttpRequest
+from planc_runtime.engine.clients.factory import ClientFactory
+from planc_runtime.engine.nodes.node import ClusterNode
+from planc_runtime.engine.nodes.probe_client import ProbeClient, ProbeFailed
+from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.startup.start_waiter import StartWaiter
+from planc_runtime.errors import CannotRun, StepFailed
+from planc_runtime.optional.overlaps.sender import Call
+
+_PROBE = HttpRequest("GET", "/planc-probe")
+_PROBE_TIMEOUT = 0.5
+_SHORTEST_START = 2.0
+
+
+@dataclass(slots=True)
+class Services:
+    topology: Topology
+    factory: ClientFactory
+    waiter: StartWaiter
+    stores: Collection[str]
+    longest_start: float = 0.0
+    """The most seconds that a restart has taken."""
+
+    @property
+    def nodes(self) -> list[ClusterNode]:
+        """The nodes that planc has started, without databases and jobs."""
+        started = (e for e in self.topology.nodes() if e.starts and e.service.job is None)
+        return [e for e in started if e.machine not in self.stores and not e.external]
+
+    @property
+    def starts(self) -> int:
+        return sum(each.starts for each in self.nodes)
+
+    @property
+    def workers(self) -> set[str]:
+        """The machines of the nodes without ports."""
+        return {e.machine for e in self.nodes if not e.placement.ports and len(self.nodes) > 1}
+
+    def cluster_of(self, machine: str) -> str:
+        return self.topology.node_on(machine).cluster
+
+    def uncalled_by(self, calls: Iterable[Call]) -> set[str]:
+        """Return the machines of the other clusters, any of which may work after a response."""
+        called = {node.cluster for call in calls for node in call.nodes}
+        return {node.machine for node in self.nodes if node.cluster not in called}
+
+    async def has_free_worker(self, call: Call) -> bool:
+        """Return whether the service of a stalled call answers another request.
+
+        If it does, the call waits for a mutex, which is a way to be correct.
+        """
+        endpoint = self.factory.entrances(call.client, call.nodes)[0]
+        if call.client.over != "http" or endpoint.port is None:
+            return False
+        probe = ProbeClient(endpoint.address, endpoint.port, endpoint.tls)
+        try:
+            await probe.ask(_PROBE, _PROBE_TIMEOUT)
+        except ProbeFailed:
+            return False
+        finally:
+            probe.drop()
+        return True
+
+    async def restart(self, nodes: Collection[ClusterNode]) -> None:
+        """Start nodes again at once, without the back-off of their restart policy."""
+        began = time.monotonic()
+        for node in nodes:
+            if not node.killed:
+                await node.kill()
+            await node.start()
+        try:
+            await asyncio.gather(*map(self.waiter.wait_ready, nodes))
+        except CannotRun as error:
+            message = f"after a write was interrupted, {error.message}"
+            raise StepFailed(message, help=error.help) from None
+        self.longest_start = max(self.longest_start, time.monotonic() - began)
+
+    async def start_alone(self, nodes: Collection[ClusterNode]) -> None:
+        """Start nodes, and let them get far enough to miss a database that is down."""
+        for node in nodes:
+            await node.start()
+        await asyncio.sleep(max(_SHORTEST_START, 1.2 * self.longest_start))

@@ -1,0 +1,135 @@
+"""The calls of a block, and the states from which they are sent."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.sql_statements import SqlStatement
+from planc_runtime.optional.databases.contents import Contents
+from planc_runtime.optional.overlaps.answers import Acknowledgement, leaves_of
+from planc_runtime.optional.overlaps.changes import (
+    Change,
+    Place,
+    RowNames,
+    change_between,
+    parts_of,
+)
+from planc_runtime.optional.overlaps.observer import LateWork, Observer
+from planc_runtime.optional.overlaps.sender import Call, User
+from planc_runtime.optional.overlaps.sql_traces import interpreted
+from planc_runtime.plan.expr import Expr
+from planc_runtime.plan.location import SourceLocation
+
+
+@dataclass(eq=False, slots=True)
+class Entry:
+    """A call of the block, with what its first run has shown."""
+
+    position: int
+    location: SourceLocation
+    call: Call
+    variant: Call | None
+    """The same call with its arguments evaluated again, if that gives other values."""
+    earliest: int
+    """The position after the last write whose result it needs."""
+    home: int
+    """The position of a state in which it works."""
+    reply: Reply = field(init=False)
+    acknowledgement: Acknowledgement = field(init=False)
+    change: Change = field(default_factory=Change)
+    places: Sequence[Place] = ()
+    """What it changes, without logs and sessions."""
+    statements: Sequence[SqlStatement] = ()
+    trace: Sequence[SqlStatement] = ()
+    """The same statements; see `sql_traces.interpreted`."""
+    prompt: Change = field(default_factory=Change)
+    """What has changed by the time of its response."""
+    late: LateWork = field(default_factory=LateWork)
+    sent: Counter[Place] = field(default_factory=Counter)
+    needs_fresh_records: bool = False
+    was_refused_later: bool = False
+    """Whether it has stopped working during the trials, also on fresh records."""
+    repeated_tables: set[str] = field(default_factory=set)
+    """What it has changed after a restore."""
+    unrepeated_tables: set[str] = field(default_factory=set)
+    """What it no longer changes on fresh records, so that the trials test only a part of it."""
+    is_cached: bool = False
+    """Whether it is a read that needs fewer statements when it is repeated."""
+    is_link: bool = False
+    """Whether it is a `GET` that is answered like a write. It is one if it changes a record."""
+    is_read: bool = False
+    """Whether it is declared as a read, and is no link that has changed something."""
+
+    @property
+    def is_view(self) -> bool:
+        """Whether a read has a structured response, and can be sent at any time."""
+        is_harmless = self.call.is_declared_read or not self.change.facts
+        return is_harmless and bool(leaves_of(self.reply))
+
+    @property
+    def first_run_only(self) -> set[Place]:
+        """The parts that a repetition has left alone. A timer may have fired in the first run."""
+        tables = self.repeated_tables or self.change.tables
+        return parts_of(place for place in self.change.facts if place.table not in tables)
+
+    def note_effects(self, stage: Stage, contents: Contents, observer: Observer) -> None:
+        """Attribute to the call all that has happened since a stage."""
+        self.change = change_between(stage.contents, contents, stage.fresh)
+        self.statements = tuple(observer.statements)
+        self.trace = interpreted(self.statements, contents, self.change.tables)
+        self.sent = observer.effects.count() - stage.sent
+
+
+def links_with_own_effect(entries: Sequence[Entry]) -> list[Entry]:
+    """What pages change too is the upkeep of any request."""
+
+    def effect(entry: Entry) -> set[Place]:
+        return parts_of([*entry.change.facts, *entry.sent])
+
+    pages = (entry for entry in entries if entry.is_read and not entry.is_link)
+    upkeep = set[Place]().union(*map(effect, pages))
+    return [entry for entry in entries if entry.is_link and effect(entry) - upkeep]
+
+
+class Write(NamedTuple):
+    entry: Entry
+    is_variant: bool = False
+
+
+class State(NamedTuple):
+    contents: Contents
+    checkpoint: Sequence[Callable[[], None]]
+    """The functions that bring back the cookies, the logins and the requests of the mocks."""
+
+
+class Start(NamedTuple):
+    """The state before the step at a position, either restored or built from fresh records."""
+
+    position: int
+    is_fresh: bool
+    repeated: tuple[Entry, ...] = ()
+    """The calls that lead on from there to a limit, each with new arguments."""
+
+
+@dataclass(slots=True)
+class Stage:
+    """A start that has been prepared."""
+
+    start: Start
+    contents: Contents
+    results: Mapping[str, Expr]
+    """The values of the block's names."""
+    sent: Counter[Place]
+    fresh: RowNames | None = None
+    calls: dict[Entry, tuple[Call, Call]] = field(default_factory=dict)
+    """The calls and their variants for fresh records."""
+    renewed: Mapping[int, Expr] = field(default_factory=dict)
+    """The replacements for the results of steps before the block."""
+    with_cookies: frozenset[User] = frozenset()
+
+    def call_of(self, entry: Entry, *, is_variant: bool = False) -> Call:
+        return self.calls.get(entry, (entry.call, entry.variant or entry.call))[is_variant]

@@ -1,0 +1,139 @@
+"""The choice of what a block's trials are about: pairs, single writes, caches and limits."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from itertools import combinations_with_replacement
+
+from planc_runtime.optional.overlaps.cache_trials import CacheFill
+from planc_runtime.optional.overlaps.changes import Aspect
+from planc_runtime.optional.overlaps.incident_trials import IncidentTrials
+from planc_runtime.optional.overlaps.incidents import Incidents
+from planc_runtime.optional.overlaps.interruption_trials import Interruptions
+from planc_runtime.optional.overlaps.limits import last_accepting_start
+from planc_runtime.optional.overlaps.pair_trials import Choice, Pair
+from planc_runtime.optional.overlaps.points import Distance, cached_reads, distance
+from planc_runtime.optional.overlaps.repeatability import repeatable_run
+from planc_runtime.optional.overlaps.runs import Run, Runner
+from planc_runtime.optional.overlaps.services import Services
+from planc_runtime.optional.overlaps.session import NoFreshRecords
+from planc_runtime.optional.overlaps.slow_commit_trials import SlowCommits
+from planc_runtime.optional.overlaps.stages import Entry, Start, Write
+from planc_runtime.optional.overlaps.trials import Subject, Tally
+from planc_runtime.optional.overlaps.views import Views
+
+_ROUNDS, _REPLAY_ROUNDS = 12, 120
+"""The trials of a pair in which no call can be held, so that only chance makes them overlap."""
+
+
+@dataclass(frozen=True, slots=True)
+class Subjects:
+    runner: Runner
+    services: Services
+    tally: Tally
+    selection: Sequence[str]
+
+    async def repeatable_writes(self) -> dict[Entry, Run]:
+        runs = {}
+        for entry in self.runner.session.writes:
+            if entry.call.name in (self.selection or [entry.call.name]):
+                if (run := await repeatable_run(self.runner, entry)) is None:
+                    self.tally.unrepeatable.append(entry)
+                else:
+                    runs[entry] = run
+        return runs
+
+    async def find_writes_outside_tables(self) -> None:
+        """Tell a search that is sent as a POST from a write to a file, memory or a session."""
+        runner, views = self.runner, Views(self.runner)
+        stage = runner.session.last_stage()
+        for entry in runner.session.reads:
+            # Repeating a login or a logout would change the session of the other calls.
+            is_in_doubt = entry.change.only_updates and entry.call.may_write
+            if is_in_doubt and await views.show_effect_of(entry, stage):
+                self.tally.outside_tables.add(entry)
+
+    async def of(self, runs: dict[Entry, Run]) -> list[Subject]:
+        session = self.runner.session
+        subjects: list[Subject] = []
+        for one, other in combinations_with_replacement(runs, 2):
+            if self._is_selected(one, other) and (far := distance(one, other)) is not None:
+                subjects += self._pairs(one, other, far)
+        for entry, run in runs.items():
+            after = Start(session.after(entry), entry.needs_fresh_records)
+            if self._is_selected(entry, entry) and await self._has_second_way(entry, after):
+                choice = Write(entry), Write(entry), after
+                subjects.append(self._pair([choice], Distance.SAME_TABLE))
+            if self._is_selected(entry):
+                subjects.append(Interruptions(self.runner, self.services, self.tally, run))
+                subjects.append(SlowCommits(self.runner, run))
+            for read in cached_reads(session.reads, entry):
+                if self._is_selected(read, entry) and read.earliest <= entry.home:
+                    subjects.append(CacheFill(self.runner, read, entry))
+        return subjects
+
+    def under(self, incidents: Incidents, runs: dict[Entry, Run]) -> list[Subject]:
+        """The witness is the last write that adds a row, when the tables have the most to lose."""
+        writes = [entry for entry in runs if incidents.faults and self._is_selected(entry)]
+        witness = max(
+            writes, key=lambda entry: (bool(entry.change.added), entry.home), default=None
+        )
+        return [
+            IncidentTrials(
+                self.runner, incidents, self.tally, runs[entry], is_witness=entry is witness
+            )
+            for entry in writes
+        ]
+
+    async def at_limit(self, entry: Entry, writes: Sequence[Entry]) -> list[Subject]:
+        """Return the pairs that compete for the last of what a write uses up."""
+        rivals = [
+            other
+            for other in writes
+            if self._is_selected(entry, other)
+            and other.earliest <= entry.home
+            and not set(other.places).isdisjoint(entry.places)
+        ]
+        try:
+            if rivals and (start := await last_accepting_start(self.runner, entry, self.tally)):
+                second_calls = (Write(e, e is entry and e.variant is not None) for e in rivals)
+                choices = ((Write(entry), each, start) for each in second_calls)
+                return [self._pair([each], Distance.SAME_ROWS) for each in choices]
+        except NoFreshRecords:
+            self.tally.unreached_limits[entry] = "no fresh records could be made"
+        return []
+
+    def _is_selected(self, *entries: Entry) -> bool:
+        return sorted(self.selection) in ([], sorted(each.call.name for each in entries))
+
+    def _pairs(self, one: Entry, other: Entry, far: Distance) -> Iterator[Pair]:
+        a, b, variant = Write(one), Write(other), Write(one, is_variant=True)
+        is_fresh = one.needs_fresh_records or other.needs_fresh_records
+        if one is other:
+            yield self._pair([(a, a, Start(one.home, is_fresh))], far)
+            if one.variant:
+                # Equal requests hide a lost update, because both write the same value.
+                yield self._pair([(a, variant, Start(one.home, is_fresh))], Distance.SAME_TABLE)
+            return
+        earliest = max(one.earliest, other.earliest)
+        positions = dict.fromkeys(e for e in (one.home, other.home, earliest) if e >= earliest)
+        choices = [(a, b, Start(each, is_fresh)) for each in positions]
+        if one.variant:
+            choices.append((variant, b, Start(max(other.home, earliest), is_fresh)))
+        # The repetition of a creation mostly makes another record than the one that others use.
+        yield self._pair(choices, far if one.home >= earliest else Distance.OTHER_RECORD)
+
+    def _pair(self, choices: Sequence[Choice], far: Distance) -> Pair:
+        rounds = _REPLAY_ROUNDS if self.selection else _ROUNDS
+        return Pair(self.runner, self.services, self.tally, choices, far, rounds)
+
+    async def _has_second_way(self, entry: Entry, start: Start) -> bool:
+        """Return whether the repetition of a write changes the row that the first has added."""
+        if not entry.change.added:
+            return False
+        with suppress(NoFreshRecords):
+            facts = self.runner.outcome(await self.runner.alone(start, Write(entry))).facts
+            return any(e.aspect is Aspect.CELL and e.table in entry.change.added for e in facts)
+        return False

@@ -1,0 +1,117 @@
+"""The states of a held cluster's tables, between which `planc init` moves while it replays."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Sequence
+from itertools import count, zip_longest
+from typing import NamedTuple
+
+from planc_runtime.engine.clients.factory import ClientFactory
+from planc_runtime.optional.databases.contents import Contents, Counters, DatabaseError, Databases
+from planc_runtime.optional.overlaps.bookkeeping import Bookkeeping
+from planc_runtime.optional.overlaps.changes import Aspect, change_between
+from planc_runtime.optional.overlaps.database_access import open_databases
+
+_ID_DISTANCE = 1000
+"""It is more than the rows that a recording adds to one table."""
+
+
+class _State(NamedTuple):
+    contents: Contents
+    counters: Sequence[Counters]
+
+
+class TableStates:
+    """Only `planc init` sends these requests, and no one else uses its cluster meanwhile."""
+
+    def __init__(self, clients: ClientFactory) -> None:
+        self._clients = clients
+        self._databases: Databases | None = None
+        self._states: list[_State] = []
+        self._error: str | None = None
+        self.requests: dict[str, Callable[..., Awaitable[object]]] = {
+            "describe_tables": self._describe,
+            "save_tables": self._save,
+            "compare_tables": self._compare,
+            "restore_tables": self._restore,
+            "spread_ids": self._spread_ids,
+        }
+
+    async def _open(self) -> Databases:
+        if self._databases is None:
+            self._databases = await open_databases(self._clients, is_only_user=True)
+        return self._databases
+
+    async def _describe(self, cookies: Sequence[str]) -> dict[str, object]:
+        try:
+            databases = await self._open()
+            await databases.discover()
+        except DatabaseError as error:
+            return {"servers": [], "unread": [str(error)]}
+        present = self._states[await self._save()].contents
+        # An unchanged table is the same object in each state.
+        versions = {
+            id(rows): (name, rows)
+            for state in self._states
+            for name, rows in state.contents.items()
+        }
+        bookkeeping = Bookkeeping()
+        for name, rows in versions.values():
+            bookkeeping.learn_sessions({name: rows}, cookies)
+        return {
+            "has_tables": bool(present),
+            "servers": list(databases.servers),
+            "has_sql": bool(databases.servers) or not databases.nodes,
+            "restore_obstacle": databases.restore_obstacle or self._error,
+            "unread": list(databases.unread),
+            "session_tables": sorted(bookkeeping.keyed_by_credential),
+        }
+
+    async def _save(self) -> int:
+        try:
+            databases = await self._open()
+            if not (contents := await databases.read()) and await databases.discover():
+                contents = await databases.read()
+            self._states.append(_State(contents, await databases.counters()))
+        except DatabaseError as error:
+            self._error = str(error)
+            self._states.append(self._states[-1] if self._states else _State({}, []))
+        return len(self._states) - 1
+
+    async def _compare(self, before: int, after: int) -> list[tuple[str, str, str]]:
+        change = change_between(self._states[before].contents, self._states[after].contents)
+        # A path into a document may have a typed text or a random id as a key.
+        return [
+            (place.table, place.aspect.name, place.column.partition(".")[0])
+            for place in change.facts
+            if place.aspect is not Aspect.VALUES
+        ]
+
+    async def _restore(self, state: int) -> str:
+        """Return the reason if that fails."""
+        if self._error:
+            return self._error
+        try:
+            databases = await self._open()
+            await databases.restore(self._states[state].contents)
+            await databases.rewind(self._states[state].counters)
+        except DatabaseError as error:
+            return str(error)
+        return ""
+
+    async def _spread_ids(self, first: int, last: int) -> bool:
+        """Give a range of its own to each sequence that has moved between two states."""
+        before, after = self._states[first].counters, self._states[last].counters
+        distances = count(_ID_DISTANCE, _ID_DISTANCE)
+        spread = [
+            {
+                name: value if value == old.get(name) else (value or 0) + next(distances)
+                for name, value in new.items()
+            }
+            for old, new in zip_longest(before, after, fillvalue=dict[str, int | None]())
+        ]
+        try:
+            await (await self._open()).rewind(spread)
+        except DatabaseError:
+            return False  # The type of an id may be too small.
+        return spread != list(after)

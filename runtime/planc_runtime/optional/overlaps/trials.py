@@ -1,0 +1,259 @@
+"""The types that the trials of pairs and those of single writes have in common."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from enum import Enum, IntEnum, auto
+from typing import Any, NamedTuple, Protocol
+
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.sql_statements import AnswerHold, SqlStatement
+from planc_runtime.optional.overlaps.changes import Place
+from planc_runtime.optional.overlaps.invariants import Violation
+from planc_runtime.optional.overlaps.points import Point, Tier
+from planc_runtime.optional.overlaps.runs import Run
+from planc_runtime.optional.overlaps.sql_traces import without_literals
+from planc_runtime.optional.overlaps.stages import Entry
+from planc_runtime.optional.overlaps.views import Telltale
+from planc_runtime.optional.overlaps.writing_reads import WritingRead
+from planc_runtime.plan.actions import Fault
+from planc_runtime.plan.expr import describe
+from planc_runtime.plan.overlaps import CallRule, KnownHarm
+from planc_runtime.plan.requests import Http
+from planc_vocabulary.overlaps import ADVISORY, Harm
+
+_OF_BOTH_CALLS = (Harm.BOTH_SUCCEED, Harm.NOT_SERIAL)
+"""The harms for which neither call of a pair is more to blame."""
+
+
+class Method(Enum):
+    HOLD = auto()
+    NO_HOLD = auto()
+    LOST_ANSWER = auto()
+    SLOW_COMMIT = auto()
+    CRASH = auto()
+    INCIDENT = auto()
+
+    @property
+    def is_overlap(self) -> bool:
+        return self in (Method.HOLD, Method.NO_HOLD)
+
+
+class Round(IntEnum):
+    FIRST = auto()
+    """The best trial of each pair."""
+    SECOND = auto()
+    """Its next best trials, and the lost answers to commits."""
+    FURTHER = auto()
+    """The only round of which a block without `for` may leave trials out."""
+    LIMITS = auto()
+    """It is late, because its many calls may set off a rate limit."""
+    INCIDENTS = auto()
+    CRASHES = auto()
+    """It is later still, because a crash may end a login."""
+    RESTARTS = auto()
+    """The slow incidents, for one write."""
+    MORE_RESTARTS = auto()
+    """The same for the other writes, if a block has time to spare."""
+
+
+class Rank(NamedTuple):
+    """The lowest rank of all subjects is tried next."""
+
+    round: Round
+    tier: Tier = Tier.AFTER_READ
+    turn: int = 0
+
+
+class Trial(NamedTuple):
+    method: Method
+    rank: Rank
+    point: Point | None = None
+    first: int = 0
+    """The call of a pair that is sent first."""
+    head_start: float = 0.0
+    """Without a hold, the share of that call's duration after which the other one is sent."""
+    incident: Fault | None = None
+    is_thorough: bool = False
+    """Whether the incident ends a process even if the write seems safe from that."""
+    is_late: bool = False
+    """Whether the point comes after the response, in the work of a queue."""
+    is_of_worker: bool = False
+    """Whether another node does that work."""
+
+
+class Advisory(Enum):
+    """A difference that fails only under `expect no advisory`."""
+
+    NOT_SERIAL = auto()
+    NOT_RECURRING = auto()
+    UNFINISHED_BY_RETRY = auto()
+    DOUBTFUL_ACKNOWLEDGEMENT = auto()
+    NEEDS_RESTART = auto()
+    REMAINDER = auto()
+    REPAIRED = auto()
+    STALE_READ = auto()
+    EFFECT_AGAIN = auto()
+
+
+@dataclass(frozen=True, slots=True)
+class Alarm:
+    kind: Harm | Advisory | Violation
+    culprit: Entry
+    trial: Trial
+    run: Run
+    places: Sequence[Place]
+    references: Mapping[str, Run]
+    """The runs that it was compared with, by their captions."""
+    order: Sequence[tuple[int, SqlStatement]] = ()
+    """The statements, each with the index of its call."""
+    held: SqlStatement | None = None
+    broken: Mapping[Entry, Reply] = field(default_factory=dict)
+    retry: Reply | None = None
+    telltale: Telltale | None = None
+    missing: Sequence[Place] = ()
+    """What a lost amount should have gone to."""
+    is_forbidden: bool = False
+    """Whether a line of the plan makes this advisory a failure."""
+
+    @property
+    def fails(self) -> bool:
+        return self.is_forbidden or not isinstance(self.kind, Advisory)
+
+    def of_violations(self, violations: Sequence[Violation]) -> list[Alarm]:
+        """Return an alarm with the same evidence for each broken invariant."""
+        return [replace(self, kind=each) for each in violations]
+
+    @property
+    def tables(self) -> list[str]:
+        return list(dict.fromkeys(each.table for each in self.places))
+
+    @property
+    def calls(self) -> list[str]:
+        return [each.entry.call.name for each in self.run.writes]
+
+    def acceptance(self, known: Sequence[KnownHarm]) -> KnownHarm | None:
+        own = (e for e in known if e.harm is self.kind and e.call == self.culprit.call.name)
+        return next((each for each in own if each.table in (None, *self.tables)), None)
+
+    def without_allowed(self, rules: Sequence[CallRule]) -> Alarm | None:
+        """Unlike an `xfail` line, an `allow` line for one table leaves the harm in the others."""
+        calls = self.calls if self.kind in _OF_BOTH_CALLS else [self.culprit.call.name]
+        tables = {each.table for each in rules if each.subject == self.kind and each.call in calls}
+        places = [each for each in self.places if each.table not in tables]
+        is_allowed = None in tables or (self.places and not places)
+        return None if is_allowed else replace(self, places=places)
+
+    def is_forbidden_by(self, rules: Sequence[CallRule]) -> bool:
+        own = (e for e in rules if e.subject == ADVISORY and e.call in self.calls)
+        return isinstance(self.kind, Advisory) and any(e.table in (None, *self.tables) for e in own)
+
+    def has_cause_of(self, other: Alarm) -> bool:
+        """Return whether one call has harmed the same table, in the same kind of trial."""
+        if self.kind is other.kind and self.kind in _OF_BOTH_CALLS and self.calls == other.calls:
+            return True
+        is_alike = self.trial.method.is_overlap == other.trial.method.is_overlap
+        shares_table = self.tables == other.tables or not set(self.tables).isdisjoint(other.tables)
+        return is_alike and shares_table and _run_same_code(self.culprit, other.culprit)
+
+
+def findings_among(
+    alarms: Sequence[Alarm], known: Sequence[KnownHarm]
+) -> list[tuple[Alarm, KnownHarm | None]]:
+    """Return one new harm for each cause, and then the known ones with their `xfail` lines."""
+    harms = [each for each in alarms if each.fails and not isinstance(each.kind, Violation)]
+    # That a read matches no order says the least, so any other harm with its cause stands for it.
+    harms.sort(key=lambda each: each.kind is Harm.NOT_SERIAL)
+    accepted = [(each, line) for each in harms if (line := each.acceptance(known))]
+    new: list[Alarm] = []
+    for alarm in harms:
+        excuses = (each for each, _ in accepted if alarm.kind in (each.kind, Harm.NOT_SERIAL))
+        if not any(map(alarm.has_cause_of, (*excuses, *new))):
+            new.append(alarm)
+    new += [each for each in alarms if isinstance(each.kind, Violation)]
+    return [*((each, None) for each in new), *accepted]
+
+
+def _run_same_code(one: Entry, other: Entry) -> bool:
+    """Two operations with the same route and SQL, such as edits of two fields, have one handler."""
+    first, second = ([without_literals(s.sql) for s in e.statements] for e in (one, other))
+    has_same_sql = any(first) and first == second
+    return one.call.name == other.call.name or (has_same_sql and _route(one) == _route(other))
+
+
+def _route(entry: Entry) -> object:
+    action = entry.call.client.operations[entry.call.operation].action
+    return (describe(action.method), describe(action.path)) if isinstance(action, Http) else entry
+
+
+class Void(Exception):
+    """A trial has tested nothing, because its point was not reached or its calls were refused."""
+
+
+@dataclass(slots=True)
+class Tally:
+    done: Counter[Method] = field(default_factory=Counter)
+    void: int = 0
+    left_out: int = 0
+    overlapped: set[Entry] = field(default_factory=set)
+    """The writes that have overlapped themselves."""
+    out_of_time: set[Entry] = field(default_factory=set)
+    """The writes that have not had a trial which a pass needs."""
+    unmet: dict[Entry, Fault] = field(default_factory=dict)
+    """The writes that were refused in the trial of an incident."""
+    spared: list[str] = field(default_factory=list)
+    """The slow incidents that some write has not met in any trial."""
+    outside_tables: set[Entry] = field(default_factory=set)
+    """The calls that change what a read shows, but no record."""
+    writing_reads: list[WritingRead] = field(default_factory=list)
+    one_job_at_a_time: list[Entry] = field(default_factory=list)
+    """The writes whose repetition is acknowledged but ignored while their job is pending."""
+    without_limit: dict[Place, Entry] = field(default_factory=dict)
+    """The numbers that a write has lowered without reaching a limit."""
+    unreached_limits: dict[Entry, str] = field(default_factory=dict)
+    """The other writes that may have a limit at which they were not tried, each with the reason."""
+    allowed: list[Alarm] = field(default_factory=list)
+    single_workers: set[str] = field(default_factory=set)
+    """The clusters that have answered nothing while one request was held."""
+    behind_mutex: int = 0
+    """The trials in which the service itself has made the second call wait."""
+    unrepeatable: list[Entry] = field(default_factory=list)
+    unconfirmed: list[Alarm] = field(default_factory=list)
+    """The harms whose trials could not be repeated."""
+    apart: list[str] = field(default_factory=list)
+    """The pairs that work in no common state."""
+    server_errors: list[str] = field(default_factory=list)
+    """The calls that got a server error only in an overlap, each with the other call."""
+
+
+class Subject(Protocol):
+    """A pair of writes, or one write, with the trials that it has yet to get."""
+
+    @property
+    def entries(self) -> Sequence[Entry]: ...
+
+    @property
+    def pending(self) -> list[Trial]:
+        """Before the first `study`, they are an estimate."""
+
+    async def study(self) -> bool:
+        """Make the runs that trials are compared with, and return whether that was possible."""
+
+    async def attempt(self, trial: Trial) -> list[Alarm]:
+        """Raises Void."""
+
+
+async def await_hold(hold: AnswerHold, call: asyncio.Future[Any], grace: float) -> SqlStatement:
+    """Wait for a hold until `grace` seconds after the end of a call. Raises Void."""
+    reached = asyncio.ensure_future(hold.reached())
+    try:
+        await asyncio.wait([reached, call], return_when=asyncio.FIRST_COMPLETED)
+        await asyncio.wait([reached], timeout=grace)
+        if not reached.done():
+            raise Void
+        return reached.result()
+    finally:
+        reached.cancel()

@@ -1,0 +1,152 @@
+"""What the structured reads of a block show, and whether that tells a trial from serial runs."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import NamedTuple
+
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.optional.overlaps.answers import Path, leaves_of
+from planc_runtime.optional.overlaps.changes import tables_at
+from planc_runtime.optional.overlaps.runs import Runner
+from planc_runtime.optional.overlaps.sql_traces import mentions
+from planc_runtime.optional.overlaps.stages import Entry, Stage, Start, Write
+from planc_runtime.optional.overlaps.timers import LONGEST_PERIOD
+
+View = Mapping[Entry, Reply]
+Order = tuple[Write, ...]
+_Value = tuple[Entry, Path]
+_STATUS: Path = ("the status",)
+_GONE = (404, 410)
+_POLL = 0.5
+_REPETITIONS = 3
+
+
+class Telltale(NamedTuple):
+    """A read whose response matches no serial run."""
+
+    read: Entry
+    reply: Reply
+    path: Path
+    now: Sequence[str]
+    in_series: Sequence[str]
+
+
+class Views:
+    """The comparison for the trials of one subject. Serial runs are made only on demand."""
+
+    def __init__(self, runner: Runner) -> None:
+        self._runner = runner
+        self._seen: dict[tuple[Start, Order], list[View]] = defaultdict(list)
+        self._outlasted: set[tuple[Start, Order]] = set()
+
+    async def read(self, stage: Stage, *, only_declared: bool = False) -> View:
+        runner = self._runner
+        reads = [each for each in runner.session.reads if each.is_view]
+        if only_declared:
+            reads = [each for each in reads if not each.call.may_write]
+        return {each: await runner.sender.send(stage.call_of(each)) for each in reads}
+
+    async def telltale(self, view: View, start: Start, orders: Sequence[Order]) -> Telltale | None:
+        """Compare a view with those after some orders. This replaces the state of the tables."""
+        if not view:
+            return None
+        found = None
+        for order in dict.fromkeys(orders):
+            seen = self._seen[start, order]
+            # Views from before and after a trial show which values only depend on the clock.
+            wanted = max(2, len(seen) + self._runner.is_patient)
+            while len(seen) < wanted and (not seen or telltale_among(view, seen)):
+                seen.append(await self.read((await self._runner.in_order(start, order)).stage))
+            if (found := telltale_among(view, seen)) and self._may_show_ticks(found.read):
+                await self._read_during_ticks(view, start, order)
+            if (found := telltale_among(view, seen)) is None:
+                return None
+        return found
+
+    async def show_effect_of(self, entry: Entry, stage: Stage) -> bool:
+        """Send a call again, and return whether a value changes that is steady without it."""
+        now = self._runner.observer.now
+        before = [await self.read(stage, only_declared=True) for _ in range(2)]
+        await self._runner.session.repeat_write(stage, entry)
+        view = await self.read(stage, only_declared=True)
+        first = changed = _values_unlike(view, before)
+        end = now() + LONGEST_PERIOD
+        while changed and all(self._may_show_ticks(read) for read, _ in changed) and now() < end:
+            await asyncio.sleep(_POLL)
+            later = await self.read(stage, only_declared=True)
+            changed = changed - _values_unlike(later, [view])
+        return bool(changed or (first and await self._following_calls(first, entry, stage)))
+
+    async def _following_calls(
+        self, values: set[_Value], entry: Entry, stage: Stage
+    ) -> set[_Value]:
+        """Return those of a timer's values that a call changes too.
+
+        A timer that fires during each of some calls also fires in any pause as long as them all.
+        """
+        now = self._runner.observer.now
+        began, view = now(), await self.read(stage, only_declared=True)
+        for _ in range(_REPETITIONS):
+            await self._runner.session.repeat_write(stage, entry)
+            earlier, view = view, await self.read(stage, only_declared=True)
+            values = values & _values_unlike(view, [earlier])
+        duration, restless = now() - began, set(values)
+        for _ in range(_REPETITIONS if values else 0):
+            await asyncio.sleep(duration)
+            earlier, view = view, await self.read(stage, only_declared=True)
+            restless &= _values_unlike(view, [earlier])
+        return values - restless
+
+    def _may_show_ticks(self, read: Entry) -> bool:
+        timed = tables_at(self._runner.observer.relevance.timed)
+        # The queries of a read are unknown on SQLite, and behind a view.
+        return bool(timed) and (not read.trace or any(mentions(each, timed) for each in read.trace))
+
+    async def _read_during_ticks(self, view: View, start: Start, order: Order) -> None:
+        """Two quick runs agree on a value that a timer changes, so one of them has to last."""
+        if (start, order) in self._outlasted:
+            return
+        seen, now = self._seen[start, order], self._runner.observer.now
+        stage = (await self._runner.in_order(start, order)).stage
+        end = now() + LONGEST_PERIOD
+        while now() < end:
+            await asyncio.sleep(_POLL)
+            seen.append(await self.read(stage))
+            if not telltale_among(view, seen):
+                return
+        self._outlasted.add((start, order))
+
+
+def telltale_among(view: View, equal_runs: Sequence[View]) -> Telltale | None:
+    """Return a read that differs in a value on which some equal runs agree."""
+    return next(_telltales(view, equal_runs), None)
+
+
+def _values_unlike(view: View, equal_runs: Sequence[View]) -> set[_Value]:
+    return {(each.read, each.path) for each in _telltales(view, equal_runs)}
+
+
+def _telltales(view: View, equal_runs: Sequence[View]) -> Iterator[Telltale]:
+    for read, reply in view.items():
+        stable, leaves = _stable_leaves(each[read] for each in equal_runs), _shown_by(reply)
+        for path, values in stable.items():
+            if leaves and leaves.get(path) != values:
+                yield Telltale(read, reply, path, leaves.get(path, []), values)
+
+
+def _shown_by(reply: Reply) -> dict[Path, list[str]]:
+    """That a record is gone is an answer too. Any other refusal says nothing about the data."""
+    leaves, status = leaves_of(reply), (reply.last_step or reply).fields.get("status")
+    return {_STATUS: [str(status)], **leaves} if leaves or status in _GONE else {}
+
+
+def _stable_leaves(replies: Iterable[Reply]) -> dict[Path, list[str]]:
+    first, *others = map(_shown_by, replies)
+    return {
+        path: values
+        for path, values in first.items()
+        if all(other.get(path) == values for other in others)
+    }
