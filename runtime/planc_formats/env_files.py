@@ -40,8 +40,8 @@ class Assignment(NamedTuple):
     """True in single quotes, where `$` has no meaning."""
 
 
-def read_text(path: Path) -> str:
-    """Return the text of a file in the encodings that editors write. Raises BadEnvFile."""
+def read_bytes(path: Path) -> bytes:
+    """Raises BadEnvFile."""
     try:
         with path.open("rb") as file:
             data = file.read(MAX_BYTES + 1)
@@ -50,6 +50,12 @@ def read_text(path: Path) -> str:
         raise BadEnvFile(0, f"cannot be read: {error.strerror}", help) from None
     if len(data) > MAX_BYTES:
         raise BadEnvFile(0, "is larger than 1 MiB", "pass large values as files")
+    return data
+
+
+def read_text(path: Path) -> str:
+    """Return the text of a file in the encodings that editors write. Raises BadEnvFile."""
+    data = read_bytes(path)
     try:
         text = data.decode("utf-16" if data.startswith((b"\xff\xfe", b"\xfe\xff")) else "utf-8-sig")
     except UnicodeDecodeError:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import math
 import os
 import re
+import unicodedata
 from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping
 from functools import lru_cache
@@ -174,7 +175,7 @@ def inherited_secrets(variables: tuple[tuple[str, str], ...]) -> frozenset[str]:
 
 def secrets_in_private_file(name: str, value: str) -> set[str]:
     """The file may not concern the plan at all, so a few words need the name of a secret."""
-    if _PROSE.fullmatch(value):
+    if _PROSE.fullmatch(_with_ascii_letters(value)):
         return secrets_of_variable(name, value)
     return secrets_among(candidates_in_file({name: value}))
 
@@ -196,7 +197,21 @@ def _is_secret(name: str, value: str) -> bool:
 
 
 def _is_words(value: str) -> bool:
-    return all(map(_WORD.fullmatch, _SEPARATORS.split(value)))
+    return all(map(_WORD.fullmatch, _SEPARATORS.split(_with_ascii_letters(value))))
+
+
+def _with_ascii_letters(value: str) -> str:
+    """Replace the letters of other alphabets, so that the patterns of words apply to them."""
+    return re.sub(r"[^\0-\x7f]", lambda found: _ascii_letter(found[0]), value)
+
+
+def _ascii_letter(character: str) -> str:
+    category = unicodedata.category(character)
+    if category.startswith("M"):
+        return ""  # An accent or a vowel sign belongs to the letter before it.
+    if category.startswith("L") or character == "\N{REPLACEMENT CHARACTER}":
+        return "A" if character.isupper() else "a"
+    return " " if category == "Zs" else character
 
 
 def _is_distinctive(value: str) -> bool:

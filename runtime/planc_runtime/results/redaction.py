@@ -194,11 +194,16 @@ def _encodings(value: str) -> set[bytes]:
         *([base64.b64encode(data).decode().rstrip("="), data.hex()] if len(data) >= _HEAD else ()),
         *_inside_base64(data),
     }
+    forms = {text.encode("utf-8", "surrogatepass") for text in texts}
+    # A program may pass on the bytes of a file that is not UTF-8, or take UTF-8 for Latin-1.
+    forms.add(data.decode("latin-1").encode())
+    with contextlib.suppress(UnicodeEncodeError):
+        forms.add(value.encode("latin-1"))
     # A part of the value can look like an escape, and is then decoded with the text around it.
     return {
         level.text
-        for text in filter(None, texts)
-        for depth, level in enumerate(decodings(text.encode("utf-8", "surrogatepass")))
+        for form in filter(None, forms)
+        for depth, level in enumerate(decodings(form))
         if not depth or len(level.text) >= _SHORTEST_DECODED
     }
 

@@ -24,6 +24,13 @@ ORDINARY = {
     "GIT_AUTHOR_NAME": "Example Team",
     "SSH_AUTH_SOCK": "/run/ssh-x8f3k2ab/agent",
 }
+ENCODINGS = ("utf-8", "utf-8-sig", "cp1252", "utf-16")
+DIALECTS = (
+    "export MAIL_PASS={}\r\n",
+    "# für den Versand\nMAIL_PASS: {}\n",
+    "MAIL_PASS=`{}`\n",
+    'OPEN="never closed\nMAIL_PASS={}#comment\n',
+)
 PLAN = """plan "Leaks"
 service app {
   SETTING
@@ -75,13 +82,14 @@ class LeakyProject:
             ".env": "".join(
                 f"{k}={v}\n" for k, v in (ORDINARY | {"SIGNING": values["private"]}).items()
             ),
-            "apps/api/.env.local": f"export MAIL_PASS={values['nested']}\r\n",
+            "apps/api/.env.local": draw.choice(DIALECTS).format(values["nested"]),
             secrets_file(self.root): json.dumps({"KEPT": values["kept"]}),
         }
         self.root.mkdir()
         for name, text in files.items():
             (self.root / name).parent.mkdir(parents=True, exist_ok=True)
-            (self.root / name).write_text(text, "utf-8")
+            is_private = name.endswith((".env", ".env.local"))
+            (self.root / name).write_text(text, draw.choice(ENCODINGS) if is_private else "utf-8")
         shutil.copy(Path(__file__).with_name("leaky_service.py"), self.root)
         self.variables = (
             os.environ
