@@ -36,6 +36,7 @@ from planc_runtime.engine.verdicts.expectation_kinds import (
     recovery_limit,
 )
 from planc_runtime.engine.verdicts.load_errors import has_only_race_errors
+from planc_runtime.engine.verdicts.measured_runs import note_judgement
 from planc_runtime.errors import UserCodeFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.faults.target_resolver import drawn
@@ -272,6 +273,7 @@ class StepRunner:
         in_block: bool = False,
     ) -> None:
         self.late_effects.note_calls_in(expectation)
+        note_judgement(expectation, self._phases)
         if isinstance(expectation, LevelsOff):
             self._leak_checks = self._leak_checks or self._new_leak_checks()
             # Waiting would shift the timeline of a block.

@@ -39,6 +39,7 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.verdicts.measured_runs import runs_of
 from planc_runtime.engine.verdicts.overload_correction import OverloadCorrection
 from planc_runtime.engine.verdicts.workload_timeline_and_history import no_mark, timeline_of
 from planc_runtime.history.http_not_found import with_absences
@@ -129,6 +130,12 @@ class Baselines:
             before, after = parts(comparison, operations, timeline, window)
         except KeyError as missing:
             return Verdict(Result.INCONCLUSIVE, no_mark(missing), comparison.wanted)
+        runs = runs_of(measure, of, window, self.phases)
+        # A stored baseline has all the runs of its scenario, and is compared with all of them.
+        if before is not None and runs is not self.phases:
+            since = correction.timeline(runs.timeline()).start
+            unjudged = [each for each in after.operations if each.intended >= since]
+            after = Part(unjudged, after.spans.within(since, inf))
         caveat = _inconclusive_reason(before, after, operations, timeline, window)
         if before is None:
             key = stable_text(wanted.describe)

@@ -23,6 +23,7 @@ from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.verdicts.measured_runs import runs_of
 from planc_runtime.engine.verdicts.outage_claims import (
     CLAIMS_ERRORS,
     CLAIMS_OUTAGE,
@@ -83,23 +84,45 @@ class MeasureChecks:
         history: History | None = None,
     ) -> Measurement:
         """Compute a measure from the history. The measure's own window takes precedence."""
+        runs = self._runs(wanted, window)
         if wanted.metric is not None:
-            return self._of_metric(wanted, window)
-        scope = self.context.scope()
-        of = None if wanted.of is None else str(value_of(wanted.of, scope))
+            found = self._of_metric(wanted, window, runs)
+        else:
+            found = self._of_history(wanted, window, runs, correction, history)
+        if runs is self.phases:
+            return found
+        left_out = f"without the runs that were judged at {runs.judged_until:.1f} s"
+        return replace(found, note=", ".join(filter(None, (found.note, left_out))))
+
+    def _operation(self, wanted: Measure) -> str | None:
+        return None if wanted.of is None else str(value_of(wanted.of, self.context.scope()))
+
+    def _runs(self, wanted: Measure, window: Window | None) -> RunPhases:
+        return runs_of(wanted, self._operation(wanted), window, self.phases)
+
+    def _of_history(
+        self,
+        wanted: Measure,
+        window: Window | None,
+        runs: RunPhases,
+        correction: OverloadCorrection,
+        history: History | None,
+    ) -> Measurement:
         # Node resources are measured over the whole run, and a load only while it was running.
         workload = None if wanted.on is None else wanted.on.name
         load_timeline = timeline_of(
-            workload, self.phases, until_heal=MEASURES_BY_LABEL[wanted.name].of_outages
+            workload, runs, until_heal=MEASURES_BY_LABEL[wanted.name].of_outages
         )
         if wanted.name == "recovery":
             load_timeline = replace(load_timeline, links=cluster_links(self.topology))
         is_shared = MEASURES_BY_LABEL[wanted.name].needs_shared_history
         return measure(
             wanted.name,
-            correction.history(history or self._of(wanted.on)),
-            correction.timeline(load_timeline) if wanted.target is None else self.phases.timeline(),
-            of=of,
+            correction.history(history or _history(wanted, runs)),
+            correction.timeline(load_timeline)
+            if wanted.target is None
+            else runs.measured_timeline(),
+            of=self._operation(wanted),
             stat=wanted.stat,
             window=wanted.window or window,
             readings=self._readings(wanted),
@@ -130,7 +153,7 @@ class MeasureChecks:
         ]
         if not recent and MEASURES_BY_LABEL[wanted.name].type == "rate":
             return Measurement(0.0, "/s", 0)
-        of = None if wanted.of is None else str(value_of(wanted.of, scope))
+        of = self._operation(wanted)
         return measure(wanted.name, History(recent), Timeline(start, now), of=of, stat=wanted.stat)
 
     def _readings(self, wanted: Measure) -> Mapping[str, Sequence[tuple[float, float]]] | None:
@@ -139,10 +162,10 @@ class MeasureChecks:
         gauge = MEASURES_BY_LABEL[wanted.name].gauge
         return self.gauges.readings(wanted.target, gauge)
 
-    def _of_metric(self, wanted: Measure, window: Window | None) -> Measurement:
+    def _of_metric(self, wanted: Measure, window: Window | None, runs: RunPhases) -> Measurement:
         """Compute a metric from scraped pages. Raises Missing, or KeyError for an unset mark."""
         name = str(value_of(wanted.metric, self.context.scope()))
-        spans = self.phases.timeline().intervals(wanted.window or window or Window())
+        spans = runs.measured_timeline().intervals(wanted.window or window or Window())
         measurement = of_metric(name, wanted.stat or "", self._scraped(wanted), spans)
         for node in self._nodes(wanted):
             if measurement.value is not None and (reason := self._unread(node, spans)):
@@ -230,7 +253,7 @@ class MeasureChecks:
         compare = partial(decide, symbol=wanted.symbol, right=limit.interval)
         verdict = _verdict(left, measurement, requirement, compare, limit.reason)
         if self._needs_errors(left, compare, verdict.result):
-            of = None if left.of is None else str(value_of(left.of, self.context.scope()))
+            of = self._operation(left)
             verdict.data.update({CLAIMS_ERRORS: True, OUTAGE_OF: [left.on and left.on.name, of]})
             if self._needs_outage(left, window, compare, verdict.result):
                 verdict.data[CLAIMS_OUTAGE] = True
@@ -240,9 +263,9 @@ class MeasureChecks:
         """Quote the errors that the operations of a measure got."""
         if verdict.result is Result.PASSED or wanted.target is not None or "shares" in verdict.data:
             return verdict
-        timeline = self.phases.timeline()
-        of = None if wanted.of is None else str(value_of(wanted.of, self.context.scope()))
-        operations = counted(wanted.name, with_absences(self._of(wanted.on).operations), of)
+        runs, of = self._runs(wanted, window), self._operation(wanted)
+        timeline = runs.measured_timeline()
+        operations = counted(wanted.name, with_absences(_history(wanted, runs).operations), of)
         chosen, _ = sampled(wanted.name, operations, timeline, wanted.window or window or Window())
         failed = [each for each in chosen if not each.served]
         if period := verdict.data.get(PERIOD):
@@ -274,7 +297,8 @@ class MeasureChecks:
         """Return whether such a bound would be violated if the system had recovered."""
         if result is Result.INCONCLUSIVE:
             return True  # The scenario cannot pass, and must not fail for what it may expect.
-        recovered = as_if_recovered(self._of(wanted.on), self.phases.timeline())
+        runs = self._runs(wanted, window)
+        recovered = as_if_recovered(_history(wanted, runs), runs.measured_timeline())
         if recovered is None:
             return False
         measurement = self.take_measurement(wanted, window, history=recovered)
@@ -312,9 +336,10 @@ class MeasureChecks:
         verdict = _verdict(left, measurement, requirement, compare, target.reason)
         return self._with_examples(verdict, left, window)
 
-    def _of(self, workload: Any) -> History:
-        history = self.phases.measured_history
-        return history if workload is None else history.of_workload(workload.name)
+
+def _history(wanted: Measure, runs: RunPhases) -> History:
+    history = runs.measured_history
+    return history if wanted.on is None else history.of_workload(wanted.on.name)
 
 
 def _unmeasured(expression: Any, limit: Measurement) -> Verdict:

@@ -25,11 +25,7 @@ def timeline_of(workload: str | None, phases: RunPhases, *, until_heal: bool = F
     names = [w.name for w in phases.workloads] if workload is None else [workload]
     spans = {name: list(_spans(name, phases, until_heal)) for name in dict.fromkeys(names)}
     loads = Intervals.union(span for each in spans.values() for span in each)
-    whole = phases.timeline()
-    # The faults of an earlier trial of `find largest` are not measured again.
-    whole = replace(
-        whole, faults=[f for f in whole.faults if f.end is None or f.end > phases.since]
-    )
+    whole = phases.measured_timeline()
     if not loads.spans:
         return whole
     workloads = {
