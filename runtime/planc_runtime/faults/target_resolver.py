@@ -11,7 +11,7 @@ from planc_runtime.errors import PlancError
 from planc_runtime.faults.interfaces import Evaluator, FaultTarget, FaultTopology
 from planc_runtime.faults.statement_completion_tracker import PendingStatements
 from planc_runtime.plan.actions import Fault
-from planc_runtime.plan.compound_expr import Range
+from planc_runtime.plan.comparisons import Range
 from planc_runtime.plan.entities import Mock
 from planc_runtime.plan.expr import Expr, value_of
 from planc_runtime.plan.location import SourceLocation

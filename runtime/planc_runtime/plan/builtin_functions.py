@@ -10,7 +10,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.interfaces.unit_formatting import show_literal
-from planc_runtime.plan.compound_expr import Call, Text
+from planc_runtime.plan.comparisons import NodeTexts
+from planc_runtime.plan.compound_expr import Call, Items, Text
 from planc_runtime.plan.expr import (
     Expr,
     Field,
@@ -36,6 +37,11 @@ def _per_node(of_one: Callable[[NodeView], Any], target: Any) -> Any:
     if target.single or not target.nodes:
         raise Missing("there is no such node")
     return Each(of_one(node) for node in target)
+
+
+def _text_per_node(read: Callable[[NodeView], str], target: Any) -> Any:
+    found = _per_node(read, target)
+    return NodeTexts(found) if isinstance(found, Each) else found
 
 
 def _same(values: Iterable[Any]) -> bool:
@@ -78,8 +84,12 @@ def _encode(value: Any) -> str:
 
 
 def _decode(value: Any) -> Any:
-    """Decode base64 to a string. None is returned unchanged."""
-    return None if value is None else b64decode(value).decode(errors="surrogateescape")
+    """Decode base64, also without padding and in the alphabet of URLs. None stays None."""
+    if value is None:
+        return None
+    # The decoder ignores padding that it does not need.
+    padded = value + (b"==" if isinstance(value, bytes) else "==")
+    return b64decode(padded, altchars=b"-_").decode(errors="surrogateescape")
 
 
 def _to_int(value: Any) -> int:
@@ -239,9 +249,9 @@ def without(x: Any, *names: Any) -> Expr:
     return Call("without", _without, (x, *names))
 
 
-def same(x: Any) -> Expr:
-    """Return whether all values of a list are equal."""
-    return Call("same", _same, (x,))
+def same(x: Any, *others: Any) -> Expr:
+    """Return whether all values of a list, or all arguments, are equal."""
+    return Call("same", _same, (Items((x, *others)) if others else x,))
 
 
 def first(x: Any) -> Expr:
@@ -414,12 +424,12 @@ def status_of(target: Any) -> Expr:
 
 def log_of(target: Any) -> Expr:
     """Return a node's log output."""
-    return Call("log", lambda t: _per_node(_read_log, t), (target,))
+    return Call("log", lambda t: _text_per_node(_read_log, t), (target,))
 
 
 def file(target: Any, path: Any) -> Expr:
     """Return the contents of a file in a node's data directory."""
-    return Call("file", lambda t, p: _per_node(lambda n: _read_file(n, p), t), (target, path))
+    return Call("file", lambda t, p: _text_per_node(lambda n: _read_file(n, p), t), (target, path))
 
 
 def files(target: Any, pattern: Any) -> Expr:

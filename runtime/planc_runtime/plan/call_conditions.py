@@ -11,8 +11,9 @@ from typing import Any, Literal
 
 from planc_runtime.interfaces.exchange import Quote
 from planc_runtime.plan.actions import Action, Step
-from planc_runtime.plan.expr import AsyncExpr, Expr, Var, describe, only_expressions, value_of
+from planc_runtime.plan.expr import AsyncExpr, Expr, Var, describe, only_expressions
 from planc_runtime.plan.scope import Missing, NotObserved, Scope
+from planc_runtime.plan.truth import is_true
 
 ExpectedOutcome = Literal["ok", "fails", "late", "has"]
 UNSENT_HELP = "remove that cause, or check the call's `error` if it is what you expect"
@@ -82,7 +83,7 @@ class CallCondition(AsyncExpr):
                 return outcome.late
         if outcome.assume_absent is not None and _uses(self.has, "value"):
             outcome.assume_absent()
-        return bool(value_of(self.has, self._inside(scope, outcome)))
+        return is_true(self.has, self._inside(scope, outcome))
 
     def describe(self) -> str:
         ends = {"ok": "", "fails": " fails", "late": " times out", "has": " has "}[self.wanted]

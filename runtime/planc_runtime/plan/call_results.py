@@ -15,6 +15,7 @@ from planc_runtime.plan.call_conditions import CallCondition, CallOutcome
 from planc_runtime.plan.compound_expr import Call
 from planc_runtime.plan.expr import CallResult, Expr, Field, NamedValue, subexpressions
 from planc_runtime.plan.scope import Disagreement, Missing, Scope
+from planc_runtime.plan.truth import is_true
 from planc_runtime.plan.value_diff import evidence_lines
 from planc_runtime.plan.value_formatting import show
 
@@ -96,7 +97,7 @@ class OnEachNode(Expr):
     nodes: tuple[str, ...]
 
     def value(self, scope: Scope) -> bool:
-        return all(self.condition.value(replace(scope, responder=node)) for node in self.nodes)
+        return all(is_true(self.condition, replace(scope, responder=node)) for node in self.nodes)
 
     def describe(self) -> str:
         return self.condition.describe()
@@ -113,7 +114,7 @@ class OnEachNode(Expr):
         for node in self.nodes:
             own = replace(scope, responder=node)
             try:
-                holds = self.condition.value(own)
+                holds = is_true(self.condition, own)
                 seen[node] = list(evidence_lines(self.condition, own))
             except Missing as missing:
                 holds, seen[node] = False, [missing.message]
@@ -133,7 +134,7 @@ def _quotes(part: Any, scope: Scope) -> Iterator[Quote]:
         case OnEachNode():
             for own in (replace(scope, responder=node) for node in part.nodes):
                 with suppress(Missing):
-                    if part.condition.value(own):
+                    if is_true(part.condition, own):
                         continue
                 yield from _quotes(part.condition, own)
         case MultiNodeResult() if scope.responder and scope.responder in part.answers:

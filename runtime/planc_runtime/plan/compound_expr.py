@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.errors import CannotRun
+from planc_runtime.plan.comparisons import Range
 from planc_runtime.plan.expr import (
     Binary,
     Binding,
@@ -16,7 +17,8 @@ from planc_runtime.plan.expr import (
     operand,
     value_of,
 )
-from planc_runtime.plan.scope import BodyUndecodable, Disagreement, Missing, NoColumn, Scope
+from planc_runtime.plan.scope import BodyUndecodable, Incomparable, Missing, NoColumn, Scope
+from planc_runtime.plan.truth import LIST_CONDITIONS, checked_list, is_true
 from planc_runtime.plan.value_formatting import as_text, show
 
 
@@ -45,7 +47,7 @@ class Both(Expr):
     right: Any
 
     def value(self, scope: Scope) -> bool:
-        return bool(value_of(self.left, scope)) and bool(value_of(self.right, scope))
+        return is_true(self.left, scope) and is_true(self.right, scope)
 
     def binding(self) -> Binding:
         return Binding.AND
@@ -66,7 +68,7 @@ class Either(Both):
     """`a or b`."""
 
     def value(self, scope: Scope) -> bool:
-        return bool(value_of(self.left, scope)) or bool(value_of(self.right, scope))
+        return is_true(self.left, scope) or is_true(self.right, scope)
 
     def binding(self) -> Binding:
         return Binding.OR
@@ -82,7 +84,7 @@ class Negate(Expr):
     inner: Any
 
     def value(self, scope: Scope) -> bool:
-        return not value_of(self.inner, scope)
+        return not is_true(self.inner, scope)
 
     def binding(self) -> Binding:
         return Binding.NOT
@@ -107,7 +109,7 @@ class OrNone(Expr):
     def value(self, scope: Scope) -> Any:
         try:
             return value_of(self.inner, scope)
-        except (NoColumn, Disagreement, BodyUndecodable):
+        except (NoColumn, Incomparable, BodyUndecodable):
             raise
         except Missing as missing:
             scope.replaced.append(missing)
@@ -152,7 +154,7 @@ class IfElse(Expr):
     otherwise: Any
 
     def value(self, scope: Scope) -> Any:
-        holds = value_of(self.condition, scope)
+        holds = is_true(self.condition, scope)
         return value_of(self.then if holds else self.otherwise, scope)
 
     def binding(self) -> Binding:
@@ -233,17 +235,6 @@ class Items(Expr):
         return only_expressions(*self.members)
 
 
-@dataclass(frozen=True, slots=True)
-class Range:
-    """A range from which a value is sampled uniformly."""
-
-    low: float
-    high: float
-
-    def __str__(self) -> str:
-        return f"{self.low:g}..{self.high:g}"
-
-
 @dataclass(frozen=True, eq=False, slots=True)
 class Between(Expr):
     """`3s..6s`."""
@@ -256,6 +247,10 @@ class Between(Expr):
 
     def describe(self) -> str:
         return f"{describe(self.low)}..{describe(self.high)}"
+
+    def witness(self, scope: Scope) -> Iterator[str]:
+        for end in self.parts():
+            yield from end.witness(scope)
 
     def parts(self) -> Iterable[Expr]:
         return only_expressions(self.low, self.high)
@@ -272,6 +267,8 @@ class Call(Expr):
 
     def value(self, scope: Scope) -> Any:
         values = [value_of(argument, scope) for argument in self.arguments]
+        if scope.strict_types and self.name in LIST_CONDITIONS:
+            values[0] = checked_list(self.name, self.arguments[0], values[0], scope)
         try:
             return self.function(scope, *values) if self.wants_scope else self.function(*values)
         except (TypeError, ValueError, KeyError, IndexError) as error:

@@ -11,7 +11,6 @@ evaluation itself is synchronous.
 from __future__ import annotations
 
 import operator
-import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from dataclasses import dataclass, field
 from enum import IntEnum, auto
@@ -19,14 +18,13 @@ from typing import Any, NoReturn
 
 from planc_runtime.errors import PlancError
 from planc_runtime.interfaces.exchange import Quote
-from planc_runtime.interfaces.http_headers import Headers
 from planc_runtime.plan.ambiguous_names import IS_KEY
-from planc_runtime.plan.comparison_type_check import type_mismatch
+from planc_runtime.plan.comparisons import LENIENT, STRICT, InvalidComparison
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.nodeset import NodeSet, field_of
 from planc_runtime.plan.scope import Incomparable, Missing, NotObserved, Scope
 from planc_runtime.plan.sourcemap import assigned_name
-from planc_runtime.plan.value_formatting import as_text, show
+from planc_runtime.plan.value_formatting import show
 
 
 class Binding(IntEnum):
@@ -341,38 +339,36 @@ class ErrorExpr(Expr):
         return self.what
 
 
-def _equal(left: Any, right: Any) -> bool:
-    """Compare two values. Node sets are equal if they contain the same nodes in any order."""
-    if isinstance(left, NodeSet) and isinstance(right, NodeSet):
-        return sorted(left.display_names) == sorted(right.display_names)
-    return bool(left == right)
+def _add(left: Any, right: Any) -> Any:
+    # A plan's Python may return a list as a tuple.
+    if isinstance(left, list | tuple) and isinstance(right, list | tuple):
+        return [*left, *right]
+    return left + right
 
 
-def _contains(container: Any, part: Any) -> bool:
-    if isinstance(container, str):
-        return as_text(part) in container
-    if isinstance(container, Headers):
-        return as_text(part) in container
-    if isinstance(container, NodeSet) and isinstance(part, NodeSet):
-        container = container.one_by_one()
-    return any(_equal(item, part) for item in container)
+def _summand(thing: Any, scope: Scope) -> Any:
+    """Evaluate an operand of `+`, so that `seen + page.items.id` works for an empty page.
+
+    Elsewhere, an empty list in the place of a record must not seem to have every field.
+    """
+    try:
+        return value_of(thing, scope)
+    except Missing:
+        if isinstance(thing, Field) and isinstance(thing.key, str):
+            owner = _summand(thing.owner, scope)
+            if isinstance(owner, list) and not owner:
+                return owner
+        raise
 
 
 BINARY: Mapping[str, Callable[[Any, Any], Any]] = {
-    "==": _equal,
-    "!=": lambda left, right: not _equal(left, right),
-    "<": operator.lt,
-    "<=": operator.le,
-    ">": operator.gt,
-    ">=": operator.ge,
-    "+": operator.add,
+    **LENIENT,
+    "+": _add,
     "-": operator.sub,
     "*": operator.mul,
     "/": operator.truediv,
-    "in": lambda part, container: _contains(container, part),
-    "contains": _contains,
-    "matches": lambda text, pattern: re.search(pattern, as_text(text)) is not None,
 }
+_STRICT_BINARY = {**BINARY, **STRICT}
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -384,11 +380,12 @@ class Binary(Expr):
     right: Any
 
     def value(self, scope: Scope) -> Any:
-        left, right = value_of(self.left, scope), value_of(self.right, scope)
-        if scope.strict_types and (mismatch := type_mismatch(self.symbol, left, right)):
-            raise Incomparable(f"`{self.describe()}` compares {mismatch}")
+        read = _summand if self.symbol == "+" else value_of
+        left, right = read(self.left, scope), read(self.right, scope)
         try:
-            return BINARY[self.symbol](left, right)
+            return (_STRICT_BINARY if scope.strict_types else BINARY)[self.symbol](left, right)
+        except InvalidComparison as error:
+            raise Incomparable(f"`{self.describe()}` {error}") from None
         except (TypeError, ZeroDivisionError) as error:
             shown = f"{show(left)} {self.symbol} {show(right)}"
             raise Missing(f"{shown} has no value: {error}") from None

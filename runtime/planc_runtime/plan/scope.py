@@ -51,11 +51,11 @@ class BodyCut(BodyTruncated):
 
 
 class Incomparable(Missing):
-    """Two values cannot be compared, so either result of the comparison would be accidental."""
+    """A comparison or condition has values of the wrong types. `or none` does not hide this."""
 
 
 class Disagreement(Incomparable):
-    """Nodes returned different results for one call. `or none` does not hide this."""
+    """Nodes returned different results for one call."""
 
 
 class SystemView(Protocol):
@@ -130,6 +130,8 @@ class Scope:
     """
     responder: str | None = None
     """The node whose result a multi-node step evaluates to. With None, all nodes must agree."""
+    warn: Callable[[str], None] = lambda text: None
+    """Receives a warning about a condition, perhaps many times."""
 
     def with_names(self, **names: Any) -> Scope:
         """Return a scope with additional names and no prefetched values."""
@@ -141,6 +143,7 @@ class Scope:
             self.taken,
             replaced=self.replaced,
             strict_types=self.strict_types,
+            warn=self.warn,
         )
 
     def system(self) -> SystemView:

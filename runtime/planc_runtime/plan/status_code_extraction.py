@@ -6,10 +6,11 @@ from collections.abc import Iterator, Mapping
 from dataclasses import fields, is_dataclass
 from typing import Any
 
-from planc_runtime.plan.compound_expr import Items
+from planc_runtime.plan.compound_expr import Between, Items
 from planc_runtime.plan.expr import Binary, Var
 
 _NAMES = frozenset({"code", "status", "exit"})
+_MAX_STATUS = 999
 
 
 def statuses_in(expression: Any) -> frozenset[int]:
@@ -18,9 +19,17 @@ def statuses_in(expression: Any) -> frozenset[int]:
 
 
 def awaited_statuses(condition: Any) -> frozenset[int | str]:
-    """Return the HTTP numbers and gRPC names that a condition tests for, also in a list."""
+    """Return the HTTP numbers and gRPC names that a condition tests for, also with `in`."""
     found = _found(condition, ("==", "in", "contains"))
-    return frozenset(each for each in found if isinstance(each, int | str))
+    return frozenset(status for each in found for status in _statuses_of(each))
+
+
+def _statuses_of(operand: Any) -> Iterator[int | str]:
+    match operand:
+        case int() | str():
+            yield operand
+        case Between(low=int(low), high=int(high)):
+            yield from (status for status in range(_MAX_STATUS + 1) if low <= status <= high)
 
 
 def _found(part: Any, symbols: tuple[str, ...]) -> Iterator[Any]:

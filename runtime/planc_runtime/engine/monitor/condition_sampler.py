@@ -30,6 +30,7 @@ from planc_runtime.plan.expr import (
 from planc_runtime.plan.node_targets import FilteredNodes, InRole, Leader, OneNode
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Incomparable, Missing, NotObserved, Scope, StatusUnavailable
+from planc_runtime.plan.truth import is_true
 from planc_runtime.plan.value_diff import evidence_lines
 from planc_runtime.plan.value_formatting import show
 
@@ -100,7 +101,9 @@ async def sample_condition(
     """
     if quiet is not None:
         view = HypotheticalView(context.view)
-        scope = Scope({"history": context.history}, view, since, strict_types=True)
+        scope = Scope(
+            {"history": context.history}, view, since, strict_types=True, warn=context.warn
+        )
         found, _ = _evaluated(condition, scope)
         roles = tuple(view.asked)
         if found is quiet and _is_certain(condition, scope, view, found):
@@ -178,7 +181,7 @@ def _is_certain(condition: Any, scope: Scope, view: HypotheticalView, found: boo
 
 def _evaluated(condition: Any, scope: Scope) -> tuple[bool | None, Missing | None]:
     try:
-        return bool(value_of(condition, scope)), None
+        return is_true(condition, scope), None
     except Missing as missing:
         return None, missing
 

@@ -9,7 +9,8 @@ from typing import Any
 
 from planc_runtime.errors import CannotRun
 from planc_runtime.plan.builtin_functions import Peers
-from planc_runtime.plan.compound_expr import Range, Text, deep_value, distinct_names
+from planc_runtime.plan.comparisons import Range
+from planc_runtime.plan.compound_expr import Text, deep_value, distinct_names
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.value_formatting import as_text

@@ -31,6 +31,8 @@ class EvalContext:
     """See `ScenarioConfig.rng`."""
     observed: Callable[[], Awaitable[None]]
     """Waits for the next observation of a node."""
+    warn: Callable[[str], None]
+    """See `Scope.warn`."""
     poll: Callable[[Iterable[StatusRead], float], Awaitable[None]] | None = None
     """See `Observer.refresh`. It is None under the simulators that read the last periodic poll."""
 
@@ -53,7 +55,7 @@ class EvalContext:
         """Return the scope for one evaluation, with optional additional variables."""
         names = {"history": self.history, **STEP_NAMES.get(), **names}
         draws = rng or LazyRandom(partial(self.rng, "draws"))
-        return Scope(names, self.view, self.now(), draws, tuple(taken))
+        return Scope(names, self.view, self.now(), draws, tuple(taken), warn=self.warn)
 
     def with_readers(self, readers: Mapping[str, Reader]) -> EvalContext:
         """Return a context whose expressions can also request these values."""

@@ -137,6 +137,11 @@ class Recorder:
         """Record an incidental error that does not affect the observations."""
         self.emit("note", text=text)
 
+    def remark(self, text: str) -> None:
+        """Add a remark to the result, unless it is already there."""
+        if text not in self.summary.remarks:
+            self.summary.remarks.append(text)
+
     def close(self) -> None:
         self._events.close()
 

@@ -15,7 +15,7 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.temporal_condition_evaluator import Conditions, evidence
 from planc_runtime.engine.verdicts.measure_checks import MeasureChecks
-from planc_runtime.errors import Aborted, PlancError
+from planc_runtime.errors import Aborted, PlancError, StepFailed
 from planc_runtime.faults.active_fault_registry import ActiveFaults, uninterruptible
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.plan.call_conditions import CallCondition
@@ -105,6 +105,10 @@ class AbortMonitor:
 
     async def _check(self, watch: _Watch) -> None:
         sample = await self._sample(watch)
+        if sample.condition_error:
+            invalid = StepFailed(sample.condition_error)
+            invalid.location = watch.location
+            self._abort(invalid)
         if sample.holds is None:
             watch.unknown = evidence(sample)
             return
