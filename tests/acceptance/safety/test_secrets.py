@@ -88,7 +88,7 @@ class LeakyProject:
         self.root.mkdir()
         for name, text in files.items():
             (self.root / name).parent.mkdir(parents=True, exist_ok=True)
-            is_private = name.endswith((".env", ".env.local"))
+            is_private = str(name).endswith((".env", ".env.local"))
             (self.root / name).write_text(text, draw.choice(ENCODINGS) if is_private else "utf-8")
         shutil.copy(Path(__file__).with_name("leaky_service.py"), self.root)
         self.variables = (
