@@ -13,12 +13,16 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, overload
 
 from planc_runtime.plan.actions import Action as Action
+from planc_runtime.plan.actions import do_abort_when as do_abort_when
+from planc_runtime.plan.actions import do_always as do_always
+from planc_runtime.plan.actions import do_at as do_at
 from planc_runtime.plan.actions import do_call as do_call
 from planc_runtime.plan.actions import do_eventually as do_eventually
 from planc_runtime.plan.actions import do_exec as do_exec
 from planc_runtime.plan.actions import do_expect as do_expect
 from planc_runtime.plan.actions import do_http as do_http
 from planc_runtime.plan.actions import do_mark as do_mark
+from planc_runtime.plan.actions import do_never as do_never
 from planc_runtime.plan.actions import do_python as do_python
 from planc_runtime.plan.actions import do_stays as do_stays
 from planc_runtime.plan.actions import do_wait as do_wait
@@ -29,6 +33,7 @@ from planc_runtime.plan.actions import heal as heal
 from planc_runtime.plan.actions import pick as pick
 from planc_runtime.plan.actions import repeat as repeat
 from planc_runtime.plan.actions import repeat_every as repeat_every
+from planc_runtime.plan.actions import repeat_until as repeat_until
 from planc_runtime.plan.actions import sequence as sequence
 from planc_runtime.plan.actions import together as together
 from planc_runtime.plan.actions import weight as weight
@@ -287,6 +292,14 @@ from planc_runtime.plan.upgrades import rollout as rollout
 from planc_runtime.plan.upgrades import upgrade as upgrade
 from planc_runtime.plan.upgrades import version as version
 from planc_runtime.plan.url_encoding import url_encode as url_encode
+from planc_runtime.plan.variables import argument as argument
+from planc_runtime.plan.variables import block as block
+from planc_runtime.plan.variables import choice as choice
+from planc_runtime.plan.variables import do_let as do_let
+from planc_runtime.plan.variables import do_set as do_set
+from planc_runtime.plan.variables import invoke as invoke
+from planc_runtime.plan.variables import once as once
+from planc_runtime.plan.variables import variable as variable
 
 
 def _run(declaration: ScenarioDeclaration, parameters: Mapping[str, Any]) -> None:

@@ -9,6 +9,11 @@ valid only if there are none.
 from __future__ import annotations
 
 from planc import model as m
+from planc.analysis.changing_values import (
+    check_early_value,
+    repeated_parameters,
+    watched_parameters,
+)
 from planc.analysis.client_resolver import client
 from planc.analysis.cluster_resolver import cluster
 from planc.analysis.expression_resolver import ExpressionResolver
@@ -34,11 +39,12 @@ from planc.analysis.settings_reader import SettingsBlock
 from planc.analysis.sql_interleaving_resolver import schedule
 from planc.analysis.stack_loader import report_different_options
 from planc.analysis.state_machine_resolver import machine
-from planc.analysis.statement_placement_rules import StatementContext
+from planc.analysis.statement_placement_rules import shared_context
 from planc.analysis.statement_resolver import StatementResolver
 from planc.analysis.symbol_tables import Declared, FileSymbols, Symbol
 from planc.analysis.workload_resolver import workload
 from planc.diagnostics import Severity
+from planc.model.blocks import places_of
 from planc.source.span import Span
 from planc.syntax import nodes as n
 
@@ -222,6 +228,7 @@ class Analyzer:
             return None
         value = self.resolver.analyse(node.value, Scope(symbol.file))
         self.resolver.names.sizes[symbol.key] = self.resolver.names.size(value, Scope(symbol.file))
+        check_early_value(self.resolver.names, symbol.name, value)
         return m.Let(span=node.span, key=symbol.key, name=symbol.name, value=value)
 
     def fault(self, symbol: Symbol, node: n.FaultDeclaration) -> m.FaultDeclaration:
@@ -231,16 +238,27 @@ class Analyzer:
         names = {each.id: Local("parameter", "any", each.span) for each in node.parameters}
         scope = Scope(symbol.file, dict(names))
         scope.nodes = bare_nodes(mentioned_clusters(node, symbol.file), symbol.file, self.registry)
-        context = StatementContext("action", timed=True, block=body.what)
+        context = shared_context(body.what)
         resolved = StatementResolver(self.resolver).block(node.body, scope, context)
         if not node.body:
             self.problems.report("empty-fault", node.name.span, f"{body.what} has no statements")
+        places = places_of(resolved)
+        if len(places) > 1:
+            self.problems.report(
+                "at-outside-run",
+                node.name.span,
+                f"{body.what} has an `at`, which needs a run, and a statement that must run alone",
+                help="move the `at` into a `run` or `over` of this block",
+            )
         return m.FaultDeclaration(
             span=node.span,
             key=symbol.key,
             name=symbol.name,
             parameters=tuple(each.id for each in node.parameters),
             body=resolved,
+            place=min(places, default=None),
+            watched=watched_parameters(self.resolver.names, resolved),
+            repeated=repeated_parameters(self.resolver.names, resolved),
         )
 
     # --- the plan -------------------------------------------------------------------------------

@@ -4,15 +4,17 @@ from __future__ import annotations
 
 from planc import model as m
 from planc.analysis import constant_folding
+from planc.analysis.changing_values import taken_parameters
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.fault_parameter_inference import parameter_types
-from planc.analysis.scenario_dependencies import dependencies_of, has_sides
+from planc.analysis.scenario_dependencies import has_sides
 from planc.analysis.scope import Scope
 from planc.analysis.statement_placement_rules import StatementContext
 from planc.analysis.trigger_resolver import trigger
 from planc.analysis.type_compatibility import fits
 from planc.analysis.upgrade_resolver import upgrade
 from planc.diagnostics import did_you_mean
+from planc.model.blocks import outside_timelines
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk
 from planc.vocabulary import FAULTS
@@ -298,6 +300,7 @@ class FaultResolver:
             name=symbol.name,
             parameters=model.parameters,
             arguments=arguments,
+            place=model.place,
         )
         if node.duration is not None:
             self.problems.report(
@@ -306,7 +309,7 @@ class FaultResolver:
                 f"`{symbol.name}` is a declared fault, which sets its own duration",
                 help=self.hint_without_for(resolved, context),
             )
-        return resolved
+        return resolved.changed(taken=taken_parameters(self.resolver.names, resolved, model, scope))
 
     def hint_without_for(self, use: m.FaultUse, context: StatementContext) -> str:
         """Return the fix for a `for` after a declared fault."""
@@ -320,12 +323,18 @@ class FaultResolver:
 
     def repeats(self, use: m.FaultUse) -> bool:
         """Return whether a declared fault repeats until the enclosing block ends."""
-        declared = [
-            self.resolver.names.model(use.key),
-            *dependencies_of([use.key], self.resolver.names.registry),
-        ]
-        items = (item for each in declared for item in m.walk(each))
-        return any(isinstance(item, m.RepeatEvery) for item in items)
+        return any(isinstance(each, m.RepeatEvery) for each in self.reached((use,)))
+
+    def reached(self, body: tuple[m.Statement, ...]) -> list[m.Statement]:
+        """Return the statements of a block and of the blocks that it uses, outside their runs."""
+        found, seen = list(outside_timelines(body)), set()
+        for statement in found:
+            if isinstance(statement, m.FaultUse) and statement.key not in seen:
+                seen.add(statement.key)
+                declared = self.resolver.names.model(statement.key)
+                if isinstance(declared, m.FaultDeclaration):
+                    found += outside_timelines(declared.body)
+        return found
 
     def check_arity(self, node: n.FaultCall, model: m.FaultDeclaration) -> None:
         wanted, given = len(model.parameters), len(node.arguments)

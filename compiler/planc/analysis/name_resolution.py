@@ -11,6 +11,7 @@ from planc.analysis.expression_checks import ExpressionChecks
 from planc.analysis.scope import Scope
 from planc.analysis.symbol_tables import OWN_NODES_HELP, FileSymbols, Symbol
 from planc.diagnostics import Edit
+from planc.model.changes import has_choice, reads_system
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc_vocabulary.limits import CONSTANT_SIZE
@@ -47,6 +48,7 @@ class NameResolver:
                 name=node.id,
                 means=local.means,
                 is_http_status=local.is_http_status,
+                reads_system=local.reads_system,
             )
         if owners := scope.owners(node.id):
             return self.node(node, owners, scope)
@@ -66,6 +68,10 @@ class NameResolver:
         if node.id.rstrip("0123456789") in self.unsure:
             return
         message = f"there is no {what} `{node.id}` here"
+        if any(node.id in each.concurrent for each in scope.chain()):
+            help = "the lines of `together` run at the same time; use the name after the block"
+            self.problems.report("unknown-name", node.span, message, help=help)
+            return
         if node.id == "TODO":
             help = "replace `TODO` with what your system uses"
             self.problems.report("unknown-name", node.span, "this line is not filled in", help=help)
@@ -168,6 +174,8 @@ class NameResolver:
                 key=symbol.key,
                 value=constant_folding.value_of(value) if known else None,
                 known=known,
+                reads_system=reads_system(value, surely=True),
+                has_choice=has_choice(value),
             )
         return m.Reference(
             span=span, type=kind, name=symbol.name, means=_REFERENCE_KINDS[kind], key=symbol.key

@@ -13,6 +13,8 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Literal
 
 from planc.source.span import Span
+from planc.syntax import nodes as n
+from planc.syntax.traversal import walk
 
 if TYPE_CHECKING:
     from planc.analysis.symbol_tables import FileSymbols
@@ -42,6 +44,12 @@ class Local:
     """Whether it is the status of an HTTP response, and both of its names are visible."""
     is_http_response: bool = False
     """Whether its fields are those of an HTTP response, and of no returned value."""
+    is_range: bool = False
+    """Whether it is a range, which has the type of its ends."""
+    is_mutable: bool = False
+    """Whether some `set` may change it."""
+    reads_system: bool = False
+    """Whether it is a column with a cell that reads the running system."""
 
 
 @dataclass(slots=True)
@@ -60,6 +68,12 @@ class Scope:
     in_service: bool = False
     has_cookies: bool = False
     """Whether this is a request or a header of an HTTP client with `cookies`."""
+    statements: tuple[n.Node, ...] = ()
+    is_together: bool = False
+    """Whether this is a `together`, whose names belong to the enclosing block."""
+    concurrent: dict[str, Local] = field(default_factory=dict)
+    """The names of a `together` in this block, which have no value before it has ended."""
+    _updated: set[str] | None = None
 
     def inner(self, names: Mapping[str, Local] | None = None) -> Scope:
         return Scope(self.file, dict(names or {}), self)
@@ -69,6 +83,17 @@ class Scope:
         while scope is not None:
             yield scope
             scope = scope.outer
+
+    def owner_of_lets(self) -> Scope:
+        """Return the block to which the name of a `let` in this scope belongs."""
+        return next(each for each in self.chain() if not each.is_together)
+
+    def updated_names(self) -> set[str]:
+        """Return the names after `set` in this block and in its inner blocks."""
+        if self._updated is None:
+            updates = (each for each in walk(self.statements) if isinstance(each, n.Assign))
+            self._updated = {each.name.id for each in updates}
+        return self._updated
 
     def find(self, name: str) -> Local | None:
         return next((scope.names[name] for scope in self.chain() if name in scope.names), None)

@@ -1,5 +1,7 @@
 """Rules that decide which statements are allowed in each kind of block, with the error for a
 misplaced one.
+
+A statement works in any block, unless it has no meaning there. Each message gives that reason.
 """
 
 from __future__ import annotations
@@ -7,9 +9,12 @@ from __future__ import annotations
 from dataclasses import dataclass, replace
 from typing import Literal
 
+from planc import model as m
 from planc.syntax import nodes as n
 
 Kind = Literal["scenario", "timeline", "action"]
+Error = tuple[str, str, str]
+"""The name of a diagnostic, its message and its help."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -21,6 +26,8 @@ class StatementContext:
     """The length of a timeline in seconds, if it is known."""
     block: str = ""
     """The name of the block in messages: run, over, at, together, the fault `x`."""
+    schedules: bool = False
+    """Whether the block starts with a timeline, so that `at` can count from its start."""
 
     @property
     def ends(self) -> bool:
@@ -28,90 +35,83 @@ class StatementContext:
         return self.timed or self.kind == "timeline"
 
     def action(self, block: str) -> StatementContext:
-        """Return the context inside a block of actions."""
+        """Return the context inside a block that is timed or concurrent."""
         return StatementContext("action", timed=self.ends, block=block)
 
     def same(self) -> StatementContext:
-        """Return the context inside `for`, `when` or `repeat`."""
+        """Return the context inside `for`, `when`, `repeat` or `pick`."""
         return replace(self, kind="action") if self.kind == "timeline" else self
 
 
 SCENARIO = StatementContext("scenario", block="scenario")
 
-_TOP_LEVEL_ONLY: tuple[tuple[type[n.Node], str], ...] = (
-    (n.Run, "run"),
-    (n.Over, "over"),
-    (n.Explore, "explore"),
-    (n.ExploreTogether, "explore together"),
-    (n.Play, "play"),
-)
+
+def timeline_context(block: str, length: float | None) -> StatementContext:
+    return StatementContext("timeline", timed=True, length=length, block=block, schedules=True)
 
 
-def misplaced(node: n.Node, context: StatementContext) -> tuple[str, str, str] | None:
-    """Return the diagnostic name, message and help if the statement is not allowed here."""
+def shared_context(block: str) -> StatementContext:
+    """Return the context of `steps` or a `fault`, whose placement is checked where it is used."""
+    return StatementContext("scenario", timed=True, block=block, schedules=True)
+
+
+def misplaced(node: n.Node, context: StatementContext) -> Error | None:
+    """Return the error if the statement is not allowed here."""
     match node:
         case n.Expect(invariant=True, expectation=n.ExpectLevelsOff()):
             message = "`levels off` needs the samples of its loop, so it cannot be an invariant"
             return "misplaced-step", message, "remove `invariant`"
-    if context.kind == "scenario":
-        if isinstance(node, n.At):
-            return (
-                "at-outside-run",
-                ("`at` is relative to the start of a run, so it is not allowed here"),
-                _AT_HELP,
+        case n.At() if not context.schedules:
+            message = "`at` is relative to the start of a run, so it is not allowed here"
+            return "at-outside-run", message, _AT_HELP
+        case n.Wait() | n.WaitUntil() if context.kind == "timeline":
+            message = (
+                f"cannot wait directly inside `{context.block}`, "
+                "whose statements all start together"
             )
-        return _endless_repeat_error(node, context)
-    if context.kind == "timeline" and isinstance(node, n.Wait | n.WaitUntil):
+            return "misplaced-step", message, "schedule the statement instead: at 5s ..."
+        case n.RepeatEvery() if not context.ends:
+            return ENDLESS
+    if context.kind != "scenario" and (keyword := _exclusive_keyword(node)):
+        message = f"`{keyword}` is not allowed inside `{context.block}`, because it must run alone"
+        return "misplaced-step", message, _HELP.get(keyword, _move_out_of(context))
+    return None
+
+
+def misplaced_use(use: m.FaultUse, context: StatementContext) -> Error | None:
+    """Return the error if the statements of `steps` or a `fault` are not allowed here."""
+    if use.place == "scenario" and context.kind != "scenario":
         message = (
-            f"cannot wait directly inside `{context.block}`, whose statements all start together"
+            f"`{use.name}` is not allowed inside `{context.block}`, because it has a statement "
+            "that must run alone, such as `run`"
         )
-        return "misplaced-step", message, "schedule the statement instead: at 5s ..."
-    if isinstance(node, n.For) and node.largest:
-        message = f"`find largest` is not allowed inside `{context.block}`"
-        return (
-            "misplaced-step",
-            message,
-            ("put `run` inside the loop, so that each value has its own run"),
-        )
+        return "misplaced-step", message, _move_out_of(context)
+    if use.place == "timeline" and not context.schedules:
+        message = f"`{use.name}` has an `at`, which is relative to the start of a run"
+        return "at-outside-run", message, _AT_HELP
+    return None
+
+
+def _exclusive_keyword(node: n.Node) -> str:
+    """Return the keyword of a statement that cannot run beside others, or an empty string."""
     if isinstance(node, n.For) and node.generated:
-        message = f"`values {node.generated.form}` is not allowed inside `{context.block}`"
-        return "misplaced-step", message, f"put it before or after the {context.block} block"
-    if isinstance(node, n.Abort):
-        message = f"`abort when` is not allowed inside `{context.block}`"
-        return "misplaced-step", message, "put it directly in the scenario, before the block"
-    if isinstance(node, n.Let):
-        return "misplaced-step", f"`let` is not allowed inside `{context.block}`", _let_help(node)
-    for kind, keyword in _TOP_LEVEL_ONLY:
-        if isinstance(node, kind):
-            help = _HELP.get(keyword, f"put it before or after the {context.block} block")
-            return "misplaced-step", f"`{keyword}` is not allowed inside `{context.block}`", help
-    if context.kind == "action" and isinstance(node, n.At):
-        return "at-outside-run", "`at` is not allowed inside another block of actions", _AT_HELP
-    if context.kind == "action" and isinstance(node, n.Always | n.Never):
-        keyword = "always" if isinstance(node, n.Always) else "never"
-        message = f"`{keyword}` is not allowed inside `{context.block}`"
-        return (
-            "always-outside-run",
-            message,
-            ("it applies to a whole run or scenario, so put it directly in one"),
-        )
-    return _endless_repeat_error(node, context)
+        return f"values {node.generated.form}"
+    if isinstance(node, n.For) and node.largest:
+        return "find largest"
+    return _EXCLUSIVE.get(type(node), "")
 
 
-def _let_help(node: n.Let) -> str:
-    before = "define the value before the block"
-    match node.value:
-        case n.Call(function=n.Name(id="leader"), arguments=(cluster,)):
-            cluster_name = cluster.id if isinstance(cluster, n.Name) else "..."
-            loop = f"for {node.name.id} in leaders({cluster_name}) {{ ... }}"
-            return f"use `{loop}` to bind the current leader, or {before}"
-    return before
+def _move_out_of(context: StatementContext) -> str:
+    return f"put it before or after the {context.block} block"
 
 
-def _endless_repeat_error(node: n.Node, context: StatementContext) -> tuple[str, str, str] | None:
-    return ENDLESS if isinstance(node, n.RepeatEvery) and not context.ends else None
-
-
+_EXCLUSIVE: dict[type[n.Node], str] = {
+    n.Run: "run",
+    n.Over: "over",
+    n.Explore: "explore",
+    n.ExploreTogether: "explore together",
+    n.Play: "play",
+}
 ENDLESS = (
     "endless-repeat",
     "`repeat every` would never end here",
@@ -122,4 +122,5 @@ _AT_HELP = (
 )
 _HELP = {
     "run": "put it before or after the block; `run a, b for 5s` runs two workloads concurrently",
+    "find largest": "put `run` inside the loop, so that each value has its own run",
 }

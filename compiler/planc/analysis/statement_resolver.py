@@ -18,8 +18,16 @@ from planc.analysis.operator_type_rules import condition
 from planc.analysis.overlap_resolver import explore_together
 from planc.analysis.scope import Local, Scope
 from planc.analysis.sql_interleaving_resolver import play
-from planc.analysis.statement_placement_rules import ENDLESS, SCENARIO, StatementContext, misplaced
+from planc.analysis.statement_placement_rules import (
+    ENDLESS,
+    SCENARIO,
+    StatementContext,
+    misplaced,
+    misplaced_use,
+    timeline_context,
+)
 from planc.analysis.type_compatibility import COMPUTABLE, describe_type, fits
+from planc.analysis.variable_resolver import VariableResolver
 from planc.syntax import nodes as n
 from planc.syntax.fault_loops import is_fault_loop, passes
 from planc.syntax.traversal import walk
@@ -34,12 +42,16 @@ class StatementResolver:
         self.resolver = resolver
         self.problems = resolver.problems
         self.calls = CallResolver(resolver)
+        self.variables = VariableResolver(resolver, self.calls)
         self.faults = FaultResolver(resolver)
         self.expectations = ExpectationResolver(resolver)
 
     def block(self, body: tuple[n.Node, ...], scope: Scope, context: StatementContext) -> Body:
         """Resolve the statements of a block in a new scope."""
-        inner = scope.inner()
+        return self.statements(body, scope.inner(), context)
+
+    def statements(self, body: tuple[n.Node, ...], inner: Scope, context: StatementContext) -> Body:
+        inner.statements = body
         inner.incomplete = any(isinstance(node, n.Broken) for node in body)
         found: list[m.Statement | None] = []
         for node in body:
@@ -61,7 +73,7 @@ class StatementResolver:
             return ()
         resolved = (self.statement(each, scope, context.same()) for each in passes(node))
         body = tuple(each for each in resolved if each is not None)
-        if context.kind == "scenario":
+        if context == SCENARIO:
             return body
         # The statements of a timeline and of `together` would start at once.
         once = m.Constant(span=node.span, type="number", value=1)
@@ -84,7 +96,9 @@ class StatementResolver:
             case n.FaultCall():
                 return self.fault_use(node, scope, context)
             case n.Let():
-                return self.let(node, scope)
+                return self.variables.let(node, scope)
+            case n.Assign():
+                return self.variables.assign(node, scope)
             case n.CallStatement(call=call):
                 resolved = self.calls.call(call, scope)
                 return m.Invoke(span=node.span, call=resolved) if resolved else None
@@ -104,33 +118,15 @@ class StatementResolver:
         self, node: n.FaultCall, scope: Scope, context: StatementContext
     ) -> m.FaultUse | None:
         resolved = self.faults.use(node, scope, context)
-        if resolved is not None and not context.ends and self.faults.repeats(resolved):
-            name, message, help = ENDLESS
+        if resolved is None:
+            return None
+        is_endless = not context.ends and self.faults.repeats(resolved)
+        if error := ENDLESS if is_endless else misplaced_use(resolved, context):
+            name, message, help = error
             self.problems.report(name, node.span, message, help=help)
         return resolved
 
     # --- steps ----------------------------------------------------------------------------------
-
-    def let(self, node: n.Let, scope: Scope) -> m.Bind | None:
-        name, value = node.name, node.value
-        earlier = scope.names.get(name.id)
-        if earlier is not None:
-            self.problems.report(
-                "duplicate-name",
-                name.span,
-                f"`{name.id}` is already defined",
-                first=earlier.span,
-                help="variables cannot be reassigned; choose another name",
-            )
-        if isinstance(value, n.ClientCall | n.HttpCall | n.ExecCall | n.PythonCall):
-            call = self.calls.call(value, scope)
-            scope.names[name.id] = self.calls.result(value, call)
-            return m.Bind(span=node.span, name=name.id, call=call) if call else None
-        found = self.resolver.analyse(value, scope)
-        scope.names[name.id] = Local(
-            "variable", found.type, name.span, size=self.resolver.names.size(found, scope)
-        )
-        return m.Bind(span=node.span, name=name.id, value=found)
 
     def monitoring(self, node: n.Node, scope: Scope) -> m.Statement:
         """Resolve a statement that waits or monitors a condition."""
@@ -184,9 +180,7 @@ class StatementResolver:
                 return self.run(node, scope)
             case n.Over(duration=duration, body=body):
                 length = self.positive_duration(duration, scope, "the duration of `over`")
-                timeline = StatementContext(
-                    "timeline", True, constant_folding.number_of(length), "over"
-                )
+                timeline = timeline_context("over", constant_folding.number_of(length))
                 return m.Over(
                     span=node.span, duration=length, body=self.block(body, scope, timeline)
                 )
@@ -209,7 +203,7 @@ class StatementResolver:
             else None
         )
         rate, until = node.rate, node.until
-        timeline = StatementContext("timeline", True, constant_folding.number_of(length), "run")
+        timeline = timeline_context("run", constant_folding.number_of(length))
         resolved = m.Run(
             span=node.span,
             workloads=found,
@@ -228,12 +222,11 @@ class StatementResolver:
 
     def ends_by_itself(self, body: Body) -> bool:
         """Return whether a timeline has a last statement, which can end its run."""
-        repeats = any(
-            isinstance(each, m.RepeatEvery)
-            or (isinstance(each, m.FaultUse) and self.faults.repeats(each))
-            for each in m.walk(body)
-        )
-        return not repeats and not all(isinstance(each, m.Always | m.Never) for each in body)
+        # A `let` directly in the timeline runs before it.
+        statements = self.faults.reached(tuple(e for e in body if not isinstance(e, m.Bind)))
+        if any(isinstance(each, m.RepeatEvery) for each in statements):
+            return False
+        return any(map(_takes_time, statements))
 
     def check_end(self, node: n.Run, workloads: tuple[m.Reference, ...]) -> None:
         """Check that every workload of a run without a duration has a number of operations."""
@@ -270,6 +263,13 @@ class StatementResolver:
                 )
                 resolved_body = self.block(body, scope, context.same())
                 return m.RepeatTimes(span=span, times=count, body=resolved_body)
+            case n.RepeatUntil(condition=goal, within=within, body=body):
+                return m.RepeatUntil(
+                    span=span,
+                    condition=self.monitored_condition(goal, scope),
+                    within=self.positive_duration(within, scope, "`within`"),
+                    body=self.block(body, scope, context.same()),
+                )
             case n.RepeatEvery(every=every, body=body):
                 period = self.positive_duration(every, scope, "the period")
                 resolved_body = self.block(body, scope, context.action("repeat every"))
@@ -285,9 +285,8 @@ class StatementResolver:
                     body=self.block(body, scope, context.same()),
                     otherwise=self.block(otherwise or (), scope, context.same()),
                 )
-            case n.Together(body=body):
-                resolved_body = self.block(body, scope, context.action("together"))
-                return m.Together(span=span, body=resolved_body)
+            case n.Together():
+                return self.together(node, scope, context)
             case n.Mark(name=name):
                 return m.Mark(span=span, name=self.resolver.text(name, scope, "the name of a mark"))
             case n.Explore():
@@ -301,6 +300,18 @@ class StatementResolver:
                 target_nodes = self.resolver.functions.nodes(target, scope) if target else None
                 return m.Heal(span=span, target=target_nodes)
         return None
+
+    def together(self, node: n.Together, scope: Scope, context: StatementContext) -> m.Together:
+        """Resolve concurrent statements, whose names become visible when all have ended."""
+        if context.kind == "timeline":
+            # The other lines of a timeline do not wait for this one, so they cannot use its names.
+            scope = scope.inner()
+        inner = scope.inner()
+        inner.is_together = True
+        body = self.statements(node.body, inner, context.action("together"))
+        scope.names |= scope.concurrent
+        scope.concurrent.clear()
+        return m.Together(span=node.span, body=body)
 
     def pick(self, node: n.Pick, scope: Scope, context: StatementContext) -> m.Pick:
         count = (
@@ -323,7 +334,7 @@ class StatementResolver:
                 weight=self.resolver.amount(
                     choice.weight, scope, "number", "a weight", positive=True
                 ),
-                body=self.block(choice.body, scope, context.action("pick")),
+                body=self.block(choice.body, scope, context.same()),
             )
             for choice in node.choices
         )
@@ -344,7 +355,8 @@ class StatementResolver:
         elif node.largest:
             found = self.search_values(values, scope)
         else:
-            found = self.resolver.typed(values, scope, "list", "the values of a loop")
+            found = self.loop_values(values, scope)
+        self.variables.check_hiding(name, scope)
         kind = found.type if isinstance(found, m.Interval) else element_type(found)
         kind = "any" if resolved else kind
         inner = scope.inner({name.id: Local("loop", kind, name.span)})
@@ -356,6 +368,25 @@ class StatementResolver:
             largest=node.largest,
             generated=resolved,
         )
+
+    def loop_values(self, values: n.Expr, scope: Scope) -> m.Expression:
+        """Resolve the values of a loop, which are a list, nodes or a range of whole numbers."""
+        found = self.resolver.analyse(values, scope)
+        source = found
+        while isinstance(source, m.Reference) and isinstance(
+            declared := self.resolver.names.model(source.key), m.Let
+        ):
+            source = declared.value
+        if isinstance(source, m.Interval):
+            ends = (constant_folding.number_of(each) for each in (source.low, source.high))
+            if source.type not in ("number", "any") or any(each and each % 1 for each in ends):
+                message = "a loop can count only through whole numbers"
+                help = "list the values instead, such as [1s, 2s, 3s]"
+                self.problems.report("wrong-type", values.span, message, help=help)
+        elif not fits(found.type, "list") and not _names_range(found, scope):
+            self.resolver.mismatch(values, found.type, "list", "the values of a loop")
+            return self.resolver.placeholder(values.span)
+        return found
 
     def generated(self, node: n.Generated, scope: Scope) -> m.GeneratedValues:
         count = self.resolver.amount(node.count, scope, "number", "the number of values", least=1)
@@ -398,6 +429,19 @@ def element_type(values: m.Expression) -> str:
         if len(kinds) == 1 and (kind := kinds.pop()) in (*_SIMPLE_TYPES, "nodes"):
             return kind
     return "any"
+
+
+def _takes_time(statement: m.Statement) -> bool:
+    """Return whether a statement gives a run a length, apart from the statements inside it."""
+    if isinstance(statement, m.Bind):
+        return statement.call is not None
+    watches, blocks = (m.Always, m.Never, m.Abort), (m.For, m.When, m.RepeatTimes, m.FaultUse)
+    return not isinstance(statement, watches + blocks)
+
+
+def _names_range(value: m.Expression, scope: Scope) -> bool:
+    local = scope.find(value.name) if isinstance(value, m.Reference) else None
+    return local is not None and local.is_range
 
 
 def _unwatchable(condition: m.Expectation) -> str:

@@ -4,7 +4,7 @@ runtime API calls.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Sequence
 
 from planc import model as m
 from planc.emit.call_lowering import condition as observed
@@ -21,13 +21,16 @@ from planc.emit.python_tree import (
     Lambda,
     List,
     Operation,
+    Variable,
     call,
     entry,
     keyword,
     planc,
     positional,
+    strings,
 )
 from planc.emit.source_line_comments import SourceMarks
+from planc.model.blocks import definitions
 from planc.vocabulary import FAULTS
 
 
@@ -38,20 +41,48 @@ class Actions:
         self.exprs = exprs
         self.marks = marks
 
-    def arguments(self, body: Iterable[m.Statement], line: m.Item) -> list[Argument]:
-        """Lower the statements of a block whose parent statement is `line`."""
-        return [self.argument(each, line) for each in body]
+    @property
+    def local(self) -> Names:
+        assert self.exprs.local is not None, "statements are always inside a function"
+        return self.exprs.local
 
-    def argument(self, node: m.Statement, parent: m.Item) -> Argument:
-        same = node.span.line == parent.span.line and node.span.path == parent.span.path
+    def inner(self) -> Actions:
+        """Return the lowering for a nested block, which has its own names."""
+        exprs = Expressions(self.exprs.module, self.local.block(), self.exprs.enclosing)
+        return Actions(exprs, self.marks)
+
+    def arguments(self, body: Sequence[m.Statement], line: m.Item | None) -> list[Argument]:
+        """Lower the statements of a block whose parent statement is `line`."""
+        variables = list(definitions(body))
+        if not variables:
+            return [self.argument(each, line) for each in body]
+        inner, actions = self.inner(), []
+        parameters = ", ".join(map(inner.local.reserve, variables))
+        for statement in body:
+            actions.append(inner.argument(statement, line))
+            inner.local.reveal(definitions((statement,)))
+        names = strings([each.name for each in variables])
+        return [Argument(planc("block", names, Lambda(parameters, planc("sequence", *actions))))]
+
+    def argument(self, node: m.Statement, parent: m.Item | None) -> Argument:
+        same = parent and (node.span.line, node.span.path) == (parent.span.line, parent.span.path)
         return Argument(self.lower(node), comment=None if same else self.marks.comment(node))
 
     def lower(self, node: m.Statement) -> Code:
         match node:
             case m.FaultInjection():
                 return self.inject(node)
-            case m.FaultUse(key=key, name=name):
-                return call(self.exprs.module.allocate(key, identifier(name)), *self.given(node))
+            case m.FaultUse(taken=()):
+                return call(self.function_of(node), *self.given(node))
+            case m.FaultUse():
+                return planc("invoke", Variable(self.function_of(node)), *self.given(node))
+            case m.Bind():
+                return self.assignment(node)
+            case m.At(when=when, body=body):
+                return planc("do_at", self.exprs.number(when), *self.arguments(body, node))
+            case m.RepeatUntil(condition=goal, within=within, body=body):
+                bound = (observed(self.exprs, goal), self.exprs.number(within))
+                return planc("repeat_until", *bound, *self.arguments(body, node))
             case m.Heal(target=target):
                 return planc("heal", *([self.exprs.lower(target)] if target else []))
             case m.Invoke(call=code):
@@ -61,7 +92,7 @@ class Actions:
                     planc("do_expect", *expectation_arguments(self.exprs, expectation)), node
                 )
             case m.Together(body=body):
-                return planc("together", *self.arguments(body, node))
+                return planc("together", *(self.argument(each, node) for each in body))
             case m.RepeatTimes(times=times, body=body):
                 return planc("repeat", self.exprs.number(times), *self.arguments(body, node))
             case m.RepeatEvery(every=every, body=body):
@@ -93,16 +124,34 @@ class Actions:
             case m.Stays(condition=condition, duration=duration):
                 limit = keyword("seconds", exprs.number(duration))
                 return planc("do_stays", observed(exprs, condition), limit)
+            case m.Always(condition=condition):
+                return planc("do_always", observed(exprs, condition))
+            case m.Never(condition=condition):
+                return planc("do_never", observed(exprs, condition))
+            case m.Abort(condition=limit_or_condition):
+                return planc("do_abort_when", expectation(exprs, limit_or_condition))
         raise TypeError(f"{node.kind} is not an action")
+
+    def assignment(self, node: m.Bind) -> Call:
+        value = in_action(self.exprs, node.call) if node.call else self.exprs.maybe(node.value)
+        name = self.local.find(node.name) if node.is_update else self.local.reserve(node)
+        assert name is not None
+        return planc("do_set" if node.is_update else "do_let", Variable(name), value)
+
+    def function_of(self, use: m.FaultUse) -> str:
+        return self.exprs.module.allocate(use.key, identifier(use.name))
 
     def given(self, use: m.FaultUse) -> list[Code]:
         """Lower the arguments of a declared fault. A literal is wrapped in a named expression."""
-        return [
-            self.exprs.lower(value)
-            if is_expression(value)
-            else planc("let", Constant(name), self.exprs.lower(value))
-            for name, value in zip(use.parameters, use.arguments, strict=True)
-        ]
+        found = []
+        for name, value in zip(use.parameters, use.arguments, strict=True):
+            code = self.exprs.lower(value)
+            if name in use.taken:
+                code = planc("argument", Constant(name), code)
+            elif not is_expression(value):
+                code = planc("let", Constant(name), code)
+            found.append(code)
+        return found
 
     # --- composites -----------------------------------------------------------------------------
 
@@ -120,9 +169,8 @@ class Actions:
         return planc("pick", count, *choices)
 
     def loop(self, node: m.For) -> Code:
-        local = self.exprs.local.block() if self.exprs.local else Names()
-        name = local.bind(node.name, identifier(node.name))
-        inner = Actions(Expressions(self.exprs.module, local), self.marks)
+        inner = self.inner()
+        name = inner.local.bind(node.name, identifier(node.name))
         actions = inner.arguments(node.body, node)
         is_single = len(actions) == 1 and actions[0].comment is None
         body = actions[0].value if is_single else planc("sequence", *actions)
@@ -144,9 +192,7 @@ class Actions:
         )
         name = local.bind("node", "node")
         inner = Actions(Expressions(self.exprs.module, local, cluster), self.marks)
-        steps = [
-            Argument(inner.lower(each), comment=self.marks.comment(each)) for each in node.body
-        ]
+        steps = inner.arguments(node.body, None)
         return [keyword("after_ready", Lambda(name, planc("sequence", *steps)))]
 
     # --- faults -----------------------------------------------------------------------------------

@@ -25,6 +25,7 @@ from planc.emit.python_tree import (
 )
 from planc.emit.source_line_comments import SourceMarks
 from planc.emit.unit_literals import literal
+from planc.model.changes import is_choice, makes_unique_value
 from planc_host.bundled_libraries import BUNDLED_FOLDER
 from planc_vocabulary.operation_semantics import infer_from_names
 
@@ -52,7 +53,8 @@ class Declarations:
         """Lower any declaration other than a fault, which becomes a function."""
         match node:
             case m.Let(name=name, value=value):
-                return planc("let", Constant(name), self.exprs.lower(value))
+                function = "choice" if is_choice(value) or makes_unique_value(value) else "let"
+                return planc(function, Constant(name), self.exprs.lower(value))
             case m.Service():
                 return planc("service", *self.service(node))
             case m.Cluster():

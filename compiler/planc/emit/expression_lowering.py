@@ -131,7 +131,9 @@ class Expressions:
             return planc("cluster", Constant(reference.name))
         if reference.key:
             found = self.local.find(reference.key) if self.local else None
-            return Variable(found or self.module.allocate(reference.key, reference.name))
+            variable = Variable(found or self.module.allocate(reference.key, reference.name))
+            # Only statements share a choice. A client makes a new one for each request.
+            return planc("once", variable) if self.local and reference.has_choice else variable
         name = self.local.find(reference.name) if self.local else None
         if name is not None and reference.means != "word":
             return Variable(name)

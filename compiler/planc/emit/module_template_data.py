@@ -155,6 +155,11 @@ class ModuleBuilder:
         typed = [f"{each}: planc.Expr" for each in parameters]
         name = self.names.allocate(node.key, identifier(node.name))
         comment = self.marks.comment(node)
+        if node.place == "scenario":
+            writer = ScenarioBodyWriter(self.names, local, self.marks)
+            writer.statements(node.body, 1)
+            head = signature(f"async def {name}", ["s: planc.Scenario", *typed], "None")
+            return [f"# {comment}", *head, *writer.lines]
         actions = Actions(Expressions(self.names, local), self.marks)
         code = planc("fault", Constant(node.name), *actions.arguments(node.body, node))
         body = lay_out(Statement(code, "return ", comment=comment), 1)

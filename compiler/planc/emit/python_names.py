@@ -82,6 +82,15 @@ class Names:
         self._given.pop(key, None)
         return self.allocate(key, wanted)
 
+    def reserve(self, bind: m.Bind) -> str:
+        """Return the Python name of a `let`, which its block needs before the line has run."""
+        return self.allocate(f"let at {bind.span.start}", identifier(bind.name))
+
+    def reveal(self, binds: Iterable[m.Bind]) -> None:
+        """Make the following lines use the reserved names of some `let`s."""
+        for bind in binds:
+            self._given[bind.name] = self.reserve(bind)
+
     def set_library_attribute(self, module: str, key: str, name: str) -> None:
         """Record that a declaration is an attribute of a library's module."""
         self._given[key] = f"{module}.{name}"

@@ -13,10 +13,21 @@ from planc.emit.expression_lowering import Expressions
 from planc.emit.overlap_lowering import explore_together
 from planc.emit.pretty_printer import INDENT, Statement, lay_out, spread
 from planc.emit.python_names import Names, identifier
-from planc.emit.python_tree import Argument, Call, Code, Constant, call, keyword
+from planc.emit.python_tree import (
+    Argument,
+    Call,
+    Code,
+    Constant,
+    Operation,
+    Variable,
+    call,
+    keyword,
+    planc,
+)
 from planc.emit.source_line_comments import SourceMarks
 from planc.emit.unit_literals import unit_of
-from planc.vocabulary.functions import FUNCTIONS
+from planc.model.blocks import definitions, places_of
+from planc.model.changes import reads_system
 
 
 class ScenarioBodyWriter:
@@ -78,41 +89,55 @@ class ScenarioBodyWriter:
     def step(self, node: m.Statement, depth: int) -> None:
         """Write one statement of the scenario."""
         match node:
+            case m.Bind(is_mutable=True) | m.Together():
+                self.with_variables(node, depth)
+            case m.Pick() if places_of((node,)):
+                self.pick(node, depth)
             case m.Bind():
                 self.bind(node, depth)
             case m.Invoke(call=code):
                 self.write(in_scenario(self.exprs, code), depth, node)
             case m.Run() | m.Over():
                 self.timeline(node, depth)
-            case m.RepeatTimes() | m.For() | m.When():
+            case m.RepeatTimes() | m.RepeatUntil() | m.For() | m.When():
                 self.branch(node, depth)
-            case m.Mark() | m.Always() | m.Never():
-                self.write(marked(self.immediate(node), node), depth, node, before="")
+            case m.Mark(name=name):
+                self.refresh(name, depth, node)
+                self.write(call("s.mark", self.exprs.lower(name)), depth, node, before="")
             case _:
                 self.write(marked(self.awaited(node), node), depth, node)
+
+    def with_variables(self, node: m.Bind | m.Together, depth: int) -> None:
+        """Write a statement that stores its values in variables, which later lines can use."""
+        variables = list(definitions((node,)))
+        for each in variables:
+            code = planc("variable", Constant(each.name))
+            self.write(code, depth, node, before=f"{self.local.reserve(each)} = ")
+        self.write(call("s.do", self.actions.lower(node)), depth, node)
+        self.local.reveal(variables)
 
     def bind(self, node: m.Bind, depth: int) -> None:
         if node.call is not None:
             code, prefix = in_scenario(self.exprs, node.call, is_bound=True), "await "
         else:
-            is_fetched = any(map(_fetches, m.walk(node.value)))
+            is_fetched = node.value is not None and reads_system(node.value)
             method, prefix = ("s.fetch", "await ") if is_fetched else ("s.let", "")
             code = call(method, Constant(node.name), self.exprs.maybe(node.value))
         name = self.local.bind(node.name, identifier(node.name))
         self.write(code, depth, node, before=f"{name} = {prefix}")
 
-    def immediate(self, node: m.Mark | m.Always | m.Never) -> Call:
-        match node:
-            case m.Mark(name=name):
-                return call("s.mark", self.exprs.lower(name))
-            case m.Always(condition=condition):
-                return call("s.always", observed(self.exprs, condition))
-            case m.Never(condition=condition):
-                return call("s.never", observed(self.exprs, condition))
+    def refresh(self, value: m.Expression, depth: int, node: m.Statement) -> None:
+        """Write a poll for a statement that reads the system, but is not awaited."""
+        if reads_system(value):
+            self.write(call("s.refresh", self.exprs.lower(value)), depth, node)
 
     def awaited(self, node: m.Statement) -> Call:
         exprs = self.exprs
         match node:
+            case m.Always(condition=condition):
+                return call("s.always", observed(exprs, condition))
+            case m.Never(condition=condition):
+                return call("s.never", observed(exprs, condition))
             case m.Wait(duration=duration):
                 return call("s.wait", exprs.number(duration))
             case m.WaitUntil(condition=condition, within=within):
@@ -132,6 +157,9 @@ class ScenarioBodyWriter:
                 return call(
                     "s.explore", exprs.lower(machine), keyword("steps", exprs.number(steps))
                 )
+            case m.FaultUse(place="scenario"):
+                steps = Variable(self.actions.function_of(node))
+                return call("s.steps", steps, *self.actions.given(node))
             case m.ExploreTogether():
                 return explore_together(self.module, self.local.block(), self.marks, node)
             case m.Play(schedule=schedule, client=client):
@@ -150,10 +178,19 @@ class ScenarioBodyWriter:
             code = marked(call("s.run", *arguments), node)
         else:
             code = call("s.over", self.exprs.number(node.duration))
-        after = " as run:" if node.body else ":"
+        after = ":" if all(isinstance(each, m.Bind) for each in node.body) else " as run:"
         self.write(code, depth, node, before="async with ", after=after)
+        outer = self.local
+        self.enter(outer.block())
         for each in node.body:
-            self.write(self.timeline_entry(each), depth + 1, each, before="")
+            if isinstance(each, m.At):
+                self.refresh(each.when, depth + 1, each)
+            if isinstance(each, m.Bind):
+                # The timeline starts when the `with` block ends, so this value is taken before it.
+                self.step(each, depth + 1)
+            else:
+                self.write(self.timeline_entry(each), depth + 1, each, before="")
+        self.enter(outer)
         if not node.body:
             self.lines.append(INDENT * (depth + 1) + "pass")
 
@@ -170,13 +207,18 @@ class ScenarioBodyWriter:
                 return marked(call("run.always", observed(self.exprs, condition)), node)
             case m.Never(condition=condition):
                 return marked(call("run.never", observed(self.exprs, condition)), node)
-        return call("run.do", self.actions.lower(node))
+        return call("run.do", *self.actions.arguments((node,), node))
 
-    def branch(self, node: m.RepeatTimes | m.For | m.When, depth: int) -> None:
+    def branch(self, node: m.RepeatTimes | m.RepeatUntil | m.For | m.When, depth: int) -> None:
         match node:
             case m.RepeatTimes(times=times):
+                self.refresh(times, depth, node)
                 code = call("s.times", self.exprs.number(times))
                 self.write(code, depth, node, before="for _ in ", after=":")
+            case m.RepeatUntil(condition=goal, within=within):
+                limit = keyword("within", self.exprs.number(within))
+                code = call("s.repeat_until", observed(self.exprs, goal), limit)
+                self.write(code, depth, node, before="async for _ in ", after=":")
             case m.For():
                 self.loop(node, depth)
                 return
@@ -187,6 +229,18 @@ class ScenarioBodyWriter:
         if isinstance(node, m.When) and node.otherwise:
             self.lines.append(INDENT * depth + "else:")
             self.block(node.otherwise, depth + 1)
+
+    def pick(self, node: m.Pick, depth: int) -> None:
+        """Write a choice among blocks with statements that are no actions, such as `run`."""
+        count = self.exprs.number(node.count) if node.count else Constant(1)
+        weights = (self.exprs.number(choice.weight) for choice in node.choices)
+        name = self.local.bind("a choice", "choice")
+        code = call("s.pick", count, *weights)
+        self.write(code, depth, node, before=f"for {name} in await ", after=":")
+        for position, choice in enumerate(node.choices):
+            test = Operation("==", Variable(name), Constant(position))
+            self.write(test, depth + 1, choice, before="if ", after=":")
+            self.block(choice.body, depth + 2)
 
     def loop(self, node: m.For, depth: int) -> None:
         values = self.exprs.lower(node.values)
@@ -212,8 +266,3 @@ class ScenarioBodyWriter:
         self.enter(inner)
         self.block(node.body, depth + 1)
         self.enter(outer)
-
-
-def _fetches(part: object) -> bool:
-    function = FUNCTIONS.get(part.function) if isinstance(part, m.Apply) else None
-    return function is not None and function.fetches

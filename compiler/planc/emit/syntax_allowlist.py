@@ -50,6 +50,8 @@ PLANC = frozenset(
         "links_to", "links_between", "heal", "fault", "sequence", "together", "pick", "weight",
         "repeat_every", "repeat", "when", "for_each", "do_call", "do_http", "do_exec", "do_python",
         "do_wait", "do_wait_until", "do_mark", "do_eventually", "do_stays", "do_expect",
+        "do_let", "do_set", "do_at", "do_always", "do_never", "do_abort_when", "repeat_until",
+        "variable", "block", "invoke", "argument", "choice", "once",
         "history", "no_acknowledged_write_is_lost", "some_acknowledged_write_is_lost",
         "appears", "agrees", "operations_of", "explored", "known_harm", "explored_expect",
         "allowed_harm", "no_advisory",
@@ -68,7 +70,7 @@ SCENARIO = frozenset(
         "run", "over", "do", "call", "http", "exec", "python", "cluster", "wait", "wait_until",
         "mark", "eventually", "stays", "always", "never", "expect", "explore", "play",
         "let", "fetch", "each", "when", "times", "find_largest", "generated", "abort_when",
-        "explore_together",
+        "explore_together", "steps", "repeat_until", "refresh", "pick",
     }
 )  # fmt: skip
 TIMELINE = frozenset({"at", "do", "always", "never"})

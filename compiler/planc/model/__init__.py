@@ -139,9 +139,11 @@ from planc.model.statements import Mark as Mark
 from planc.model.statements import Never as Never
 from planc.model.statements import Over as Over
 from planc.model.statements import Pick as Pick
+from planc.model.statements import Place as Place
 from planc.model.statements import Play as Play
 from planc.model.statements import RepeatEvery as RepeatEvery
 from planc.model.statements import RepeatTimes as RepeatTimes
+from planc.model.statements import RepeatUntil as RepeatUntil
 from planc.model.statements import Run as Run
 from planc.model.statements import Statement as Statement
 from planc.model.statements import Stays as Stays

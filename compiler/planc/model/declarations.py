@@ -23,7 +23,7 @@ from planc.model.calls import (
 )
 from planc.model.compose import Compose
 from planc.model.expressions import Expression, Reference
-from planc.model.statements import Statement
+from planc.model.statements import Place, Statement
 from planc.model.targets import Pods, Release
 from planc_vocabulary.operation_semantics import Meaning, infer_from_names, parse_meaning
 from planc_vocabulary.port_selection import declares
@@ -419,6 +419,12 @@ class FaultDeclaration(Declaration):
     kind: Literal["fault"] = "fault"
     parameters: tuple[str, ...]
     body: tuple[Statement, ...]
+    place: Place | None = None
+    """Where its statements must be used, or None if they work anywhere."""
+    watched: tuple[str, ...] = ()
+    """The parameters that are the only changing part of a condition such as `eventually`."""
+    repeated: tuple[str, ...] = ()
+    """The parameters that are used inside `repeat every`."""
 
 
 class MockReply(Item):

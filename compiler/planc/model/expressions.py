@@ -54,6 +54,10 @@ class Reference(TypedExpression):
     value: Scalar = None
     """The value of a `let` that is known at compile time."""
     known: bool = False
+    reads_system: bool = False
+    """Whether it is a file's `let` or a cell of a table that may read the running system."""
+    has_choice: bool = False
+    """Whether it is a file's `let` with a chosen node or a unique value."""
     is_http_status: bool = False
     """Whether it is the status of an HTTP response, which has the names `code` and `status`."""
 

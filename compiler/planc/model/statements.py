@@ -14,14 +14,21 @@ from planc_vocabulary.faults import ON_PORT
 from planc_vocabulary.io_steps import AT_STEP
 from planc_vocabulary.overlaps import DEFAULT_SECONDS
 
+Place = Literal["scenario", "timeline"]
+"""Where a statement must be: `run` between the steps of a scenario, and `at` on a timeline."""
+
 
 class Bind(Item):
-    """`let name = value`."""
+    """`let name = value` or `set name = value`."""
 
     kind: Literal["bind"] = "bind"
     name: str
     value: Expression | None = None
     call: Call | None = None
+    is_mutable: bool = False
+    """Whether some `set` may change the variable, so that its uses can have other values."""
+    is_update: bool = False
+    """Whether this is a `set`."""
 
 
 class Invoke(Item):
@@ -54,6 +61,13 @@ class At(Item):
 class RepeatTimes(Item):
     kind: Literal["repeat_times"] = "repeat_times"
     times: Expression
+    body: tuple[Statement, ...]
+
+
+class RepeatUntil(Item):
+    kind: Literal["repeat_until"] = "repeat_until"
+    condition: Condition
+    within: Expression
     body: tuple[Statement, ...]
 
 
@@ -269,6 +283,10 @@ class FaultUse(Item):
     parameters: tuple[str, ...]
     """The names of the fault's parameters."""
     arguments: tuple[Expression, ...]
+    taken: tuple[str, ...] = ()
+    """The parameters whose arguments can change, and are evaluated once when the block starts."""
+    place: Place | None = None
+    """That of its declaration."""
 
 
 # --- expectations -------------------------------------------------------------------------------
@@ -376,6 +394,7 @@ Statement = (
     | At
     | RepeatTimes
     | RepeatEvery
+    | RepeatUntil
     | Pick
     | For
     | When

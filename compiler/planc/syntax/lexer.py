@@ -49,6 +49,10 @@ _NAMES_WHEN_CALLED = frozenset(
 """Keywords that are names before `(`, so that older plans with such faults or operations parse."""
 _DEADLINE_FOLLOWS = re.compile(r"[ \t]*(?!(?:within|and|or|in|contains|matches)\b)[\w(]")
 """What distinguishes `wait until within 5s X` from a condition on a variable named `within`."""
+_NAME_FOLLOWS = re.compile(r"[ \t]+\w")
+"""What distinguishes `set total = 1` from the use of `steps` named `set`."""
+_COUNT_ENDS = re.compile(r"[ \t]*(?:times[ \t]*\{|[+*/.]|-[ \t])")
+"""What distinguishes `repeat until times { }`, with a variable named `until`, from a condition."""
 _DASHED = re.compile(_PATTERNS["DASHED"])
 _REQUIREMENT = re.compile(rf"[ \t]*({REQUIREMENT_ID})")
 _LINE_BREAK = re.compile(r"\s*")
@@ -185,6 +189,8 @@ class Lexer:
             kind = "NAME"
         elif kind == "WITHIN" and self.kind == "UNTIL":
             kind = kind if kind in row and _DEADLINE_FOLLOWS.match(self.text, end) else "NAME"
+        elif "NAME" in row and self._is_older_name(kind, end):
+            kind = "NAME"
         elif kind not in row:
             kind = "NAME"
             if "NAME" not in row and "DASHED" in row:
@@ -192,6 +198,12 @@ class Lexer:
                 if found := _DASHED.match(self.text, start, self.limit):
                     end = found.end()
         return self._take(kind, start, end)
+
+    def _is_older_name(self, kind: str, end: int) -> bool:
+        """Return whether `set` or `until` is a name, as it can be in plans of earlier releases."""
+        if kind == "SET":
+            return not _NAME_FOLLOWS.match(self.text, end)
+        return kind == "UNTIL" and self.kind == "REPEAT" and bool(_COUNT_ENDS.match(self.text, end))
 
     def _other(self, match: re.Match[str], kind: str, row: Row) -> str:
         start, end = match.span(kind)

@@ -25,7 +25,13 @@ from planc_runtime.faults.armed_faults import ArmedFault
 from planc_runtime.faults.fault_division import division_of
 from planc_runtime.faults.fault_kind_dispatch import apply_fault
 from planc_runtime.faults.hook_faults import has_no_undo
-from planc_runtime.faults.interfaces import Evaluator, FaultTarget, FaultTopology, Upgrades
+from planc_runtime.faults.interfaces import (
+    Evaluator,
+    FaultTarget,
+    FaultTopology,
+    Statements,
+    Upgrades,
+)
 from planc_runtime.faults.pod_faults import KINDS as POD_FAULTS
 from planc_runtime.faults.pod_faults import with_colocated
 from planc_runtime.faults.process_faults import UP, on_each, start
@@ -48,12 +54,14 @@ from planc_runtime.interfaces.fault_evidence import installed
 from planc_runtime.interfaces.targets import ManagesPods
 from planc_runtime.plan.actions import (
     Action,
+    At,
     Fault,
     ForEach,
     Heal,
     Pick,
     Repeat,
     RepeatEvery,
+    RepeatUntil,
     Sequence_,
     Step,
     Together,
@@ -61,13 +69,13 @@ from planc_runtime.plan.actions import (
     When,
 )
 from planc_runtime.plan.ambiguous_names import stable_text
-from planc_runtime.plan.expr import Expr, NamedValue, evaluate, let, value_of
+from planc_runtime.plan.expr import Expr, NamedValue, let, value_of
 from planc_runtime.plan.fault_formatting import applied_text
 from planc_runtime.plan.node_targets import NodeGroup
-from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.upgrades import Upgrade
 from planc_runtime.plan.value_range_checks import check_limit
+from planc_runtime.plan.variables import Assignment, ScopedBlock
 from planc_vocabulary import limits
 from planc_vocabulary.faults import FAULTS, FREEZING, HEALED_BY_START, HEALING_FAULTS, SELF_HEALING
 
@@ -75,6 +83,8 @@ Spawn = Callable[[Coroutine[Any, Any, None]], asyncio.Task[None]]
 
 _LATER_ROUND: ContextVar[bool] = ContextVar("planc_later_round", default=False)
 """True once `repeat every` has finished a round. Its last round is always cut off by the block."""
+_IS_CONCURRENT: ContextVar[bool] = ContextVar("planc_is_concurrent", default=False)
+"""True for the statements of `together`."""
 
 Approach = Callable[[float, Sequence[Action]], Awaitable[None]]
 """Waits some seconds for some actions."""
@@ -95,7 +105,7 @@ class FaultInjector:
         pending: PendingStatements,
         faults: ActiveFaults,
         occurrences: Counter[str],
-        run_step: Callable[[Step], Awaitable[None]],
+        statements: Statements,
         on_injected: Callable[[ActiveFault], Awaitable[None]],
         upgrades: Upgrades,
         spawn: Spawn | None = None,
@@ -108,7 +118,7 @@ class FaultInjector:
         self._topology = topology
         self._context = context
         self._pending = pending
-        self._run_step = run_step
+        self._statements = statements
         self._on_injected = on_injected
         self._upgrades = upgrades
         self._faults = faults
@@ -124,6 +134,11 @@ class FaultInjector:
         """The faults that are to last for a stated time."""
         self.load_start: asyncio.Future[float] | None = None
         """The time before which no duration counts, if faults precede a load that starts slowly."""
+
+    @property
+    def _is_alone(self) -> bool:
+        """Whether no other statement runs beside the current one, as in a scenario's own lines."""
+        return self._spawn is None and not _IS_CONCURRENT.get()
 
     def end_at(self, until: float) -> None:
         """Set the end of the block."""
@@ -172,6 +187,22 @@ class FaultInjector:
             case Step():
                 await self._step(action, entry)
                 complete()
+            case Assignment():
+                await self._statements.assign(action)
+                complete()
+            case At():
+                await self._statements.schedule(action)
+                complete()
+            case ScopedBlock():
+                given = await self._statements.values.arguments(action.arguments, action.location)
+                complete()
+                await self.perform(action.build(*given))
+            case RepeatUntil(condition=goal, within=within):
+                async for done in self._statements.rounds_until(goal, within, action.location):
+                    entry.progress = f"it was in iteration {done + 1}"
+                    await self._run_in_sequence(action.actions)
+                # The rounds themselves record whether the body has run.
+                self._pending.discard(entry)
             case Sequence_():
                 complete()
                 await self._sequence(action)
@@ -180,18 +211,16 @@ class FaultInjector:
                 await self._together(action.actions)
             case Pick():
                 complete()
-                await self._run_in_sequence(self._pick(action))
+                chosen = [action.choices[each] for each in await self.pick(action)]
+                await self._run_in_sequence([e for choice in chosen for e in choice.actions])
             case Repeat():
-                await self._context.refresh(action.times)
-                times = check_limit(
-                    limits.REPEATS, int(value_of(action.times, self._context.scope()))
-                )
-                await self._loop(entry, range(times), lambda _: action.actions)
+                await self._repeat_times(action, entry)
             case RepeatEvery():
                 self._in_background(action, self._repeat(action, entry))
             case When():
-                await self._context.refresh(action.condition)
-                holds = await evaluate(action.condition, self._context.scope())
+                holds = await self._statements.when_in_block(
+                    action.condition, is_alone=self._is_alone
+                )
                 complete()
                 await self._run_in_sequence(action.then if holds else action.otherwise)
             case ForEach():
@@ -212,7 +241,7 @@ class FaultInjector:
         if step.kind == "stays":
             wanted = seconds_of(step.options["seconds"], self._context, Random(0)) or 0.0
             entry.harmless = self._timer(self._context.now(), wanted)
-        await self._run_step(step)
+        await self._statements.take(step, is_alone=self._is_alone)
 
     def _timer(self, since: float, wanted: float) -> Callable[[], bool]:
         return lambda: lasted_enough(self._context.now() - since, wanted)
@@ -267,6 +296,7 @@ class FaultInjector:
             await self.finish_armed(first_armed)
 
     async def _concurrently(self, actions: Sequence[Action]) -> None:
+        token = _IS_CONCURRENT.set(True)
         try:
             async with asyncio.TaskGroup() as group:
                 for action in actions:
@@ -274,6 +304,8 @@ class FaultInjector:
         except ExceptionGroup as errors:
             # A failed step has to reach the verdict as itself, not as an internal error.
             raise errors.exceptions[0] from None
+        finally:
+            _IS_CONCURRENT.reset(token)
 
     def branch(
         self,
@@ -289,6 +321,17 @@ class FaultInjector:
     async def _run_in_sequence(self, actions: Sequence[Action]) -> None:
         for action, entry in [(action, self.plan(action)) for action in actions]:
             await self.perform(action, entry)
+
+    async def _repeat_times(self, action: Repeat, entry: Entry) -> None:
+        await self._context.refresh(action.times)
+        times = check_limit(limits.REPEATS, int(value_of(action.times, self._context.scope())))
+        if times > 0 and self._is_alone:
+            # Nothing can cut this loop short, and a `levels off` in it may need more rounds.
+            self._pending.complete(entry)
+            for _ in self._statements.rounds(times):
+                await self._run_in_sequence(action.actions)
+        else:
+            await self._loop(entry, range(times), lambda _: action.actions)
 
     async def _loop(
         self, entry: Entry, values: Sequence[Any], body: Callable[[Any], Sequence[Action]]
@@ -323,15 +366,17 @@ class FaultInjector:
             pause = max(0.001, began + period - clock())
             await self.wait_before(action.actions if clock() + pause < self._until else (), pause)
 
-    def _pick(self, action: Pick) -> list[Action]:
+    async def pick(self, action: Pick) -> list[int]:
+        """Return the positions of the choices to execute."""
+        await self._context.refresh(action.count, [each.share for each in action.choices])
         rng = self._stream(action)
         count = int(value_of(action.count, self._context.scope(rng)))
         remaining = list(action.choices)
-        picked: list[Action] = []
+        picked: list[int] = []
         for _ in range(min(count, len(remaining))):
             chosen = _by_weight(remaining, self._context, rng)
             remaining.remove(chosen)
-            picked += chosen.actions
+            picked.append(action.choices.index(chosen))
         return picked
 
     async def _for_each(self, action: ForEach, entry: Entry) -> None:
@@ -339,10 +384,7 @@ class FaultInjector:
             actions = action.body(let(action.name, value))
             return actions if isinstance(actions, list | tuple) else [actions]
 
-        await self._context.refresh(action.values)
-        found = await evaluate(action.values, self._context.scope())
-        values = found.one_by_one() if isinstance(found, NodeSet) else list(found)
-        await self._loop(entry, values, body)
+        await self._loop(entry, await self._statements.values.items(action.values), body)
 
     async def _heal(self, action: Heal) -> None:
         armed, nodes = self._faults.armed, None
@@ -556,11 +598,11 @@ def is_triggered(action: Action) -> bool:
 def _may_start_node(action: Action) -> bool:
     """A `heal` may, and the body of a `for` is not known before it runs."""
     match action:
-        case Step():
+        case Step() | Assignment():
             return False
         case Fault():
             return action.kind == "start" or action.kind in HEALED_BY_START
-        case Sequence_() | Together() | Repeat() | RepeatEvery():
+        case Sequence_() | Together() | Repeat() | RepeatEvery() | RepeatUntil() | At():
             return any(map(_may_start_node, action.actions))
         case When():
             return any(map(_may_start_node, (*action.then, *action.otherwise)))

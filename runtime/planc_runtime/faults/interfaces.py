@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping, Sequence
 from random import Random
 from typing import TYPE_CHECKING, Any, Protocol
 
@@ -11,10 +11,12 @@ from planc_runtime.faults.statement_completion_tracker import Entry
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.fault_evidence import Evidence
 from planc_runtime.interfaces.node import NodeState
-from planc_runtime.plan.actions import Action
+from planc_runtime.plan.actions import Action, At, Step
+from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.nodeset import NodeView
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.upgrades import Upgrade
+from planc_runtime.plan.variables import Assignment
 
 if TYPE_CHECKING:
     from planc_runtime.faults.hang_ups import Switches
@@ -86,6 +88,37 @@ class FaultTopology(Protocol):
 
         `is_awaited` says that the caller executes no further statement until they have ended.
         """
+
+
+class Values(Protocol):
+    """See `ValueTaker`."""
+
+    async def items(self, values: Any) -> Sequence[Any]: ...
+
+    async def arguments(
+        self, given: Sequence[Any], location: SourceLocation | None
+    ) -> list[Any]: ...
+
+
+class Statements(Protocol):
+    """The executor of the statements that are no faults. See `ControlFlow`."""
+
+    @property
+    def values(self) -> Values: ...
+
+    async def take(self, step: Step, *, is_alone: bool) -> None: ...
+
+    async def assign(self, statement: Assignment) -> None: ...
+
+    async def schedule(self, statement: At) -> None: ...
+
+    async def when_in_block(self, condition: Any, *, is_alone: bool) -> bool: ...
+
+    def rounds(self, count: int) -> Iterator[int]: ...
+
+    def rounds_until(
+        self, condition: Any, within: Any, location: SourceLocation | None
+    ) -> AsyncIterator[int]: ...
 
 
 class Evaluator(Protocol):

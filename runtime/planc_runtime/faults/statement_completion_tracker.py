@@ -11,7 +11,7 @@ from dataclasses import dataclass
 
 from planc_runtime.plan.location import SourceLocation
 
-_SLACK = 0.25
+SLACK = 0.25
 """Seconds by which a timed statement may fall short because it began late."""
 
 
@@ -99,4 +99,4 @@ class PendingStatements:
 
 def lasted_enough(elapsed: float, wanted: float) -> bool:
     """Return whether a statement that began late ran for practically all of its duration."""
-    return wanted - elapsed <= min(_SLACK, wanted / 10) + 1e-9
+    return wanted - elapsed <= min(SLACK, wanted / 10) + 1e-9

@@ -156,6 +156,29 @@ class Repeat(Action):
 
 
 @dataclass(frozen=True, eq=False, slots=True)
+class RepeatUntil(Action):
+    condition: Any
+    within: Any
+    actions: tuple[Action, ...]
+    location: SourceLocation | None = None
+
+    def describe(self) -> str:
+        return f"repeat until {describe(self.condition)}"
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class At(Action):
+    """Actions that are scheduled on the running timeline, as by an `at` inside a `for`."""
+
+    seconds: Any
+    actions: tuple[Action, ...]
+    location: SourceLocation | None = None
+
+    def describe(self) -> str:
+        return f"at {describe(self.seconds)}"
+
+
+@dataclass(frozen=True, eq=False, slots=True)
 class When(Action):
     condition: Any
     then: tuple[Action, ...]
@@ -231,6 +254,16 @@ def repeat(times: Any, *actions: Action) -> Action:
     return Repeat(times, actions, caller_location())
 
 
+def repeat_until(condition: Any, within: Any, *actions: Action) -> Action:
+    """Repeat actions until a condition holds, which must happen within some seconds."""
+    return RepeatUntil(condition, within, actions, caller_location())
+
+
+def do_at(seconds: Any, *actions: Action) -> Action:
+    """Schedule actions at an offset from the start of the running timeline, as an action."""
+    return At(seconds, actions, caller_location())
+
+
 def when(
     condition: Any, then: Sequence[Action], otherwise: Sequence[Action] | None = None
 ) -> Action:
@@ -296,3 +329,18 @@ def do_stays(condition: Any, seconds: Any, *, xfail: str = "") -> Action:
 def do_expect(expectation: Any, window: Any = None, *, xfail: str = "") -> Action:
     """Check an expectation, as an action."""
     return Step("expect", (expectation,), {"window": window}, marked(caller_location(), xfail))
+
+
+def do_always(condition: Any, *, xfail: str = "") -> Action:
+    """Expect a condition to hold until the running timeline, or else the scenario, ends."""
+    return Step("always", (condition,), {}, marked(caller_location(), xfail))
+
+
+def do_never(condition: Any, *, xfail: str = "") -> Action:
+    """Expect a condition not to hold until the running timeline, or else the scenario, ends."""
+    return Step("never", (condition,), {}, marked(caller_location(), xfail))
+
+
+def do_abort_when(condition: Any) -> Action:
+    """End the scenario as soon as a condition holds, as an action."""
+    return Step("abort_when", (condition,), {}, caller_location())

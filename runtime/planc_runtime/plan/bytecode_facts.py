@@ -31,7 +31,7 @@ from planc_vocabulary.scenario_facts import (
 # A name with a leading dot is a method. Any other is a function of the API.
 _EXPECTATIONS = frozenset(
     {".expect", ".eventually", ".stays", ".always", ".never"}
-    | {"do_expect", "do_eventually", "do_stays"}
+    | {"do_expect", "do_eventually", "do_stays", "do_always", "do_never"}
 )
 _STEPS = frozenset(
     {".call", ".http", ".exec", ".python", ".explore", ".play"}

@@ -33,11 +33,12 @@ from planc_runtime.plan.entities import (
     Suite,
     Workload,
 )
-from planc_runtime.plan.expr import Expr, NamedValue, let
+from planc_runtime.plan.expr import Expr, NamedValue
 from planc_runtime.plan.lifecycle_settings import Dependency
 from planc_runtime.plan.location import SourceLocation, caller_location
 from planc_runtime.plan.overlaps import BlockEntry
 from planc_runtime.plan.scenario_requirements import declare_requirements, needs_of
+from planc_runtime.plan.variables import column
 from planc_vocabulary.module_header import generated_from
 from planc_vocabulary.scenario_facts import Facts, Feature, facts_in
 
@@ -304,6 +305,18 @@ class Scenario(Protocol):
     def times(self, n: Any) -> Iterator[int]:
         """Count from 0 to n - 1."""
 
+    def repeat_until(self, condition: Any, within: Any) -> AsyncIterator[int]:
+        """Count until a condition holds. Raises StepFailed if it is false after `within`."""
+
+    async def pick(self, count: Any, *weights: Any) -> Sequence[int]:
+        """Return the positions of some choices, which are selected randomly by weight."""
+
+    async def steps(self, body: Body, *arguments: Any) -> None:
+        """Run shared steps that need the scenario, such as a `run`."""
+
+    async def refresh(self, value: Any) -> None:
+        """Poll what a value reads, before a statement that cannot wait for that itself."""
+
 
 Body = Callable[..., Awaitable[None]]
 PARAMETERS = "planc_parameters"
@@ -486,7 +499,7 @@ def _parametrized(
 
 def bound(declaration: ScenarioDeclaration, parameters: Mapping[str, Any]) -> dict[str, Any]:
     """Return the arguments of the body: one test's parameters as named values, and its fixtures."""
-    named = {name: e if names_of_clusters(e) else let(name, e) for name, e in parameters.items()}
+    named = {name: e if names_of_clusters(e) else column(name, e) for name, e in parameters.items()}
     return {**named, **declaration.fixtures}
 
 

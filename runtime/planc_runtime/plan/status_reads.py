@@ -40,7 +40,7 @@ def status_reads(thing: Any, scope: Scope) -> Iterator[StatusRead]:
             # Its data may be large, and holds no expressions.
             yield from status_reads(tuple(thing.parts()), scope)
         case _:
-            for part in _parts(thing):
+            for part in parts_of(thing):
                 yield from status_reads(part, scope)
 
 
@@ -59,11 +59,11 @@ def _nodes(thing: Any, scope: Scope) -> Iterator[NodeView]:
         case NamedValue():
             yield from _nodes(thing.known, scope)
         case _:
-            for part in _parts(thing):
+            for part in parts_of(thing):
                 yield from _nodes(part, scope)
 
 
-def _parts(thing: Any) -> Iterable[Any]:
+def parts_of(thing: Any) -> Iterable[Any]:
     match thing:
         case CallCondition():
             return thing.step, thing.has

@@ -24,6 +24,7 @@ from planc.analysis.preflight.static_values import (
     number,
 )
 from planc.analysis.preflight.workload_limit_checks import check_amount, check_run
+from planc.model.blocks import definitions
 from planc.source.span import Span
 from planc.vocabulary import FAULTS
 from planc_vocabulary import limits
@@ -88,8 +89,9 @@ class StatementChecker:
         self.evaluator.work += 1
         self.findings.visit(statement.span)
         if isinstance(statement, m.Bind):
-            names[statement.name] = self.evaluator.value(statement.value, names)
+            value = self.evaluator.value(statement.value, names)
             self._check_call(statement.call, names)
+            names[statement.name] = UNKNOWN if statement.is_mutable else value
             return 1
         count = self._statement(statement, names)
         self.findings.visit(statement.span)
@@ -104,7 +106,15 @@ class StatementChecker:
                 return self._declared_fault(statement, names)
             case m.Run() | m.Over():
                 return self._timeline(statement, names)
-            case m.At() | m.RepeatTimes() | m.RepeatEvery() | m.Together() | m.Pick() | m.When():
+            case m.Together(body=body):
+                count = sum(self._block((each,), names) for each in body)
+                names.update({each.name: UNKNOWN for each in definitions(body)})
+                return max(1, count)
+            case m.RepeatUntil():
+                check_amount(evaluator, limits.TIME_BOUND, statement.within, names)
+                self._check_call(statement.condition, names)
+                return 1 + self._block(statement.body, names)
+            case m.At() | m.RepeatTimes() | m.RepeatEvery() | m.Pick() | m.When():
                 return self._nested(statement, names)
             case m.For():
                 return self._loop(statement, names)
@@ -172,7 +182,7 @@ class StatementChecker:
 
     def _nested(
         self,
-        block: m.At | m.RepeatTimes | m.RepeatEvery | m.Together | m.Pick | m.When,
+        block: m.At | m.RepeatTimes | m.RepeatEvery | m.Pick | m.When,
         names: Names,
     ) -> float:
         evaluator, rounds = self.evaluator, 1.0
@@ -207,7 +217,12 @@ class StatementChecker:
             )
         elif isinstance(values, Range):
             low, high = lowest(values), number(values)
-            if low is not None and high is not None:
+            if low is not None and high is not None and not loop.largest:
+                if self.findings.within(limits.REPEATS, high - low + 1, loop.values.span):
+                    counted = range(int(low), int(high) + 1)
+                    items, rounds = [*counted[:_SAMPLE_SIZE], *counted[-1:]], len(counted)
+                self._marks.add(UNKNOWN)
+            elif low is not None and high is not None:
                 self.findings.within(limits.SEARCH_RANGE, high - low, loop.values.span)
                 # A search reaches the large values only if the system sustains the smaller ones.
                 items, reach = [low, (low + high) // 2], Reach.UNKNOWN

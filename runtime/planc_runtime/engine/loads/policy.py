@@ -12,6 +12,7 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.plan.actions import (
     Action,
+    At,
     Fault,
     Heal,
     Repeat,
@@ -20,6 +21,7 @@ from planc_runtime.plan.actions import (
     Step,
 )
 from planc_runtime.plan.entities import Workload
+from planc_runtime.plan.variables import Assignment
 from planc_runtime.workloads.drive import AS_DECLARED, Sender
 from planc_runtime.workloads.fault_state import Disturbance, FaultState
 from planc_runtime.workloads.spec import IN_TURN, LoadSpec
@@ -100,7 +102,13 @@ def _first_disturbance(actions: Sequence[Action]) -> Action | None:
     """Return the action that may race with the load as soon as some actions are due."""
     for action in actions:
         match action:
-            case Step(kind="mark" | "expect"):
+            case Assignment(source=Step() as step):
+                return step
+            case (
+                Step(kind="mark" | "expect" | "always" | "never" | "abort_when")
+                | Assignment()
+                | At()
+            ):
                 continue
             case Step(kind="call" | "http" | "exec" | "python"):
                 return action

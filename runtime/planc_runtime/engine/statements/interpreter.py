@@ -18,21 +18,17 @@ from planc_runtime.engine.startup.cluster_launcher import ClusterLauncher
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state_machine_explorer import StateMachineExplorer
-from planc_runtime.engine.statements.abort_monitor import AbortMonitor
+from planc_runtime.engine.statements.control_flow import ControlFlow
 from planc_runtime.engine.statements.first_start import faults_at_first_start
 from planc_runtime.engine.statements.run_block import Block, BlockRunner
 from planc_runtime.engine.statements.search_loop_factory import Searches
 from planc_runtime.engine.statements.step_runner import StepRunner
-from planc_runtime.engine.temporal_condition_evaluator import Conditions, InvariantMonitor, evidence
-from planc_runtime.engine.verdicts.expectation_kinds import has_measure
-from planc_runtime.errors import CannotRun, Inconclusive, StepFailed
+from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.faults.injector import InjectorFactory
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.history.windows import Window
-from planc_runtime.interfaces.exchange import RequestFailed
 from planc_runtime.plan import declaration_builders
-from planc_runtime.plan.actions import Action, Step
-from planc_runtime.plan.call_results import quotes_in
+from planc_runtime.plan.actions import Action, Pick, Step, Weighted
 from planc_runtime.plan.entities import (
     Client,
     Cluster,
@@ -42,12 +38,10 @@ from planc_runtime.plan.entities import (
     Suite,
     Workload,
 )
-from planc_runtime.plan.expr import Expr, NamedValue, describe, evaluate, value_of
+from planc_runtime.plan.expr import Expr, NamedValue, describe, value_of
 from planc_runtime.plan.location import SourceLocation, caller_location, marked
-from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.overlaps import BlockEntry, ExploreTogether
 from planc_runtime.plan.requests import NOTHING
-from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_runtime.results.progress_messages import Phase
 from planc_vocabulary import limits
@@ -66,14 +60,13 @@ class Interpreter:
         recorder: Recorder,
         controls: ControlHooks,
         executor: CallExecutor,
-        conditions: Conditions,
         explorer: StateMachineExplorer,
         steps: StepRunner,
         injectors: InjectorFactory,
         launcher: ClusterLauncher,
         blocks: BlockRunner,
         searches: Searches,
-        aborts: AbortMonitor,
+        flow: ControlFlow,
         overlaps: Callable[[ExploreTogether, Sequence[tuple[Expr, Any]]], Awaitable[None]],
     ) -> None:
         self._config = config
@@ -81,18 +74,16 @@ class Interpreter:
         self._recorder = recorder
         self._controls = controls
         self._executor = executor
-        self._conditions = conditions
         self._explorer = explorer
         self._steps = steps
         self._injectors = injectors
         self._launcher = launcher
         self._blocks = blocks
         self._searches = searches
-        self._aborts = aborts
+        self._flow = flow
         self._overlaps = overlaps
         self._definitions: list[tuple[Expr, Any]] = []
         """The results of calls and `let`s with their sources, which can make fresh records."""
-        self._monitors: list[tuple[InvariantMonitor, asyncio.Task[None]]] = []
         self._injector = self._injectors()
         self._has_run_first_statement = False
 
@@ -128,16 +119,16 @@ class Interpreter:
 
     async def check_invariants(self) -> None:
         """Evaluate the `always` and `never` statements one last time and record their verdicts."""
-        for monitor, task in self._monitors:
+        for monitor, task in self._flow.invariants:
             await monitor.finish()
             task.cancel()
             monitor.record_verdict()
-        await asyncio.gather(*(task for _, task in self._monitors), return_exceptions=True)
-        self._monitors.clear()
+        await asyncio.gather(*(task for _, task in self._flow.invariants), return_exceptions=True)
+        self._flow.invariants.clear()
 
     async def close(self) -> None:
         self._steps.late_effects.close()
-        for _, task in self._monitors:
+        for _, task in self._flow.invariants:
             task.cancel()
         await self._executor.close()
 
@@ -236,28 +227,26 @@ class Interpreter:
         """Bind a name to the current value: `let old = leader(store)` keeps referring to that
         node.
         """
-        scope = self._context.scope(self._context.rng("let", name))
-        quotes = quotes_in(value, scope)
-        try:
-            return self._defined(NamedValue(value_of(value, scope), name, quotes=quotes), value)
-        except Missing as missing:
-            raise RequestFailed(f"{describe(value)} has no value: {missing}", *quotes) from None
+        return self._defined(self._flow.values.let(name, value), value)
 
     async def fetch(self, name: str, value: Any) -> Expr:
+        return self._defined(await self._flow.values.fetch(name, value), value)
+
+    async def refresh(self, value: Any) -> None:
         await self._context.refresh(value)
-        try:
-            found = await evaluate(value, self._context.scope(self._context.rng("let", name)))
-        except Missing as missing:
-            raise StepFailed(f"{describe(value)} has no value: {missing}") from None
-        return self._defined(NamedValue(found, name), value)
+
+    async def steps(self, body: Callable[..., Awaitable[None]], *arguments: Any) -> None:
+        await body(self, *await self._flow.values.arguments(arguments, caller_location()))
+
+    async def pick(self, count: Any, *weights: Any) -> Sequence[int]:
+        return await self._injector.pick(Pick(count, tuple(Weighted(each, ()) for each in weights)))
+
+    def repeat_until(self, condition: Any, within: Any) -> AsyncIterator[int]:
+        return self._flow.rounds_until(condition, within, caller_location())
 
     async def each(self, values: Any) -> Sequence[Expr]:
         location = caller_location()
-        await self._context.refresh(values)
-        found = await evaluate(values, self._context.scope())
-        items = [
-            NamedValue(v) for v in (found.one_by_one() if isinstance(found, NodeSet) else found)
-        ]
+        items = [NamedValue(each) for each in await self._flow.values.items(values)]
         self._recorder.pending.loop(location, self._loop_text(location), len(items))
         return items
 
@@ -276,13 +265,7 @@ class Interpreter:
         return self._searches.generated(caller_location(), name, count, like, unlike, python)
 
     async def when(self, condition: Any) -> bool:
-        found = await self._conditions.sample_now(condition)
-        if found.holds is None:
-            seen = "; ".join(evidence(found))
-            raise (Inconclusive if found.unseen else StepFailed)(
-                f"the condition of `when` could not be evaluated: {seen}"
-            )
-        return found.holds
+        return await self._flow.when(condition)
 
     def times(self, n: Any) -> Iterator[int]:
         location, count = (
@@ -306,21 +289,13 @@ class Interpreter:
         await self._steps.stays(marked(caller_location(), xfail), condition, seconds)
 
     def always(self, condition: Any, *, xfail: str = "") -> Awaitable[None]:
-        return self._watch(
-            self._conditions.monitor(condition, True, marked(caller_location(), xfail))
-        )
+        return self._flow.watch(condition, True, marked(caller_location(), xfail))
 
     def never(self, condition: Any, *, xfail: str = "") -> Awaitable[None]:
-        return self._watch(
-            self._conditions.monitor(condition, False, marked(caller_location(), xfail))
-        )
+        return self._flow.watch(condition, False, marked(caller_location(), xfail))
 
     async def abort_when(self, condition: Any) -> None:
-        location = caller_location()
-        if self._config.omits_measures and has_measure(condition):
-            return
-        self._recorder.emit_step(location, f"abort when {describe(condition)}")
-        await self._aborts.watch(condition, location)
+        await self._flow.abort_when(condition, caller_location())
 
     async def expect(
         self, expectation: Any, window: Window | None = None, *, xfail: str = ""
@@ -356,9 +331,3 @@ class Interpreter:
         self._recorder.emit_step(location, text)
         verdict = await self._executor.play(schedule, client, at, showing)
         self._recorder.record_expectation(location, text, verdict)
-
-    def _watch(self, monitor: InvariantMonitor) -> Awaitable[None]:
-        """This is no coroutine, because the modules of earlier releases do not await it."""
-        task, first_look = monitor.start()
-        self._monitors.append((monitor, task))
-        return first_look

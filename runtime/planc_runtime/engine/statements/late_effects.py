@@ -30,6 +30,7 @@ from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.location import SourceLocation
+from planc_runtime.plan.variables import keeps_values
 from planc_vocabulary.faults import FREEZING, PARTITIONS
 
 _REAL_WATCH, _SIMULATED_WATCH = 3.0, 5.0
@@ -88,7 +89,9 @@ class LateEffects:
             self.note_calls_in(condition)
             return verdict
         end = min(began + within, self._recent[-1].at + self._seconds)
-        watch = _Watch(self.conditions, condition, within, began, end, self._is_unchanged())
+        watch = _Watch(
+            self.conditions, condition, within, began, end, self._is_unchanged(condition)
+        )
         self._rounds[location] += 1
         if may_wait and self._rounds[location] <= _AWAITED_ROUNDS:
             with self.time_limit.suspended():
@@ -141,7 +144,7 @@ class LateEffects:
                 stack.enter_context(node.as_of(moment))
             return sample_without_requests(condition, context, observations, fault.at).holds
 
-    def _is_unchanged(self) -> Callable[[], bool]:
+    def _is_unchanged(self, condition: Any) -> Callable[[], bool]:
         """Return a test of whether the plan has since done nothing that may end the condition."""
 
         def progress() -> tuple[int, ...]:
@@ -149,8 +152,8 @@ class LateEffects:
             active = sum(fault.record.end is None for fault in faults)
             return len(faults), active, len(loads), self._changing_steps
 
-        at_first = progress()
-        return lambda: progress() == at_first
+        at_first, is_same_claim = progress(), keeps_values(condition)
+        return lambda: progress() == at_first and is_same_claim()
 
 
 class _Watch(NamedTuple):

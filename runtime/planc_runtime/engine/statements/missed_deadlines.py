@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -19,6 +20,7 @@ from planc_runtime.engine.temporal_condition_evaluator import EXTENDED_BY, Condi
 from planc_runtime.errors import PlancError
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.plan.variables import keeps_values
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 from planc_runtime.session_request import ANY_CHECK
 from planc_vocabulary.faults import FAULTS
@@ -41,6 +43,7 @@ class _Miss:
     began: float
     within: float
     deadline: float
+    is_same_claim: Callable[[], bool]
     watcher: asyncio.Task[None] | None = None
     outcome: str = ""
 
@@ -64,7 +67,8 @@ class MissedDeadlines:
         if self.conditions.why_in_vain(condition):
             return
         began = now - within - expectation.data.get(EXTENDED_BY, 0.0)
-        miss = _Miss(expectation, condition, began, within, now + self._extra_time(within))
+        deadline = now + self._extra_time(within)
+        miss = _Miss(expectation, condition, began, within, deadline, keeps_values(condition))
         self._misses.append(miss)
         if is_plain(condition):
             miss.watcher = asyncio.create_task(self._watch(miss))
@@ -118,6 +122,8 @@ class MissedDeadlines:
             after, _, dead = await self.conditions.unless_in_vain(
                 miss.condition, seconds, miss.began
             )
+            if not miss.is_same_claim():
+                return
             elapsed = now() - miss.began
             if after is not None:
                 self.symptoms.forget(miss.condition)

@@ -24,14 +24,15 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import BlockRecord, RunPhases
 from planc_runtime.engine.state.version_switches import aligns_loads
+from planc_runtime.engine.statements.control_flow import ControlFlow
 from planc_runtime.engine.task_groups import first_error
-from planc_runtime.engine.temporal_condition_evaluator import Conditions
+from planc_runtime.engine.temporal_condition_evaluator import Conditions, InvariantMonitor
 from planc_runtime.errors import PlancError, StepFailed
 from planc_runtime.faults.active_fault_registry import INSTANT_FAULTS, uninterruptible
 from planc_runtime.faults.injector import FaultInjector, InjectorFactory, is_triggered
 from planc_runtime.faults.interfaces import Upgrades
-from planc_runtime.faults.statement_completion_tracker import Entry
-from planc_runtime.plan.actions import Action, Fault
+from planc_runtime.faults.statement_completion_tracker import SLACK, Entry
+from planc_runtime.plan.actions import Action, At, Fault
 from planc_runtime.plan.entities import Suite, Workload
 from planc_runtime.plan.location import MarkedLocation, SourceLocation, caller_location, marked
 from planc_runtime.plan.scope import Missing
@@ -70,7 +71,18 @@ class Block:
 class BlockTasks:
     """The tasks of a running block."""
 
-    def __init__(self, recorder: Recorder, injectors: InjectorFactory, until: float) -> None:
+    def __init__(
+        self,
+        recorder: Recorder,
+        injectors: InjectorFactory,
+        until: float,
+        invariants: list[InvariantMonitor],
+        elapsed: Callable[[], float],
+    ) -> None:
+        self._invariants = invariants
+        self._elapsed = elapsed
+        self._scheduled = 0
+        """The `at` statements that loops and branches have added since the block began."""
         self._recorder = recorder
         self._injectors = injectors
         self._tasks: dict[asyncio.Task[None], None] = {}
@@ -103,8 +115,32 @@ class BlockTasks:
         self._done += 1
         self._progress.set()
 
+    def start(self, begin: float, actions: Sequence[Action]) -> None:
+        """Execute some actions after `begin` seconds, beside the other statements."""
+        entries = [self.injector.plan(action) for action in actions]
+        self.injector.branch(self.spawn, self.at(begin, actions, entries), *actions)
+
+    def schedule(self, offset: float, statement: At) -> None:
+        elapsed, text = self._elapsed(), f"at {offset:g}s"
+        if elapsed > offset + SLACK:
+            reason = (
+                f"`{text}` was reached only after {elapsed:.3g} s; "
+                "move it before the lines of its block that take time"
+            )
+            self._recorder.pending.omit(statement.location, text, reason)
+        self._scheduled += 1
+        self.start(max(0.0, offset - elapsed), statement.actions)
+
+    async def add_invariant(self, monitor: InvariantMonitor) -> None:
+        """Watch a condition from now until the block ends."""
+        await monitor.prepare()
+        self._invariants.append(monitor)
+        self.watch(monitor.watch())
+        # The monitor must see the state before the next statement changes it.
+        await asyncio.sleep(0)
+
     async def planned_done(self, planned: Sequence[object]) -> None:
-        while self._done < len(planned):
+        while self._done < len(planned) + self._scheduled:
             self._progress.clear()
             await self._progress.wait()
 
@@ -151,6 +187,7 @@ class BlockRunner:
     oplog: OperationLog
     phases: RunPhases
     conditions: Conditions
+    flow: ControlFlow
     injectors: InjectorFactory
     load_runner: LoadRunner
     workload_values: WorkloadValues
@@ -220,6 +257,8 @@ class BlockRunner:
             self.recorder,
             self.injectors,
             self.context.now() + (math.inf if seconds is None else seconds),
+            monitors,
+            lambda: self.context.now() - record.start,
         )
         self.phases.workloads += workloads
         # Without a duration, a workload that has no end of its own ends with the rest of the block.
@@ -231,7 +270,7 @@ class BlockRunner:
         self.phases.load_since = record.start if workloads else None
         if workloads or suites:
             self.recorder.show_phase(Phase.LOAD)
-        self.phases.is_in_block = True
+        self.phases.is_in_block, self.flow.timeline = True, running
         try:
             async with asyncio.TaskGroup() as group:
                 running.group = group
@@ -280,9 +319,7 @@ class BlockRunner:
                 for monitor in unwatched:
                     running.watch(monitor.watch())
                 for begin, actions in filterfalse(is_early, block.planned):
-                    entries = [running.injector.plan(action) for action in actions]
-                    work = running.at(begin, actions, entries)
-                    running.injector.branch(running.spawn, work, *actions)
+                    running.start(begin, actions)
                 loads = loads or drive(None)
                 if until is None:
                     ending = [e for w, e in zip(workloads, loads, strict=True) if w not in endless]
@@ -307,6 +344,7 @@ class BlockRunner:
         finally:
             record.end = record.end or self.context.now()
             self.phases.load_since, self.phases.is_in_block = None, False
+            self.flow.timeline = None
             self.phases.blocks.append(record)
             self.recorder.show_phase(Phase.CHECK)
             self.oplog.history.merge(self.oplog.unmerged)

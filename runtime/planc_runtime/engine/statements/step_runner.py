@@ -97,8 +97,8 @@ class StepRunner:
         self.thresholds: list[ExpectationSummary] = []
         """The expectations that `find largest` may exceed without failing the scenario."""
 
-    async def take(self, step: Step) -> None:
-        """Execute a step that appears in a block or a fault declaration."""
+    async def take(self, step: Step, *, in_block: bool) -> None:
+        """Execute a step that is an action. `in_block` says that waiting would delay others."""
         options = dict(step.options)
         # The checks of an action were not written for the faults that interrupt it.
         may_be_interrupted = (
@@ -124,13 +124,13 @@ class StepRunner:
                 self.mark(step.arguments[0])
             case "eventually":
                 await self.eventually(
-                    step.location, step.arguments[0], options["within"], in_block=True
+                    step.location, step.arguments[0], options["within"], in_block=in_block
                 )
             case "stays":
                 await self.stays(step.location, step.arguments[0], options["seconds"])
             case "expect":
                 await self.expect(
-                    step.location, step.arguments[0], options["window"], in_block=True
+                    step.location, step.arguments[0], options["window"], in_block=in_block
                 )
 
     def rounds(self, count: int) -> Iterator[int]:

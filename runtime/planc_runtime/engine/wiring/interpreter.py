@@ -32,14 +32,13 @@ def build_interpreter(
         run.recorder,
         requests.controls,
         requests.executor,
-        checks.conditions,
         checks.explorer,
         statements.steps,
         statements.injectors,
         statements.launcher,
         statements.blocks,
         statements.searches,
-        statements.aborts,
+        statements.flow,
         partial(_explore_together, run, requests, checks, statements),
     )
 

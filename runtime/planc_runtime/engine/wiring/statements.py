@@ -18,6 +18,7 @@ from planc_runtime.engine.startup.start_waiter import StartWaiter
 from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.statements.abort_monitor import AbortMonitor
 from planc_runtime.engine.statements.backlog_drain import BacklogDrain
+from planc_runtime.engine.statements.control_flow import ControlFlow
 from planc_runtime.engine.statements.known_symptoms import KnownSymptoms
 from planc_runtime.engine.statements.late_effects import LateEffects
 from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
@@ -25,6 +26,7 @@ from planc_runtime.engine.statements.run_block import BlockRunner
 from planc_runtime.engine.statements.running_system_guard import RunningSystemGuard
 from planc_runtime.engine.statements.search_loop_factory import Searches
 from planc_runtime.engine.statements.step_runner import StepRunner
+from planc_runtime.engine.statements.value_taker import ValueTaker
 from planc_runtime.engine.upgrades.upgrader import Upgrader
 from planc_runtime.engine.verdicts.load_errors import count_turned_away
 from planc_runtime.engine.wiring.checks import Checks
@@ -35,7 +37,8 @@ from planc_runtime.engine.wiring.startup import build_launcher, build_startup
 from planc_runtime.engine.wiring.state import RunState
 from planc_runtime.faults.injector import FaultInjector
 from planc_runtime.interfaces.targets import InjectsThroughHooks
-from planc_vocabulary.simulator_versions import CONFIRMS
+from planc_runtime.plan.variables import CHOICES
+from planc_vocabulary.simulator_versions import CONFIRMS, READS_AFRESH
 
 if TYPE_CHECKING:
     from planc_runtime.optional.suites.runner import SuiteRunner
@@ -46,6 +49,7 @@ if TYPE_CHECKING:
 class Statements:
     missed_deadlines: MissedDeadlines
     steps: StepRunner
+    flow: ControlFlow
     injectors: Callable[..., FaultInjector]
     launcher: ClusterLauncher
     waiter: StartWaiter
@@ -84,7 +88,10 @@ def build_statements(
     startup = build_startup(run, monitoring, requests)
     aborts = AbortMonitor(context, recorder, oplog, faults, conditions, checks.measures)
     guard = _guard(run, checks, aborts) if recorder.notes.is_running_system else None
-    injectors = _injectors(run, requests, evidence, guard, steps, startup.upgrader)
+    taker = ValueTaker(context, recorder.pending, is_at_least(READS_AFRESH, config))
+    CHOICES.set({} if taker.is_current else None)
+    flow = ControlFlow(config, context, recorder, conditions, steps, aborts, taker)
+    injectors = _injectors(run, requests, evidence, guard, flow, startup.upgrader)
     launcher = build_launcher(run, monitoring, requests, startup, injectors)
     values = WorkloadValues(config, run.world, context, phases, monitoring.user_code)
     exemptions = Exemptions(config, recorder, oplog, phases, Healings(run.topology, faults))
@@ -97,6 +104,7 @@ def build_statements(
         oplog,
         phases,
         conditions,
+        flow,
         injectors,
         evidence.load_runner,
         values,
@@ -119,6 +127,7 @@ def build_statements(
     return Statements(
         missed_deadlines,
         steps,
+        flow,
         injectors,
         launcher,
         startup.waiter,
@@ -148,7 +157,7 @@ def _injectors(
     requests: Requests,
     evidence: Evidence,
     guard: RunningSystemGuard | None,
-    steps: StepRunner,
+    flow: ControlFlow,
     upgrader: Upgrader,
 ) -> Callable[..., FaultInjector]:
     injector = FaultInjector
@@ -163,7 +172,7 @@ def _injectors(
         run.recorder.pending,
         run.faults,
         Counter[str](),
-        steps.take,
+        flow,
         requests.controls.fault_injected,
         upgrader,
         before_fault=guard.before_fault if guard else None,

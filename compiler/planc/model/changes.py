@@ -1,0 +1,56 @@
+"""Queries about whether an expression can have another value each time that it is evaluated."""
+
+from __future__ import annotations
+
+from planc import model as m
+from planc.vocabulary.functions import FUNCTIONS
+
+_UNIQUE = "unique_number"
+_CHOICES = ("leader", "any_of", "minority", "majority")
+_WITHOUT_STATE = (_UNIQUE, "unique_key", "url", "endpoint")
+"""The functions that need a running system, but read nothing of it that changes."""
+_FIXED_FIELDS = ("name", "index", "zone", "ip", "ip6", "port", "url", "endpoint")
+
+
+def is_choice(value: m.Expression) -> bool:
+    """Return whether an expression chooses nodes, as `leader(store)` and `any 1 of store` do."""
+    if isinstance(value, m.Reference):
+        return value.has_choice and value.type == "nodes"
+    return isinstance(value, m.Apply) and value.function in _CHOICES
+
+
+def makes_unique_value(value: m.Expression) -> bool:
+    return any(isinstance(each, m.Apply) and each.function == _UNIQUE for each in m.walk(value))
+
+
+def has_choice(value: m.Expression) -> bool:
+    """Return whether a file's `let` of this value has a part that a scenario takes only once."""
+    names = (each for each in m.walk(value) if isinstance(each, m.Reference))
+    return is_choice(value) or makes_unique_value(value) or any(e.has_choice for e in names)
+
+
+def reads_system(value: m.Expression, *, surely: bool = False, ignoring: str = "") -> bool:
+    """Return whether an expression may read the state of the running system.
+
+    A name of unknown type may be a node, so its fields count, except with `surely` and for the
+    name `ignoring`.
+    """
+    for part in m.walk(value):
+        match part:
+            case m.Apply(function=name) if name not in _WITHOUT_STATE:
+                if name in _CHOICES or (name in FUNCTIONS and FUNCTIONS[name].needs):
+                    return True
+            case m.Reference() if part.reads_system:
+                return True
+            case m.Member(field=field) if field in _FIXED_FIELDS:
+                continue
+            case m.Member(value=owner) if owner.type in ("nodes", "cluster", "mock"):
+                return True
+            case m.Member(value=owner) | m.Element(value=owner) if not surely:
+                if not isinstance(owner, m.Member) and not _is_name(owner, ignoring):
+                    return True
+    return False
+
+
+def _is_name(value: m.Expression, name: str) -> bool:
+    return isinstance(value, m.Reference) and value.name == name

@@ -1,0 +1,158 @@
+"""The meaning of variables, branches, loops and invariants.
+
+The body of a scenario and the actions of its blocks both use this class, so that a line means the
+same in either place.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import itertools
+from collections.abc import AsyncIterator, Awaitable, Iterator
+from dataclasses import dataclass, field
+from typing import Any, Protocol
+
+from planc_runtime.engine.monitor.condition_sampler import Sample, sample_condition
+from planc_runtime.engine.nodes.template_rendering import number
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.statements.abort_monitor import AbortMonitor
+from planc_runtime.engine.statements.step_runner import StepRunner
+from planc_runtime.engine.statements.value_taker import ValueTaker
+from planc_runtime.engine.temporal_condition_evaluator import Conditions, InvariantMonitor, evidence
+from planc_runtime.engine.verdicts.expectation_kinds import has_measure
+from planc_runtime.errors import Inconclusive, StepFailed
+from planc_runtime.plan.actions import At, Step
+from planc_runtime.plan.call_conditions import CallCondition
+from planc_runtime.plan.expr import Expr, NamedValue, describe, prefetch
+from planc_runtime.plan.location import SourceLocation
+from planc_runtime.plan.status_reads import status_reads
+from planc_runtime.plan.truth import is_true
+from planc_runtime.plan.value_range_checks import check_limit
+from planc_runtime.plan.variables import Assignment
+from planc_vocabulary import limits
+
+_SHORTEST_ROUND = 0.001
+"""Seconds that a round of `repeat until` takes at least, so that simulated time reaches its end."""
+
+
+class RunningTimeline(Protocol):
+    """The `run` or `over` that is being executed."""
+
+    async def add_invariant(self, monitor: InvariantMonitor) -> None: ...
+
+    def schedule(self, offset: float, statement: At) -> None: ...
+
+
+@dataclass(eq=False, slots=True)
+class ControlFlow:
+    config: ScenarioConfig
+    context: EvalContext
+    recorder: Recorder
+    conditions: Conditions
+    steps: StepRunner
+    aborts: AbortMonitor
+    values: ValueTaker
+    timeline: RunningTimeline | None = None
+    invariants: list[tuple[InvariantMonitor, asyncio.Task[None]]] = field(default_factory=list)
+    """The `always` and `never` that last until the scenario ends."""
+
+    async def take(self, step: Step, *, is_alone: bool) -> None:
+        """Execute a step of a block. It `is_alone` outside timelines and `together`."""
+        match step.kind:
+            case "always" | "never":
+                await self.watch(step.arguments[0], step.kind == "always", step.location)
+            case "abort_when":
+                await self.abort_when(step.arguments[0], step.location)
+            case _:
+                await self.steps.take(step, in_block=not (is_alone and self.values.is_current))
+
+    async def assign(self, statement: Assignment) -> None:
+        result: Expr
+        match source := statement.source:
+            case Step(kind="python", arguments=(reference, *args)):
+                result = NamedValue(await self.steps.python(reference, args), None, source.location)
+            case Step():
+                result = await self.steps.request(source, must=False)
+            case _:
+                result = await self.values.fetch(statement.target.describe(), source)
+        statement.target.store(result)
+
+    async def schedule(self, statement: At) -> None:
+        if self.timeline is None:
+            raise StepFailed("`at` needs a timeline around it: run or over")
+        await self.context.refresh(statement.seconds)
+        self.timeline.schedule(number(statement.seconds, self.context.scope()), statement)
+
+    def watch(
+        self, condition: Any, wanted: bool, location: SourceLocation | None
+    ) -> Awaitable[None]:
+        """Start an invariant, and return the wait for its first observation.
+
+        This is no coroutine, because the modules of earlier releases do not await it.
+        """
+        monitor = self.conditions.monitor(condition, wanted, location)
+        if self.timeline is not None:
+            return self.timeline.add_invariant(monitor)
+        task, first_look = monitor.start()
+        self.invariants.append((monitor, task))
+        return first_look
+
+    async def abort_when(self, condition: Any, location: SourceLocation | None) -> None:
+        if self.config.omits_measures and has_measure(condition):
+            return
+        self.recorder.emit_step(location, f"abort when {describe(condition)}")
+        await self.aborts.watch(condition, location)
+
+    async def when(self, condition: Any) -> bool:
+        """Decide a branch, and wait briefly for the nodes that do not respond."""
+        found = await self.conditions.sample_now(condition)
+        if found.holds is None:
+            seen = "; ".join(evidence(found))
+            raise (Inconclusive if found.unseen else StepFailed)(
+                f"the condition of `when` could not be evaluated: {seen}"
+            )
+        return found.holds
+
+    async def when_in_block(self, condition: Any, *, is_alone: bool) -> bool:
+        """Decide a branch without delaying the statements that are timed against this one."""
+        if (
+            is_alone
+            and self.values.is_current
+            and any(status_reads(condition, self.context.scope()))
+        ):
+            return await self.when(condition)
+        await self.context.refresh(condition)
+        scope = self.values.scope()
+        if isinstance(condition, Expr):
+            await prefetch(condition, scope)
+        return is_true(condition, scope)
+
+    def rounds(self, count: int) -> Iterator[int]:
+        return self.steps.rounds(count) if self.values.is_current else iter(range(count))
+
+    async def rounds_until(
+        self, condition: Any, within: Any, location: SourceLocation | None
+    ) -> AsyncIterator[int]:
+        """Yield until a condition holds. Raises StepFailed if it is false after its time."""
+        await self.context.refresh(within)
+        seconds = check_limit(limits.TIME_BOUND, number(within, self.context.scope()))
+        clock = self.context.now
+        since = clock()
+        for count in itertools.count():
+            last = await self._sample(condition, since)
+            if last.holds:
+                self.recorder.pending.loop(location, f"repeat until {describe(condition)}", count)
+                return
+            if (began := clock()) >= since + seconds:
+                raise self.conditions.load_expired(last, seconds, since, "")
+            yield count
+            await asyncio.sleep(max(0.0, began + _SHORTEST_ROUND - clock()))
+
+    async def _sample(self, condition: Any, since: float) -> Sample:
+        await self.context.refresh(condition)
+        if isinstance(condition, CallCondition):
+            self.steps.late_effects.note_calls_in(condition)
+            return await self.conditions.sample_call(condition, since)
+        return await sample_condition(condition, self.context, self.conditions.observations, since)

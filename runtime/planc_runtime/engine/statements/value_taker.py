@@ -1,0 +1,137 @@
+"""Evaluation of the values that `let`, `set`, `for` and the arguments of `steps` give to names."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Sequence
+from dataclasses import dataclass, field, replace
+from random import Random
+from typing import Any
+
+from planc_runtime.engine.state.eval_context import EvalContext
+from planc_runtime.faults.statement_completion_tracker import PendingStatements
+from planc_runtime.faults.target_resolver import TARGET_TIMEOUT, check_counts
+from planc_runtime.interfaces.exchange import RequestFailed
+from planc_runtime.plan.call_results import MultiNodeResult, quotes_in
+from planc_runtime.plan.expr import (
+    ErrorExpr,
+    Expr,
+    NamedValue,
+    describe,
+    evaluate,
+    prefetch,
+    subexpressions,
+    value_of,
+)
+from planc_runtime.plan.location import SourceLocation
+from planc_runtime.plan.loop_items import loop_items
+from planc_runtime.plan.node_targets import AnyOf, InRole, NodeGroup, OneNode
+from planc_runtime.plan.nodeset import NodeSet, NodeView
+from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.variables import Argument, Variable, as_written
+
+
+@dataclass(slots=True)
+class ValueTaker:
+    context: EvalContext
+    pending: PendingStatements
+    is_current: bool
+    """False under earlier simulators, whose pinned seeds need the earlier evaluations."""
+    _draws: Counter[str] = field(default_factory=Counter)
+
+    def let(self, name: str, value: Any) -> NamedValue:
+        """Take a value that does not depend on the running system."""
+        return _named(name, value, self.scope(self._stream(name)))
+
+    async def fetch(self, name: str, value: Any) -> NamedValue:
+        """Take a value. No other task runs between its evaluation and the return."""
+        await self.context.refresh(value)
+        scope = self.scope(self._stream(name))
+        if isinstance(value, Expr):
+            await prefetch(value, scope)
+        return _named(name, value, scope)
+
+    async def items(self, values: Any) -> Sequence[Any]:
+        """Return the values of a `for`."""
+        await self.context.refresh(values)
+        return loop_items(await evaluate(values, self.scope()))
+
+    async def arguments(self, given: Sequence[Any], location: SourceLocation | None) -> list[Any]:
+        """Return the arguments of a named block with the values that they have now."""
+        if not self.is_current:
+            return list(map(as_written, given))
+        found: list[Any] = []
+        for each in given:
+            if isinstance(each, Argument):
+                found.append(await self._argument(each.describe(), each.known, found))
+                if not isinstance(found[-1], ErrorExpr):
+                    text = describe(each.known)
+                    check_counts(location, text, [each.known], self.context, self.pending)
+            else:
+                found.append(each)
+        return found
+
+    async def _argument(self, name: str, value: Any, earlier: Sequence[Any]) -> Expr:
+        match value:
+            case NodeGroup(targets=(target,)):
+                # A fault recognizes `each of` by its form.
+                return replace(value, targets=(await self._argument(name, target, earlier),))
+            case Variable():
+                return replace(value, name=name)
+            case MultiNodeResult():
+                return value
+        await self.context.refresh(value)
+        # As for the target of a fault, an election may have to end first.
+        awaits_role = any(isinstance(each, InRole) for each in subexpressions(value))
+        deadline = self.context.now() + (TARGET_TIMEOUT if awaits_role else 0.0)
+        while True:
+            is_last = self.context.now() >= deadline
+            try:
+                found = await self._apart_from(earlier, name, value)
+                if is_last or found.known or not isinstance(value, AnyOf):
+                    return found
+            except Missing as missing:
+                if is_last:
+                    # The line that uses the argument reports this, as it would without the block.
+                    return ErrorExpr(describe(value), missing)
+            await self.context.observed()
+
+    async def _apart_from(self, earlier: Sequence[Any], name: str, value: Any) -> NamedValue:
+        """Evaluate an argument. Random nodes avoid those of earlier arguments if enough remain,
+        so that `split(n1, any 1 of store)` has two sides.
+        """
+        scope = self.scope(self._stream(name))
+        found = await evaluate(value, scope)
+        if isinstance(found, NodeSet):
+            apart = value_of(value, replace(scope, taken=_nodes_among(earlier, scope)))
+            found = apart if len(apart) == len(found) else found
+        return NamedValue(found, name, quotes=quotes_in(value, scope))
+
+    def scope(self, rng: Random | None = None) -> Scope:
+        """Return a scope in which a comparison that can never be true is an error."""
+        return replace(self.context.scope(rng), strict_types=True)
+
+    def _stream(self, name: str) -> Random:
+        """Return a random stream. `let victim = any 1 of store` draws again in each round."""
+        earlier = self._draws[name]
+        self._draws[name] += self.is_current
+        return self.context.rng("let", name, earlier) if earlier else self.context.rng("let", name)
+
+
+def _named(name: str, value: Any, scope: Scope) -> NamedValue:
+    quotes = quotes_in(value, scope)
+    try:
+        return NamedValue(value_of(value, scope), name, quotes=quotes)
+    except Missing as missing:
+        raise RequestFailed(f"{describe(value)} has no value: {missing}", *quotes) from None
+
+
+def _nodes_among(arguments: Sequence[Any], scope: Scope) -> tuple[NodeView, ...]:
+    found: list[NodeView] = []
+    for each in arguments:
+        match each:
+            case NamedValue(known=NodeSet() as nodes):
+                found += nodes
+            case OneNode():
+                found += each.value(scope)
+    return tuple(found)

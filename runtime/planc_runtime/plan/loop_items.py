@@ -1,0 +1,29 @@
+"""The values that a `for` goes through."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from typing import Any
+
+from planc_runtime.plan.compound_expr import Range
+from planc_runtime.plan.nodeset import NodeSet
+from planc_runtime.plan.scope import Missing
+from planc_runtime.plan.value_formatting import show
+from planc_runtime.plan.value_range_checks import check_limit
+from planc_vocabulary import limits
+
+
+def loop_items(values: Any) -> Sequence[Any]:
+    """Return the items of a list, single nodes, or the numbers of a range with both its ends."""
+    if isinstance(values, NodeSet):
+        return values.one_by_one()
+    if isinstance(values, Range) and _is_whole(values.low) and _is_whole(values.high):
+        check_limit(limits.REPEATS, max(0, values.high - values.low + 1))
+        return range(int(values.low), int(values.high) + 1)
+    if isinstance(values, Iterable):
+        return list(values)
+    raise Missing(f"`for` needs a list, nodes or a range of whole numbers, not {show(values)}")
+
+
+def _is_whole(end: object) -> bool:
+    return isinstance(end, int | float) and end % 1 == 0
