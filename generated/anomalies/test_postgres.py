@@ -10,7 +10,7 @@ PLAN = planc.plan(
     source="plans/anomalies/postgres.plan",
     tags=["postgres", "isolation"],
     severity="medium",
-    version=5,
+    version=6,
 )
 
 postgres = planc.library("@planc/postgres.plan")

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="cache team",
     tags=["cache", "measures"],
     severity="low",
-    version=5,
+    version=6,
 )
 
 cache = planc.library("systems/cache.py")

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=5,
+    version=6,
 )
 
 raft = planc.library("systems/raft.py")
@@ -74,7 +74,7 @@ async def test_a_follower_that_was_down_catches_up_from_the_log(
 
     # > never same(nodes(store).status.applied) and not same(nodes(store).sta...
     # facts: check, expectation
-    s.never(
+    await s.never(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.negate(planc.same(planc.status_of(planc.nodes_of(store))["digest"])),
@@ -85,7 +85,7 @@ async def test_a_follower_that_was_down_catches_up_from_the_log(
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > let away = any 1 of followers(store)
-    away = s.let("away", planc.any_of(1, planc.followers(store)))
+    away = await s.fetch("away", planc.any_of(1, planc.followers(store)))
 
     # > run registers for 12s {
     # facts: workload=registers
@@ -134,7 +134,7 @@ async def test_a_follower_that_was_down_catches_up_from_a_snapshot(
 
     # > never same(nodes(compacting).status.applied) and not same(nodes(compa...
     # facts: check, expectation
-    s.never(
+    await s.never(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(compacting))["applied"]),
             planc.negate(
@@ -147,7 +147,7 @@ async def test_a_follower_that_was_down_catches_up_from_a_snapshot(
     await s.wait_until(planc.count(planc.leaders(compacting)) == 1, within=5.0)
 
     # > let away = any 1 of followers(compacting)
-    away = s.let("away", planc.any_of(1, planc.followers(compacting)))
+    away = await s.fetch("away", planc.any_of(1, planc.followers(compacting)))
 
     # > crash away
     # facts: fault=crash

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus", "disk"],
     severity="critical",
-    version=5,
+    version=6,
 )
 
 raft = planc.library("systems/raft.py")
@@ -98,7 +98,7 @@ async def test_a_node_whose_disk_fails_stops_and_the_others_continue(
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > let bad = first(followers(store))
-    bad = s.let("bad", planc.first(planc.followers(store)))
+    bad = await s.fetch("bad", planc.first(planc.followers(store)))
 
     # > run writers for 10s {
     # facts: workload=writers

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=5,
+    version=6,
 )
 
 raft = planc.library("systems/raft.py")
@@ -87,7 +87,13 @@ async def test_a_killed_leader_is_replaced_and_writes_succeed_again_within(
     async with s.run(registers, seconds=18.0) as run:
         # > at 4s cut_off_in_mid_sentence(leader(store))
         # facts: fault=crash, fault=partition_one_way
-        run.at(4.0, cut_off_in_mid_sentence(planc.leader(store)))
+        run.at(
+            4.0,
+            planc.invoke(
+                cut_off_in_mid_sentence,
+                planc.argument("target", planc.leader(store)),
+            ),
+        )
 
         # > at 7s crash leader(store) for 3s
         # facts: fault=crash
@@ -95,7 +101,13 @@ async def test_a_killed_leader_is_replaced_and_writes_succeed_again_within(
 
         # > at 12s cut_off_in_mid_sentence(leader(store))
         # facts: fault=crash, fault=partition_one_way
-        run.at(12.0, cut_off_in_mid_sentence(planc.leader(store)))
+        run.at(
+            12.0,
+            planc.invoke(
+                cut_off_in_mid_sentence,
+                planc.argument("target", planc.leader(store)),
+            ),
+        )
 
         # > always count(leaders(store) by term) <= 1
         # facts: check, expectation
@@ -138,7 +150,10 @@ async def test_leaders_are_killed_repeatedly_under_load(s: planc.Scenario) -> No
                 3.0,
                 # > cut_off_in_mid_sentence(leader(store))
                 # facts: fault=crash, fault=partition_one_way
-                cut_off_in_mid_sentence(planc.leader(store)),
+                planc.invoke(
+                    cut_off_in_mid_sentence,
+                    planc.argument("target", planc.leader(store)),
+                ),
             ),
         )
 

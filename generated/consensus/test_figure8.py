@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=5,
+    version=6,
 )
 
 raft = planc.library("systems/raft.py")
@@ -46,7 +46,7 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
 
     # > never same(nodes(store).status.applied) and not same(nodes(store).sta...
     # facts: check, expectation
-    s.never(
+    await s.never(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.negate(planc.same(planc.status_of(planc.nodes_of(store))["digest"])),
@@ -81,7 +81,10 @@ async def test_an_old_entry_on_a_majority_may_still_be_replaced(
     )
 
     # > let before = n1.status.last_index
-    before = s.let("before", planc.status_of(planc.node(store, "n1"))["last_index"])
+    before = await s.fetch(
+        "before",
+        planc.status_of(planc.node(store, "n1"))["last_index"],
+    )
 
     # > partition n1, n2 | n3, n4, n5
     # facts: fault=partition

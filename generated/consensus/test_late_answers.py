@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=5,
+    version=6,
 )
 
 raft = planc.library("systems/raft.py")
@@ -44,7 +44,7 @@ async def test_a_re_elected_leader_ignores_acknowledgements_from_its(
 
     # > never same(nodes(store).status.applied) and not same(nodes(store).sta...
     # facts: check, expectation
-    s.never(
+    await s.never(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.negate(planc.same(planc.status_of(planc.nodes_of(store))["digest"])),

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus"],
     severity="high",
-    version=5,
+    version=6,
 )
 
 raft = planc.library("systems/raft.py")
@@ -81,7 +81,10 @@ async def test_nodes_stop_gracefully_leak_nothing_and_restart_with_their(
         pass
 
     # > let term = max(nodes(store).status.term)
-    term = s.let("term", planc.max_(planc.status_of(planc.nodes_of(store))["term"]))
+    term = await s.fetch(
+        "term",
+        planc.max_(planc.status_of(planc.nodes_of(store))["term"]),
+    )
 
     # > stop all of store
     # facts: fault=stop
@@ -182,7 +185,7 @@ async def test_nodes_elect_one_leader_and_a_majority_is_necessary_and(
 
     # > always count(leaders(sized) by term) <= 1
     # facts: check, expectation
-    s.always(planc.count(planc.leaders(sized), by="term") <= 1)
+    await s.always(planc.count(planc.leaders(sized), by="term") <= 1)
 
     # > expect len(leader(sized).status.members) == size
     # facts: check, expectation
@@ -214,7 +217,7 @@ async def test_nodes_elect_one_leader_and_a_majority_is_necessary_and(
     await s.wait_until(planc.count(planc.leaders(sized)) == 1, within=5.0)
 
     # > let old = leader(sized)
-    old = s.let("old", planc.leader(sized))
+    old = await s.fetch("old", planc.leader(sized))
 
     # > partition old | others
     # facts: fault=partition

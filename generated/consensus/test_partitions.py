@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus", "partitions"],
     severity="critical",
-    version=5,
+    version=6,
 )
 
 raft = planc.library("systems/raft.py")
@@ -131,7 +131,7 @@ async def test_the_majority_continues_the_minority_refuses_and_nothing_is(
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > let cut_off = [leader(store), any 1 of followers(store)]
-    cut_off = s.let(
+    cut_off = await s.fetch(
         "cut_off",
         planc.items([planc.leader(store), planc.any_of(1, planc.followers(store))]),
     )
@@ -193,7 +193,7 @@ async def test_an_old_leader_rejoins_as_a_follower_and_drops_its(
     await s.call(raft.kv, "write", "colour", "green", on=planc.leader(store))
 
     # > let old = leader(store)
-    old = s.let("old", planc.leader(store))
+    old = await s.fetch("old", planc.leader(store))
 
     # > partition old | others
     # facts: fault=partition

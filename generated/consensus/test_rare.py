@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus"],
     severity="high",
-    version=5,
+    version=6,
 )
 
 raft = planc.library("systems/raft.py")
@@ -51,7 +51,7 @@ async def test_old_messages_arrive_after_new_ones(s: planc.Scenario) -> None:
 
     # > never same(nodes(store).status.applied) and not same(nodes(store).sta...
     # facts: check, expectation
-    s.never(
+    await s.never(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.negate(planc.same(planc.status_of(planc.nodes_of(store))["digest"])),

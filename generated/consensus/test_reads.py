@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=5,
+    version=6,
 )
 
 raft = planc.library("systems/raft.py")
@@ -159,7 +159,7 @@ async def test_a_leader_paused_past_the_election_timeout_serves_no_stale(
         await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
         # > let old = leader(store)
-        old = s.let("old", planc.leader(store))
+        old = await s.fetch("old", planc.leader(store))
 
         # > run busy for 9s {
         # facts: workload=busy

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=5,
+    version=6,
 )
 
 raft = planc.library("systems/raft.py")
@@ -71,7 +71,7 @@ async def test_an_acknowledged_write_is_readable_on_every_node_within_200(
         await s.expect(seen == "one")
 
     # > let away = any 1 of followers(store)
-    away = s.let("away", planc.any_of(1, planc.followers(store)))
+    away = await s.fetch("away", planc.any_of(1, planc.followers(store)))
 
     # > partition away | others
     # facts: fault=partition
@@ -153,7 +153,7 @@ async def test_all_nodes_converge_to_one_state_after_concurrent_writes(
 
     # > never same(nodes(store).status.applied) and not same(nodes(store).sta...
     # facts: check, expectation
-    s.never(
+    await s.never(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.negate(planc.same(planc.status_of(planc.nodes_of(store))["digest"])),
@@ -164,7 +164,7 @@ async def test_all_nodes_converge_to_one_state_after_concurrent_writes(
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > let cut_off = [leader(store), any 1 of followers(store)]
-    cut_off = s.let(
+    cut_off = await s.fetch(
         "cut_off",
         planc.items([planc.leader(store), planc.any_of(1, planc.followers(store))]),
     )

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["consensus", "exclusive"],
     severity="medium",
     about="Measures throughput and latency at several cluster sizes, with some members on slow links.",
-    version=5,
+    version=6,
 )
 
 raft = planc.library("systems/raft.py")

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus", "snapshots"],
     severity="critical",
-    version=5,
+    version=6,
 )
 
 raft = planc.library("systems/raft.py")
@@ -69,7 +69,7 @@ async def test_the_log_is_compacted_under_load_and_a_restart_restores_the(
 
     # > never same(nodes(store).status.applied) and not same(nodes(store).sta...
     # facts: check, expectation
-    s.never(
+    await s.never(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.negate(planc.same(planc.status_of(planc.nodes_of(store))["digest"])),
@@ -152,7 +152,7 @@ async def test_the_state_survives_a_manual_compaction_and_a_restart_of_all(
     await s.call(raft.kv, "write", "colour", "green", on=planc.leader(store))
 
     # > let third = first(followers(store))
-    third = s.let("third", planc.first(planc.followers(store)))
+    third = await s.fetch("third", planc.first(planc.followers(store)))
 
     # > call admin.remove(third.name) on leader(store)
     # facts: check
@@ -222,7 +222,7 @@ async def test_retried_requests_are_applied_once_even_across_snapshots(
 
     # > never same(nodes(store).status.applied) and not same(nodes(store).sta...
     # facts: check, expectation
-    s.never(
+    await s.never(
         planc.both(
             planc.same(planc.status_of(planc.nodes_of(store))["applied"]),
             planc.negate(planc.same(planc.status_of(planc.nodes_of(store))["digest"])),

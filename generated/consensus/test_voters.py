@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=5,
+    version=6,
 )
 
 raft = planc.library("systems/raft.py")
@@ -42,13 +42,13 @@ async def test_a_voter_that_restarts_during_an_election_does_not_vote_twice(
 
     # > always count(leaders(trio) by term) <= 1
     # facts: check, expectation
-    s.always(planc.count(planc.leaders(trio), by="term") <= 1)
+    await s.always(planc.count(planc.leaders(trio), by="term") <= 1)
 
     # > wait until count(leaders(trio)) == 1 within 30s
     await s.wait_until(planc.count(planc.leaders(trio)) == 1, within=30.0)
 
     # > let late = leader(trio)
-    late = s.let("late", planc.leader(trio))
+    late = await s.fetch("late", planc.leader(trio))
 
     # > pause late
     # facts: fault=pause
@@ -61,10 +61,10 @@ async def test_a_voter_that_restarts_during_an_election_does_not_vote_twice(
     )
 
     # > let early = leader(trio)
-    early = s.let("early", planc.leader(trio))
+    early = await s.fetch("early", planc.leader(trio))
 
     # > let voter = first(followers(trio))
-    voter = s.let("voter", planc.first(planc.followers(trio)))
+    voter = await s.fetch("voter", planc.first(planc.followers(trio)))
 
     # > resume late
     # facts: fault=resume
@@ -80,7 +80,7 @@ async def test_a_voter_that_restarts_during_an_election_does_not_vote_twice(
     )
 
     # > let term = early.status.term
-    term = s.let("term", planc.status_of(early)["term"])
+    term = await s.fetch("term", planc.status_of(early)["term"])
 
     # > partition early | late
     # facts: fault=partition

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["consensus", "etcd", "network"],
     severity="critical",
     about="Every member has its own address and network namespace. Neither root nor containers are needed.",
-    version=5,
+    version=6,
 )
 
 etcd = planc.library("@planc/etcd.plan")

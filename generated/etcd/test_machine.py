@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["consensus", "etcd", "machine"],
     severity="high",
     about="Injects clock skew, slow and failing disks, and file descriptor exhaustion into unmodified processes.",
-    version=5,
+    version=6,
 )
 
 etcd = planc.library("@planc/etcd.plan")
@@ -148,7 +148,7 @@ async def test_a_member_that_cannot_sync_stops_and_the_others_continue(
     await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
 
     # > let bad = leader(store)
-    bad = s.let("bad", planc.leader(store))
+    bad = await s.fetch("bad", planc.leader(store))
 
     # > run registers for 9s {
     # facts: workload=registers

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="storage team",
     tags=["consensus", "etcd", "grpc"],
     severity="high",
-    version=5,
+    version=6,
 )
 
 etcd = planc.library("@planc/etcd.plan")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["consensus", "etcd", "network"],
     severity="critical",
     about="Every member has its own address and network namespace. Neither root nor containers are needed.",
-    version=5,
+    version=6,
 )
 
 etcd = planc.library("@planc/etcd.plan")
@@ -73,7 +73,10 @@ async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
 
     # > let term = max(nodes(store).status.raftTerm)
-    term = s.let("term", planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]))
+    term = await s.fetch(
+        "term",
+        planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]),
+    )
 
     # > run registers for 12s {
     # facts: workload=registers
@@ -119,7 +122,10 @@ async def test_the_leader_can_receive_from_its_followers_but_cannot_send(
     await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
 
     # > let term = max(nodes(store).status.raftTerm)
-    term = s.let("term", planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]))
+    term = await s.fetch(
+        "term",
+        planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]),
+    )
 
     # > run registers for 12s {
     # facts: workload=registers

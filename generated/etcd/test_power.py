@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["consensus", "etcd", "machine"],
     severity="critical",
     about="Acknowledged writes are on disk, and a member that cannot write does no harm.",
-    version=5,
+    version=6,
 )
 
 etcd = planc.library("@planc/etcd.plan")
@@ -103,7 +103,7 @@ async def test_the_leader_s_disk_is_full(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=10.0)
 
     # > let bad = leader(store)
-    bad = s.let("bad", planc.leader(store))
+    bad = await s.fetch("bad", planc.leader(store))
 
     # > run registers for 8s {
     # facts: workload=registers

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["consensus", "etcd", "machine"],
     severity="high",
     about="Under the NOSPACE alarm, etcd refuses writes and serves reads until an operator frees space.",
-    version=5,
+    version=6,
 )
 
 etcd = planc.library("@planc/etcd.plan")

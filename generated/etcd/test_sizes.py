@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["consensus", "etcd", "exclusive"],
     severity="medium",
     about="Measures etcd at several cluster sizes, on disks that take 3 ms to sync, and with remote members.",
-    version=5,
+    version=6,
 )
 
 growing_etcd = planc.library("systems/growing_etcd.py")
@@ -133,7 +133,7 @@ async def test_the_largest_cluster_that_responds_within_50_ms_has_at_least(
             # > when n.index > size and n.running {
             if await s.when(planc.both(n["index"] > size, n["running"])):
                 # > let leaving = n.status.member
-                leaving = s.let("leaving", planc.status_of(n)["member"])
+                leaving = await s.fetch("leaving", planc.status_of(n)["member"])
 
                 # > crash n
                 # facts: fault=crash

@@ -14,7 +14,7 @@ PLAN = planc.plan(
     about="A tour of the faults that the simulator can inject, on a store that tolerates them.",
     seed=11,
     simulator=1,
-    version=5,
+    version=6,
 )
 
 raft = planc.library("../consensus/systems/raft.py")
@@ -496,7 +496,7 @@ async def test_a_flipped_bit_in_the_log_is_detected(s: planc.Scenario) -> None:
     await s.do(planc.flip_bits("*.wal", planc.node(store, "n1"), count=3))
 
     # > let alive = count(running(store))
-    alive = s.let("alive", planc.count(planc.running(store)))
+    alive = await s.fetch("alive", planc.count(planc.running(store)))
 
     # > expect alive == 4
     # facts: check, expectation

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["gateway", "failover"],
     severity="high",
     about="Tests four recovery policies: immediate, backoff, gradual and health-based.",
-    version=5,
+    version=6,
 )
 
 gateway = planc.library("systems/gateway.py")

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="platform team",
     tags=["gateway", "overload"],
     severity="high",
-    version=5,
+    version=6,
 )
 
 gateway = planc.library("systems/gateway.py")
@@ -143,7 +143,7 @@ async def test_the_failure_of_one_node_does_not_cascade(s: planc.Scenario) -> No
 
     # > always max(gates.status.inside) <= 8
     # facts: check, expectation
-    s.always(planc.max_(planc.status_of(gates)["inside"]) <= 8)
+    await s.always(planc.max_(planc.status_of(gates)["inside"]) <= 8)
 
     # > run many_reports for 12s {
     # facts: workload=many_reports

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="payments team",
     tags=["guarantees", "bank"],
     severity="medium",
-    version=5,
+    version=6,
 )
 
 bank = planc.library("systems/bank.py")

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="platform team",
     tags=["guarantees", "watches"],
     severity="medium",
-    version=5,
+    version=6,
 )
 
 events = planc.library("systems/events.py")

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="platform team",
     tags=["guarantees", "locks"],
     severity="medium",
-    version=5,
+    version=6,
 )
 
 locks = planc.library("systems/locks.py")

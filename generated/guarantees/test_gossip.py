@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="social team",
     tags=["guarantees", "crdt"],
     severity="medium",
-    version=5,
+    version=6,
 )
 
 gossip = planc.library("systems/gossip.py")

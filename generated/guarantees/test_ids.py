@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="platform team",
     tags=["guarantees", "ids"],
     severity="medium",
-    version=5,
+    version=6,
 )
 
 ids = planc.library("systems/ids.py")

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="storage team",
     tags=["guarantees", "replicas"],
     severity="medium",
-    version=5,
+    version=6,
 )
 
 replicas = planc.library("systems/replicas.py")

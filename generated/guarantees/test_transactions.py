@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="storage team",
     tags=["guarantees", "transactions"],
     severity="medium",
-    version=5,
+    version=6,
 )
 
 transactions = planc.library("systems/transactions.py")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["haproxy", "balancing", "hashing"],
     severity="high",
     about="A hash of the source or the request selects the backend. When a backend dies, only its keys move.",
-    version=5,
+    version=6,
 )
 
 haproxy = planc.library("systems/haproxy.py")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["p2p", "exclusive"],
     severity="medium",
     about="Runs the Kademlia library from PyPI. Twenty clients query one node concurrently.",
-    version=5,
+    version=6,
 )
 
 dht = planc.library("systems/dht.py")

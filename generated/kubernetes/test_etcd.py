@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["consensus", "etcd", "kubernetes"],
     severity="critical",
     about="Each scenario deploys the Helm chart again. With --adopt, all of them share a running release.",
-    version=5,
+    version=6,
 )
 
 etcd = planc.library("@planc/etcd.plan")
@@ -114,7 +114,10 @@ async def test_the_leader_is_cut_off(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) >= 1, within=30.0)
 
     # > let term = max(nodes(store).status.raftTerm)
-    term = s.let("term", planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]))
+    term = await s.fetch(
+        "term",
+        planc.max_(planc.status_of(planc.nodes_of(store))["raftTerm"]),
+    )
 
     # > run registers for 10s {
     # facts: workload=registers

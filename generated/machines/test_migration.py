@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["vm", "migration"],
     severity="critical",
     about="Runs QEMU in software emulation on two hosts without shared storage. The guest measures its own downtime.",
-    version=5,
+    version=6,
 )
 
 hypervisor = planc.library("systems/hypervisor.py")
@@ -171,7 +171,7 @@ async def test_a_migration_causes_little_guest_downtime(
     )
 
     # > let stood_still = (after.at - before.at) - (after.counted - before.co...
-    stood_still = s.let(
+    stood_still = await s.fetch(
         "stood_still",
         after["at"] - before["at"] - (after["counted"] - before["counted"]),
     )

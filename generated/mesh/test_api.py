@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="mesh team",
     tags=["redis", "http"],
     severity="medium",
-    version=5,
+    version=6,
 )
 
 mesh_2 = planc.library("systems/mesh.py")

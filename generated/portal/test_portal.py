@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["portal"],
     severity="high",
     about="Uses cookies, forms, flows, server-sent events and WebSocket over TLS.",
-    version=5,
+    version=6,
 )
 
 portal = planc.library("systems/portal.py")

@@ -10,7 +10,7 @@ PLAN = planc.plan(
     source="plans/postgres/failover.plan",
     tags=["postgres", "failover"],
     severity="critical",
-    version=5,
+    version=6,
 )
 
 postgres = planc.library("@planc/postgres.plan")

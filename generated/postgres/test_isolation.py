@@ -9,7 +9,7 @@ PLAN = planc.plan(
     "PostgreSQL isolates transactions at the configured level",
     source="plans/postgres/isolation.plan",
     severity="medium",
-    version=5,
+    version=6,
 )
 
 postgres = planc.library("@planc/postgres.plan")

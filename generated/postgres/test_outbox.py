@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="database team",
     tags=["postgres", "orders"],
     severity="medium",
-    version=5,
+    version=6,
 )
 
 postgres = planc.library("@planc/postgres.plan")

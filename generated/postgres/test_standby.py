@@ -10,7 +10,7 @@ PLAN = planc.plan(
     source="plans/postgres/standby.plan",
     tags=["postgres", "isolation"],
     severity="high",
-    version=5,
+    version=6,
 )
 
 postgres = planc.library("@planc/postgres.plan")

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="storage team",
     tags=["consensus", "quickstart"],
     severity="critical",
-    version=5,
+    version=6,
 )
 
 raft = planc.library("../consensus/systems/raft.py")

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     tags=["consensus", "quickstart"],
     severity="medium",
     about="`make run` runs this plan on the healthy store, and then with a planted bug.",
-    version=5,
+    version=6,
 )
 
 raft = planc.library("../consensus/systems/raft.py")
@@ -51,7 +51,7 @@ async def test_a_deposed_leader_steps_down(s: planc.Scenario) -> None:
     await s.wait_until(planc.count(planc.leaders(store)) == 1, within=5.0)
 
     # > let old = leader(store)
-    old = s.let("old", planc.leader(store))
+    old = await s.fetch("old", planc.leader(store))
 
     # > pause old for 1s
     # facts: fault=pause

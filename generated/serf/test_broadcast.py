@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["p2p", "gossip"],
     severity="high",
     about="Twenty agents, some of them dead, gossip events and respond to queries.",
-    version=5,
+    version=6,
 )
 
 serf = planc.library("systems/serf.py")
@@ -103,7 +103,7 @@ async def test_with_30_of_the_agents_dead_the_others_detect_it_and_still(
     await s.expect(planc.min_(planc.status_of(planc.running(town))["alive"]) == 14)
 
     # > let teller = any 1 of running(town)
-    teller = s.let("teller", planc.any_of(1, planc.running(town)))
+    teller = await s.fetch("teller", planc.any_of(1, planc.running(town)))
 
     # > exec "serf event -rpc-addr={teller.ip}:7373 -coalesce=false we-are-fo...
     # facts: check

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="shop team",
     tags=["web", "security"],
     severity="high",
-    version=5,
+    version=6,
 )
 
 shop = planc.library("systems/shop.py")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "etcd", "replicas"],
     severity="high",
     about="https://github.com/etcd-io/etcd/pull/14685, 3.5.0 to 3.5.5: the commit before a defragmentation does not update the stored index.",
-    version=5,
+    version=6,
 )
 
 etcd_members = planc.library("systems/etcd_members.py")
@@ -112,7 +112,7 @@ async def test_etcd_3_5_1_has_the_same_applied_index_as_the_others_but_a(
     await s.wait_until(planc.count(planc.leaders(wheel)) == 1, within=10.0)
 
     # > let victim = any 1 of followers(wheel)
-    victim = s.let("victim", planc.any_of(1, planc.followers(wheel)))
+    victim = await s.fetch("victim", planc.any_of(1, planc.followers(wheel)))
 
     # > run puts_wheel, upkeep_wheel for 25s {
     # facts: workload=puts_wheel, workload=upkeep_wheel
@@ -169,7 +169,7 @@ async def test_control_etcd_3_4_23_has_the_same_revision(s: planc.Scenario) -> N
     await s.wait_until(planc.count(planc.leaders(debian)) == 1, within=10.0)
 
     # > let victim = any 1 of followers(debian)
-    victim = s.let("victim", planc.any_of(1, planc.followers(debian)))
+    victim = await s.fetch("victim", planc.any_of(1, planc.followers(debian)))
 
     # > run puts_debian, upkeep_debian for 25s {
     # facts: workload=puts_debian, workload=upkeep_debian
@@ -221,7 +221,7 @@ async def test_control_etcd_3_5_21_has_the_same_revision(s: planc.Scenario) -> N
     await s.wait_until(planc.count(planc.leaders(fixed)) == 1, within=10.0)
 
     # > let victim = any 1 of followers(fixed)
-    victim = s.let("victim", planc.any_of(1, planc.followers(fixed)))
+    victim = await s.fetch("victim", planc.any_of(1, planc.followers(fixed)))
 
     # > run puts_fixed, upkeep_fixed for 25s {
     # facts: workload=puts_fixed, workload=upkeep_fixed

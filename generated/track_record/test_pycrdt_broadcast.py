@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "packages"],
     severity="high",
     about="The failed send ends the task group of the room, and with it the server.",
-    version=5,
+    version=6,
 )
 
 pycrdt = planc.library("systems/packages/pycrdt.py")

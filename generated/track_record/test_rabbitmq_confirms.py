@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "rabbitmq", "disk"],
     severity="high",
     about="https://www.rabbitmq.com/confirms.html and https://rabbitmq.com/docs/3.13/classic-queues",
-    version=5,
+    version=6,
 )
 
 rabbitmq = planc.library("@planc/rabbitmq.plan")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["web"],
     severity="medium",
     about="Runs on the simulator, or with `--on external` against the servers in `addresses`.",
-    version=5,
+    version=6,
 )
 
 notes = planc.library("systems/notes.py")

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from planc_runtime.plan.compound_expr import Range
+from planc_runtime.plan.comparisons import Range
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.value_formatting import show

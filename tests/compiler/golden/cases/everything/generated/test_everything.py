@@ -13,7 +13,7 @@ PLAN = planc.plan(
     severity="critical",
     about="Each construct of the language once.",
     seed=7,
-    version=5,
+    version=6,
 )
 
 everything = planc.library("systems/everything.py")
@@ -527,11 +527,11 @@ async def test_statements(s: planc.Scenario) -> None:
 
     # > always n2.status.term >= 0
     # facts: check, expectation
-    s.always(planc.status_of(planc.node(store, "n2"))["term"] >= 0)
+    await s.always(planc.status_of(planc.node(store, "n2"))["term"] >= 0)
 
     # > never log(n1) contains "panic"
     # facts: check, expectation
-    s.never(planc.contains(planc.log_of(planc.node(store, "n1")), "panic"))
+    await s.never(planc.contains(planc.log_of(planc.node(store, "n1")), "panic"))
 
     # > explore vm for 200 steps
     # facts: check, expectation

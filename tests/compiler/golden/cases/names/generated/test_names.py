@@ -9,7 +9,7 @@ PLAN = planc.plan(
     "Names that mean something to Python",
     source="plans/names.plan",
     severity="medium",
-    version=5,
+    version=6,
 )
 
 # > let PLAN = 3
