@@ -451,15 +451,41 @@ module.exports = grammar({
       $.flow_setup_call,
       $.flow_expect,
       $.flow_wait,
+      $.flow_let,
+      $.flow_when,
+      $.flow_for,
+      $.flow_repeat,
+      $.flow_repeat_until,
     ),
 
-    flow_call: $ => seq(optional(seq('let', $.name, '=')), 'call', $.name, '(', optional($.arguments), ')', optional(seq('until', $._expr, optional(seq('every', $._expr)), 'within', $._expr))),
+    flow_call: $ => seq(optional($._flow_variable), 'call', $.name, '(', optional($.arguments), ')', optional(seq('until', $._expr, optional(seq('every', $._expr)), 'within', $._expr))),
 
-    flow_setup_call: $ => seq(optional(seq('let', $.name, '=')), 'call', $.name, '(', optional($.arguments), ')', 'as', 'setup'),
+    flow_setup_call: $ => seq(optional($._flow_variable), 'call', $.name, '(', optional($.arguments), ')', 'as', 'setup'),
 
     flow_expect: $ => seq('expect', $._expr, optional($.known_bug)),
 
     flow_wait: $ => seq('wait', $._expr),
+
+    flow_let: $ => seq($._flow_variable, $._expr),
+
+    flow_when: $ => seq('when', $._expr, $.flow_block, optional(seq('else', $.flow_block))),
+
+    flow_for: $ => seq('for', $.name, 'in', $._expr, $.flow_block),
+
+    flow_repeat: $ => seq('repeat', $._expr, 'times', $.flow_block),
+
+    flow_repeat_until: $ => seq('repeat', 'until', $._expr, 'within', $._expr, $.flow_block),
+
+    _flow_variable: $ => choice(
+      $.flow_definition,
+      $.flow_update,
+    ),
+
+    flow_definition: $ => seq('let', $.name, '='),
+
+    flow_update: $ => seq('set', $.name, '='),
+
+    flow_block: $ => seq('{', items($, $._flow_step), '}'),
 
     dialogue: $ => seq('flow', '{', items($, $._dialogue_step), '}'),
 
@@ -699,6 +725,8 @@ module.exports = grammar({
       $.repeat_every,
       $.for_loop,
       $.when,
+      $.assign,
+      $.repeat_until,
       $.find_largest,
       $.for_like,
       $.for_unlike,
@@ -745,6 +773,10 @@ module.exports = grammar({
     for_loop: $ => seq('for', $.name, 'in', $._expr, $.block),
 
     when: $ => seq('when', $._expr, $.block, optional(seq('else', $.block))),
+
+    assign: $ => seq('set', $.name, '=', choice($._expr, $._call)),
+
+    repeat_until: $ => seq('repeat', 'until', $._observed, 'within', $._expr, $.block),
 
     find_largest: $ => seq('for', $.name, 'in', $._expr, 'find', 'largest', $.block),
 

@@ -235,7 +235,12 @@ from planc_runtime.plan.fault_builders import throttle_cpu as throttle_cpu
 from planc_runtime.plan.flows import flow as flow
 from planc_runtime.plan.flows import flow_call as flow_call
 from planc_runtime.plan.flows import flow_expect as flow_expect
+from planc_runtime.plan.flows import flow_for as flow_for
+from planc_runtime.plan.flows import flow_let as flow_let
+from planc_runtime.plan.flows import flow_repeat as flow_repeat
+from planc_runtime.plan.flows import flow_repeat_until as flow_repeat_until
 from planc_runtime.plan.flows import flow_wait as flow_wait
+from planc_runtime.plan.flows import flow_when as flow_when
 from planc_runtime.plan.form_encoding import form_body as form_body
 from planc_runtime.plan.form_encoding import multipart_body as multipart_body
 from planc_runtime.plan.library_loader import library as library

@@ -4,7 +4,18 @@ from __future__ import annotations
 
 from planc import model as m
 from planc.emit.expression_lowering import Expressions
-from planc.emit.python_tree import Argument, Call, Code, Constant, Dict, call, entry, keyword, planc
+from planc.emit.python_tree import (
+    Argument,
+    Call,
+    Code,
+    Constant,
+    Dict,
+    List,
+    call,
+    entry,
+    keyword,
+    planc,
+)
 from planc.emit.source_line_comments import SourceMarks
 
 _OUTCOME_FUNCTIONS = {"ok": "succeeds", "has": "answers", "fails": "fails", "late": "times_out"}
@@ -39,8 +50,7 @@ def request(exprs: Expressions, node: m.Probe | m.Action) -> Code:
 
 
 def flow(exprs: Expressions, marks: SourceMarks, node: m.Flow) -> Call:
-    steps = (Argument(_flow_step(exprs, each), comment=marks.comment(each)) for each in node.steps)
-    return planc("flow", *steps)
+    return planc("flow", *_flow_steps(exprs, marks, node.steps))
 
 
 def marked(code: Call, node: m.Item) -> Call:
@@ -50,11 +60,41 @@ def marked(code: Call, node: m.Item) -> Call:
     return Call(code.function, (*code.arguments, keyword("xfail", Constant(node.xfail))))
 
 
-def _flow_step(exprs: Expressions, step: m.FlowCall | m.FlowExpect | m.FlowWait) -> Call:
-    if isinstance(step, m.FlowExpect):
-        return marked(planc("flow_expect", exprs.lower(step.condition)), step)
-    if isinstance(step, m.FlowWait):
-        return planc("flow_wait", Constant(step.seconds))
+def _flow_steps(
+    exprs: Expressions, marks: SourceMarks, steps: tuple[m.FlowStep, ...]
+) -> list[Argument]:
+    return [Argument(_flow_step(exprs, marks, each), comment=marks.comment(each)) for each in steps]
+
+
+def _flow_step(exprs: Expressions, marks: SourceMarks, step: m.FlowStep) -> Call:
+    match step:
+        case m.FlowCall():
+            return _flow_call(exprs, step)
+        case m.FlowLet():
+            return planc("flow_let", Constant(step.name), exprs.lower(step.value))
+        case m.FlowExpect():
+            return marked(planc("flow_expect", exprs.lower(step.condition)), step)
+        case m.FlowWait():
+            return planc("flow_wait", Constant(step.seconds))
+    return _flow_block(exprs, marks, step)
+
+
+def _flow_block(exprs: Expressions, marks: SourceMarks, step: m.FlowBlock) -> Call:
+    body = List(_flow_steps(exprs, marks, step.body))
+    match step:
+        case m.FlowWhen():
+            otherwise = [List(_flow_steps(exprs, marks, step.otherwise))] if step.otherwise else []
+            return planc("flow_when", exprs.lower(step.condition), body, *otherwise)
+        case m.FlowFor():
+            return planc("flow_for", Constant(step.name), exprs.lower(step.values), body)
+        case m.FlowRepeat():
+            return planc("flow_repeat", exprs.lower(step.times), body)
+        case m.FlowRepeatUntil():
+            within = keyword("within", Constant(step.within))
+            return planc("flow_repeat_until", exprs.lower(step.condition), body, within)
+
+
+def _flow_call(exprs: Expressions, step: m.FlowCall) -> Call:
     given = {"name": step.name, "every": step.every, "within": step.within}
     return planc(
         "flow_call",

@@ -38,6 +38,7 @@ PLANC = frozenset(
         "suite", "args",
         "generated", "steps", "amount",
         "container", "image_build", "depends_on", "job", "restart_policy", "version",
+        "flow_let", "flow_when", "flow_for", "flow_repeat", "flow_repeat_until",
         "flow", "flow_call", "flow_expect", "flow_wait", "form_body", "multipart_body",
         "dialogue_step", "subscribers", "pods", "release", "hook",
         "mock", "route", "reply", "machine", "transition", "schedule",

@@ -18,9 +18,16 @@ from planc.model.calls import Condition as Condition
 from planc.model.calls import DialogueStep as DialogueStep
 from planc.model.calls import ExecCall as ExecCall
 from planc.model.calls import Flow as Flow
+from planc.model.calls import FlowBlock as FlowBlock
 from planc.model.calls import FlowCall as FlowCall
 from planc.model.calls import FlowExpect as FlowExpect
+from planc.model.calls import FlowFor as FlowFor
+from planc.model.calls import FlowLet as FlowLet
+from planc.model.calls import FlowRepeat as FlowRepeat
+from planc.model.calls import FlowRepeatUntil as FlowRepeatUntil
+from planc.model.calls import FlowStep as FlowStep
 from planc.model.calls import FlowWait as FlowWait
+from planc.model.calls import FlowWhen as FlowWhen
 from planc.model.calls import HttpCall as HttpCall
 from planc.model.calls import LogLine as LogLine
 from planc.model.calls import Probe as Probe

@@ -4,6 +4,7 @@ calls.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import Literal
 
 from planc.model.base import Item, Markable
@@ -107,6 +108,16 @@ class FlowCall(Item):
     until: Expression | None = None
     every: float | None = None
     within: float | None = None
+    is_update: bool = False
+    """True for `set`, and false for `let`."""
+
+
+class FlowLet(Item):
+    """A `let` or a `set` without a call."""
+
+    kind: Literal["flow let"] = "flow let"
+    name: str
+    value: Expression
 
 
 class FlowExpect(Markable):
@@ -119,11 +130,57 @@ class FlowWait(Item):
     seconds: float
 
 
+class FlowWhen(Item):
+    kind: Literal["flow when"] = "flow when"
+    condition: Expression
+    body: tuple[FlowStep, ...]
+    otherwise: tuple[FlowStep, ...]
+
+
+class FlowFor(Item):
+    kind: Literal["flow for"] = "flow for"
+    name: str
+    values: Expression
+    body: tuple[FlowStep, ...]
+
+
+class FlowRepeat(Item):
+    kind: Literal["flow repeat"] = "flow repeat"
+    times: Expression
+    body: tuple[FlowStep, ...]
+
+
+class FlowRepeatUntil(Item):
+    kind: Literal["flow repeat until"] = "flow repeat until"
+    condition: Expression
+    within: float
+    body: tuple[FlowStep, ...]
+
+
+FlowBlock = FlowWhen | FlowFor | FlowRepeat | FlowRepeatUntil
+FlowStep = FlowCall | FlowLet | FlowExpect | FlowWait | FlowBlock
+
+
 class Flow(Item):
     """An operation that calls other operations of its client."""
 
     kind: Literal["flow"] = "flow"
-    steps: tuple[FlowCall | FlowExpect | FlowWait, ...]
+    steps: tuple[FlowStep, ...]
+
+    @property
+    def calls(self) -> tuple[FlowCall, ...]:
+        """Its calls, with those in blocks."""
+        return tuple(_calls_in(self.steps))
+
+
+def _calls_in(steps: tuple[FlowStep, ...]) -> Iterator[FlowCall]:
+    for step in steps:
+        if isinstance(step, FlowCall):
+            yield step
+        if isinstance(step, FlowBlock):
+            yield from _calls_in(step.body)
+        if isinstance(step, FlowWhen):
+            yield from _calls_in(step.otherwise)
 
 
 Call = ClientCall | HttpCall | ExecCall | PythonCall

@@ -16,7 +16,6 @@ from planc.model.calls import (
     DialogueStep,
     ExecCall,
     Flow,
-    FlowCall,
     Probe,
     ProtocolRequest,
     Request,
@@ -297,8 +296,8 @@ class Operation(Item):
     @property
     def calls(self) -> tuple[str, ...]:
         """The operations that it calls if it is a flow."""
-        steps = self.action.steps if isinstance(self.action, Flow) else ()
-        return tuple(step.operation for step in steps if isinstance(step, FlowCall))
+        steps = self.action.calls if isinstance(self.action, Flow) else ()
+        return tuple(step.operation for step in steps)
 
 
 class ClientTls(Item):

@@ -8,7 +8,8 @@ import re
 
 from planc.source.file import SourceFile
 from planc.source.span import Span
-from planc.syntax.foreign_syntax_rewrites import Line, line_at
+from planc.syntax.expected_tokens import FLOW
+from planc.syntax.foreign_syntax_rewrites import Line, is_in_flow, line_at
 from planc.syntax.lalr import LalrParser
 from planc.syntax.lexer import END
 from planc_grammar.error_examples import ErrorFacts
@@ -64,6 +65,8 @@ class ErrorContext:
 
     def _inside(self) -> str:
         blocks = [place for kind, place in self.lexer.brackets if kind == "LBRACE"]
+        if is_in_flow(self.source, blocks):
+            return FLOW
         return self._head(blocks[-1]) if blocks else ""
 
     def _head(self, brace: int) -> str:

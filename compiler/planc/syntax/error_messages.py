@@ -23,6 +23,7 @@ from planc.syntax.delimiter_errors import (
 )
 from planc.syntax.error_context import ErrorContext
 from planc.syntax.expected_tokens import describe, keywords, line_keywords
+from planc.syntax.flow_errors import statement_in_flow
 from planc.syntax.foreign_syntax_rewrites import Line, is_valid_in, suggest_rewrite
 from planc.syntax.lalr import LalrParser
 from planc.syntax.similar_examples import examples
@@ -171,6 +172,7 @@ _CHECKS: tuple[Callable[[ErrorContext], Diagnostic | None], ...] = (
     unterminated_string,
     stray_brace,
     missing_brace,
+    statement_in_flow,
     known_error,
     unclosed_bracket,
     unknown_word,

@@ -50,6 +50,8 @@ _BLOCK_OPENERS: dict[str, str] = {
 DIALOGUE = "dialogue"
 """The kind of a block that has no keyword of its own, and that messages therefore never suggest."""
 _DIALOGUE_OPENER = "CLIENT NAME OVER NAME LBRACE NAME LPAR RPAR NAME TEXT FLOW LBRACE"
+FLOW = "flow"
+_FLOW_OPENER = "CLIENT NAME OVER NAME LBRACE NAME LPAR RPAR FLOW LBRACE"
 
 
 @cache
@@ -65,6 +67,8 @@ def head_of(place: str) -> list[str]:
     """Return the terminals that open a kind of block."""
     if place == DIALOGUE:
         return _DIALOGUE_OPENER.split()
+    if place == FLOW:
+        return _FLOW_OPENER.split()
     return _BLOCK_OPENERS.get(place, _BLOCK_OPENERS["fault"]).split()
 
 

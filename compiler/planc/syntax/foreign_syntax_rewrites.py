@@ -11,7 +11,7 @@ from dataclasses import dataclass
 
 from planc.diagnostics.diagnostic import Diagnostic, Edit
 from planc.source.file import SourceFile
-from planc.syntax.expected_tokens import DIALOGUE, head_of, line_keywords
+from planc.syntax.expected_tokens import DIALOGUE, FLOW, head_of, line_keywords
 from planc.syntax.lalr import accepts_line
 from planc.syntax.lexer import Lexer, TooDeep
 from planc_grammar.foreign_syntax import RewriteRule, load_rewrite_rules
@@ -31,6 +31,7 @@ _UNMASKED_STRING = re.compile(r"[\d:]+|n\d+")
 _BRACES = re.compile(r'"""(?s:.*?)"""|"(?:[^"\\\n]|\\.)*"|#[^\n]*|[{}]')
 _INDENTED = re.compile(r"\n([ \t]*)([^\n]*)")
 _OPENS_DIALOGUE = re.compile(r'\b(?:LISTEN|SEND) +".*\bflow *$')
+_OPENS_FLOW = re.compile(r'\s*\w+ *\([^"]*\)[\w ]*\bflow *')
 _FIRST_WORD = re.compile(r"[A-Za-z]+")
 _Reason = tuple[str, str, str]
 """A message, its diagnostic code and the text that it refers to."""
@@ -94,6 +95,8 @@ def block_kind_at(source: SourceFile, place: int) -> str:
             opened.pop()
     if opened and _OPENS_DIALOGUE.search(source.text[: opened[-1]].rpartition("\n")[2]):
         return DIALOGUE
+    if is_in_flow(source, opened):
+        return FLOW
     head = _FIRST_WORD.match(line_at(source, opened[-1]).text) if opened else None
     return head[0] if head else ""
 
@@ -160,6 +163,12 @@ def normalize(line: str, inside: str) -> str:
         if rule.is_lexical and rule.fits(current, inside):
             current, _ = _apply_rule(rule, current)
     return _unmask_strings("\n".join(" ".join(e.split()) for e in current.split("\n")), texts)
+
+
+def is_in_flow(source: SourceFile, braces: list[int]) -> bool:
+    """Return whether one of these open braces begins the flow of an operation."""
+    text = source.text
+    return any(_OPENS_FLOW.fullmatch(text, text.rfind("\n", 0, at) + 1, at) for at in braces)
 
 
 def is_valid_in(text: str, inside: str) -> bool:

@@ -821,6 +821,14 @@ class FlowCall(Node):
     every: Expr | None = None
     within: Expr | None = None
     is_setup: bool = False
+    is_update: bool = False
+    """True for `set`, and false for `let`."""
+
+
+class FlowLet(Node):
+    name: Name
+    value: Expr
+    is_update: bool
 
 
 class FlowExpect(Node):
@@ -832,8 +840,35 @@ class FlowWait(Node):
     duration: Expr
 
 
+class FlowWhen(Node):
+    condition: Expr
+    body: tuple[FlowStep, ...]
+    otherwise: tuple[FlowStep, ...] | None
+
+
+class FlowFor(Node):
+    name: Name
+    values: Expr
+    body: tuple[FlowStep, ...]
+
+
+class FlowRepeat(Node):
+    times: Expr
+    body: tuple[FlowStep, ...]
+
+
+class FlowRepeatUntil(Node):
+    condition: Expr
+    within: Expr
+    body: tuple[FlowStep, ...]
+
+
+FlowBlock = FlowWhen | FlowFor | FlowRepeat | FlowRepeatUntil
+FlowStep = FlowCall | FlowLet | FlowExpect | FlowWait | FlowBlock | Broken
+
+
 class Flow(Node):
-    steps: tuple[FlowCall | FlowExpect | FlowWait | Broken, ...]
+    steps: tuple[FlowStep, ...]
 
 
 class Resume(Node):

@@ -5,14 +5,14 @@ A flow ends `fail` only if none of its requests can have taken effect.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator
-from dataclasses import dataclass
+from collections.abc import Callable, Container, Generator, Sequence
+from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.clients.outcome import ACCEPTED, build_reply, class_of_unreadable
 from planc_runtime.clients.spec import Arguments, OperationSpec, Scope
 from planc_runtime.history.http_not_found import CREATING_VERBS
-from planc_runtime.history.operation_kinds import EXPECT, STOPPED_AT, WITNESS
+from planc_runtime.history.operation_kinds import CHECKPOINTS, EXPECT, PASSED, STOPPED_AT, WITNESS
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import SUCCEEDED, ReplyClass
@@ -24,6 +24,8 @@ _CONTINUES = SUCCEEDED | {ReplyClass.REDIRECTED}
 _NO_KEY = (ReplyClass.NOT_FOUND, ReplyClass.ABSENT)
 _ACCEPTED = Reply(Outcome.UNKNOWN, error="202", error_class=ReplyClass.ACCEPTED)
 _UNREADABLE = (LookupError, TypeError, ValueError, ArithmeticError)
+_ROUND_PAUSE = 0.001
+"""Lets time pass and other clients run, even if a round of `repeat until` sends nothing."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,10 +57,51 @@ class CheckStep:
 
 
 @dataclass(frozen=True, slots=True)
+class LetStep:
+    text: str
+    name: str
+    value: Callable[[Scope], Any]
+
+
+@dataclass(frozen=True, slots=True)
+class WhenStep:
+    text: str
+    holds: Callable[[Scope], bool]
+    exit: int
+
+
+@dataclass(frozen=True, slots=True)
+class ForStep:
+    text: str
+    name: str | None
+    values: Callable[[Scope], Sequence[Any]]
+    exit: int
+
+
+@dataclass(frozen=True, slots=True)
+class UntilStep:
+    text: str
+    holds: Callable[[Scope], bool]
+    within: float
+    exit: int
+
+
+@dataclass(frozen=True, slots=True)
+class EndStep:
+    next: int
+    names: frozenset[str]
+
+
+BoundStep = CallStep | CheckStep | LetStep | WhenStep | ForStep | UntilStep | EndStep | float
+"""A step of `plan.flows`, with functions for its expressions. A number is a pause in seconds."""
+
+
+@dataclass(frozen=True, slots=True)
 class FlowSpec:
-    steps: tuple[CallStep | CheckStep | float, ...]
-    """A number is a pause in seconds."""
+    steps: tuple[BoundStep, ...]
     accepts_202: bool = False
+    checkpoints: frozenset[int] | None = None
+    """The positions at which the names are recorded. None if the requests show the whole run."""
 
 
 Action = tuple[CallStep, Arguments] | float
@@ -71,44 +114,133 @@ def flow_steps(
 ) -> Steps:
     """Yield the actions of one run of a flow, and return its reply."""
     names = dict(zip(operation.parameters, args, strict=True))
-    changed, unconfirmed = False, None
-    reply = Reply(Outcome.OK)
-    for position, step in enumerate(flow.steps):
-        if not isinstance(step, CallStep):
-            if not isinstance(step, CheckStep):
+    return FlowRun(operation, flow, names, clock).through(range(len(flow.steps)))
+
+
+@dataclass(slots=True)
+class FlowRun:
+    """The state of one run. The method for a step returns the next position, or the last reply."""
+
+    operation: OperationSpec
+    flow: FlowSpec
+    names: dict[str, Any]
+    clock: Callable[[], float]
+    position: int = 0
+    _node: str | None = None
+    _changed: bool = False
+    _unconfirmed: Reply | None = None
+    _deadlines: dict[int, float] = field(default_factory=dict)
+
+    def through(self, positions: Container[int]) -> Steps:
+        """Run until the flow stops, or its next step is not at one of these positions."""
+        passed, saved, checkpoints = set(), {}, self.flow.checkpoints
+        previous = -1
+        result: int | Reply
+        while (position := self.position) in positions:
+            # A loop is resumed from its beginning, so the jump to its next round saves nothing.
+            if checkpoints and position in checkpoints and position > previous:
+                saved[position] = dict(self.names)
+            if isinstance(step := self.flow.steps[position], CallStep):
+                result = yield from self._call(step)
+            elif isinstance(step, float):
                 yield step
-            elif (values := step.violation(names)) is not None:
-                return _at(position, _violated(step, values, reply.node))
-            continue
+                result = position + 1
+            else:
+                if isinstance(step, UntilStep) and position < previous:
+                    yield _ROUND_PAUSE
+                result = self._compute(step)
+            if isinstance(result, Reply):
+                reply = _with_extra(result, {STOPPED_AT: position})
+                break
+            passed.add(position)
+            previous, self.position = position, result
+        else:
+            reply = _completed(self.operation, self.names, self._node, self._unconfirmed)
+        if checkpoints is None:
+            return reply
+        return _with_extra(reply, {PASSED: sorted(passed), CHECKPOINTS: list(saved.items())})
+
+    def _call(self, step: CallStep) -> Generator[Action, Any, int | Reply]:
+        operation = self.operation
         try:
-            request = step, step.arguments(names)
+            request = step, step.arguments(self.names)
         except _UNREADABLE as problem:
-            error = f"cannot read the answer: {problem}, for `{step.operation}`"
-            found = class_of_unreadable(problem)
-            return _at(position, Reply(Outcome.UNKNOWN, None, error, reply.node, {}, found))
+            return self._unreadable(problem, step.operation)
         if step.poll is not None:
-            reply, held, effect = yield from _poll(request, step.poll, names, clock)
-            changed = changed or effect
+            reply, held, effect = yield from _poll(request, step.poll, self.names, self.clock)
+            self._changed = self._changed or effect
             if not held:
-                return _at(position, _gave_up(operation, step, reply, changed))
-            unconfirmed = None
+                return _gave_up(operation, step, reply, self._changed)
+            self._unconfirmed = None
         else:
             reply = yield request
             if reply.outcome is not Outcome.OK and reply.reply_class not in _CONTINUES:
-                return _at(position, _stopped(operation, step, reply, changed, first=not position))
+                return _stopped(operation, step, reply, self._changed, first=not self.position)
             if step.changes:
-                changed = True
-                unconfirmed = _unconfirmed(reply, flow) if reply.fields else None
+                self._changed = True
+                self._unconfirmed = _unconfirmed(reply, self.flow) if reply.fields else None
             elif step.name is not None and operation.verb in READ_ONLY:
                 # A response such as 304 has no value, which does not mean that the key has none.
-                unconfirmed = None if reply.outcome is Outcome.OK else reply
+                self._unconfirmed = None if reply.outcome is Outcome.OK else reply
+        self._node = reply.node
         if step.name is not None:
-            names[step.name] = reply.value
-    return _completed(operation, names, reply.node, unconfirmed)
+            self.names[step.name] = reply.value
+        return self.position + 1
+
+    def _compute(
+        self, step: CheckStep | LetStep | WhenStep | ForStep | UntilStep | EndStep
+    ) -> int | Reply:
+        following = self.position + 1
+        if isinstance(step, CheckStep):
+            values = step.violation(self.names)
+            return following if values is None else _violated(step, values, self._node)
+        if isinstance(step, EndStep):
+            for name in step.names:
+                del self.names[name]
+            return step.next
+        try:
+            match step:
+                case LetStep():
+                    self.names[step.name] = step.value(self.names)
+                    return following
+                case WhenStep():
+                    return following if step.holds(self.names) else step.exit
+                case ForStep():
+                    return self._next_value(step)
+                case UntilStep():
+                    return self._next_round(step)
+        except _UNREADABLE as problem:
+            return self._unreadable(problem, step.text)
+
+    def _next_value(self, step: ForStep) -> int:
+        # The progress is kept under a name that no plan can write, so that a checkpoint has it.
+        progress = f"loop {self.position}"
+        values, index = self.names.pop(progress, None) or (step.values(self.names), 0)
+        if index == len(values):
+            return step.exit
+        self.names[progress] = values, index + 1
+        if step.name is not None:
+            self.names[step.name] = values[index]
+        return self.position + 1
+
+    def _next_round(self, step: UntilStep) -> int | Reply:
+        deadline = self._deadlines.setdefault(self.position, self.clock() + step.within)
+        if step.holds(self.names):
+            del self._deadlines[self.position]
+            return step.exit
+        if self.clock() < deadline:
+            return self.position + 1
+        error = f"timeout: `{step.text}` did not hold within {step.within:g} s"
+        outcome = Outcome.UNKNOWN if self._changed else Outcome.FAIL
+        return Reply(outcome, None, error, self._node, {}, ReplyClass.MISSED_DEADLINE)
+
+    def _unreadable(self, problem: Exception, reader: str) -> Reply:
+        error = f"cannot read the answer: {problem}, for `{reader}`"
+        return Reply(Outcome.UNKNOWN, None, error, self._node, {}, class_of_unreadable(problem))
 
 
-def _at(position: int, reply: Reply) -> Reply:
-    reply.extra = {**(reply.extra or {}), STOPPED_AT: position}
+def _with_extra(reply: Reply, extra: dict[str, Any]) -> Reply:
+    reply.extra = {**(reply.extra or {}), **extra}
     return reply
 
 

@@ -329,10 +329,14 @@ class Client:
 
         return on_data
 
-    def _complete_ok(self, value: Any, node: str | None) -> None:
+    def _complete_ok(
+        self, value: Any, node: str | None, extra: dict[str, Any] | None = None
+    ) -> None:
         """Record an operation that ended ok."""
         now, ending = self._clock(), self._ok_completion
-        if ending.node != node:
+        if extra:
+            ending = Completion(Outcome.OK, None, node, extra=extra)
+        elif ending.node != node:
             ending = self._ok_completion = Completion(Outcome.OK, None, node)
         try:
             self._end(self._index, now, ending, value)
@@ -352,7 +356,7 @@ class Client:
         """
         outcome = reply.outcome
         if outcome is Outcome.OK:
-            self._complete_ok(reply.value, reply.node)
+            self._complete_ok(reply.value, reply.node, reply.extra)
             return
         run, now, ending = self._run, self._clock(), self._ending
         latest = Completion(outcome, reply.error, reply.node, reply.error_class, reply.extra)

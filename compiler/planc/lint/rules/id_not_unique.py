@@ -70,8 +70,8 @@ def _generated_roles(client: m.Client, workload: m.Workload, name: str) -> Itera
         roles = dict(zip(sent.parameters, parse_meaning(sent.means).roles, strict=True))
         if sent is operation:
             yield roles
-        for step in sent.action.steps if isinstance(sent.action, m.Flow) else ():
-            if isinstance(step, m.FlowCall) and step.operation == name:
+        for step in sent.action.calls if isinstance(sent.action, m.Flow) else ():
+            if step.operation == name:
                 yield {
                     parameter: roles[argument.name]
                     for parameter, argument in zip(

@@ -9,7 +9,7 @@ from planc.syntax import nodes as n
 from planc.syntax.request_path_fixes import fix_path
 from planc.syntax.tree_builder.base import Children, Option
 from planc.syntax.tree_builder.expressions import Expressions
-from planc.syntax.tree_builder.plain_rules import node, node_with_items
+from planc.syntax.tree_builder.plain_rules import node, node_with_items, sequence
 
 
 class Calls(Expressions):
@@ -23,6 +23,11 @@ class Calls(Expressions):
     flow = node_with_items(n.Flow)
     flow_expect = node(n.FlowExpect)
     flow_wait = node(n.FlowWait)
+    flow_when = node(n.FlowWhen)
+    flow_for = node(n.FlowFor)
+    flow_repeat = node(n.FlowRepeat)
+    flow_repeat_until = node(n.FlowRepeatUntil)
+    flow_block = sequence
 
     def client_call(self, span: Span, children: Children) -> n.ClientCall:
         path, arguments, on, origin = children
@@ -110,13 +115,29 @@ class Calls(Expressions):
     def option_resume(self, span: Span, children: Children) -> Option:
         return Option("resume", span, n.Resume(span, *children))
 
+    def flow_definition(self, span: Span, children: Children) -> tuple[n.Name, bool]:
+        return children[0], False
+
+    def flow_update(self, span: Span, children: Children) -> tuple[n.Name, bool]:
+        return children[0], True
+
+    def flow_let(self, span: Span, children: Children) -> n.FlowLet:
+        (name, is_update), value = children
+        return n.FlowLet(span, name, value, is_update)
+
     def flow_call(self, span: Span, children: Children) -> n.FlowCall:
-        name, operation, arguments, *poll = children
-        return n.FlowCall(span, name, operation, arguments or (), *poll)
+        variable, operation, arguments, until, every, within = children
+        name, is_update = variable or (None, False)
+        return n.FlowCall(
+            span, name, operation, arguments or (), until, every, within, is_update=is_update
+        )
 
     def flow_setup_call(self, span: Span, children: Children) -> n.FlowCall:
-        name, operation, arguments = children
-        return n.FlowCall(span, name, operation, arguments or (), is_setup=True)
+        variable, operation, arguments = children
+        name, is_update = variable or (None, False)
+        return n.FlowCall(
+            span, name, operation, arguments or (), is_update=is_update, is_setup=True
+        )
 
     def subscribers(self, span: Span, children: Children) -> n.Subscribers:
         count, path, on, reconnect = children

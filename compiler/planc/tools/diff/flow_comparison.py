@@ -11,42 +11,56 @@ from planc.tools.diff.change_collector import Differ, Scope
 from planc.tools.diff.condition_comparison import compare_conditions, subjects
 from planc.tools.diff.known_bug_comparison import compare_known_bugs
 
-_Step = m.FlowCall | m.FlowExpect | m.FlowWait
 _STATUS = {("name", "code"), ("name", "status")}
 _FEWER_CHECKED = stricter_edit_caveats.always("a flow that stops early skips its later `expect`")
 
 
 def compare_flows(differ: Differ, old: m.Flow, new: m.Flow, name: str) -> None:
     """Add a change for each step that differs. `name` describes the flow."""
-    before, after = differ.forms(old.steps, new.steps, Scope())
-    kinds = [_kind(each) for each in old.steps], [_kind(each) for each in new.steps]
+    _compare_bodies(differ, old.steps, new.steps, name, (old, new))
+
+
+def _compare_bodies(
+    differ: Differ,
+    old: tuple[m.FlowStep, ...],
+    new: tuple[m.FlowStep, ...],
+    name: str,
+    owners: tuple[m.Item, m.Item],
+) -> None:
+    before, after = differ.forms(old, new, Scope())
+    kinds = [_kind(each) for each in old], [_kind(each) for each in new]
     pairs = statement_pairing.pair(before, after, kinds, least=0.0)
     for i, j in pairs.changed:
-        _compare_steps(differ, old.steps[i], new.steps[j], name)
+        _compare_steps(differ, old[i], new[j], name)
     for i in pairs.removed:
-        differ.add(_without(old.steps[i]), "client", f"a step of {name}", old.steps[i], None,
+        differ.add(_without(old[i]), "client", f"a step of {name}", old[i], None,
                    caveat=_FEWER_CHECKED)  # fmt: skip
-    for step in (new.steps[j] for j in pairs.added):
+    for step in (new[j] for j in pairs.added):
         caveat = None if isinstance(step, m.FlowExpect) else _FEWER_CHECKED
         differ.add(
             _without(step).mirrored, "client", f"a step of {name}", None, step, caveat=caveat
         )
     if statement_pairing.find_inversions([*pairs.same, *pairs.changed], lambda _: False):
-        differ.add(DIFFERENT, "order", f"the order of the steps of {name}", old, new)
+        differ.add(DIFFERENT, "order", f"the order of the steps of {name}", *owners)
 
 
-def _kind(step: _Step) -> object:
+def _kind(step: m.FlowStep) -> object:
     return step.operation if isinstance(step, m.FlowCall) else type(step)
 
 
-def _without(step: _Step) -> Verdict:
+def _without(step: m.FlowStep) -> Verdict:
     """Return the verdict on removing a step."""
     if isinstance(step, m.FlowWait):
         return STRONGER
-    return WEAKER if isinstance(step, m.FlowExpect) or step.until is not None else DIFFERENT
+    return WEAKER if any(map(_is_check, m.walk(step))) else DIFFERENT
 
 
-def _compare_steps(differ: Differ, old: _Step, new: _Step, name: str) -> None:
+def _is_check(part: m.Part) -> bool:
+    is_poll = isinstance(part, m.FlowCall) and part.until is not None
+    return is_poll or isinstance(part, m.FlowExpect | m.FlowRepeatUntil)
+
+
+def _compare_steps(differ: Differ, old: m.FlowStep, new: m.FlowStep, name: str) -> None:
     match old, new:
         case m.FlowExpect(), m.FlowExpect():
             verdict = _compare_checks(*differ.forms(old.condition, new.condition, Scope()))
@@ -57,6 +71,29 @@ def _compare_steps(differ: Differ, old: _Step, new: _Step, name: str) -> None:
             differ.add(verdict, "client", f"a pause of {name}", old, new, caveat=_FEWER_CHECKED)
         case m.FlowCall(), m.FlowCall():
             _compare_calls(differ, old, new, name)
+        case _ if isinstance(old, m.FlowBlock) and isinstance(new, m.FlowBlock):
+            _compare_blocks(differ, old, new, name)
+        case _:
+            differ.add(DIFFERENT, "client", f"a step of {name}", old, new)
+
+
+def _compare_blocks(differ: Differ, old: m.FlowBlock, new: m.FlowBlock, name: str) -> None:
+    if not differ.same(_head(old), _head(new), Scope()):
+        differ.add(DIFFERENT, "client", f"a block of {name}", old, new)
+    _compare_bodies(differ, old.body, new.body, name, (old, new))
+    match old, new:
+        case m.FlowWhen(), m.FlowWhen():
+            _compare_bodies(differ, old.otherwise, new.otherwise, name, (old, new))
+        case m.FlowRepeatUntil(), m.FlowRepeatUntil():
+            longer = by_size(old.within, new.within, WEAKER)
+            differ.add(longer, "window", f"a deadline of {name}", old, new, caveat=_FEWER_CHECKED)
+
+
+def _head(block: m.FlowBlock) -> object:
+    """Return what decides how often a block runs."""
+    if isinstance(block, m.FlowFor):
+        return block.name, block.values
+    return block.times if isinstance(block, m.FlowRepeat) else block.condition
 
 
 def _compare_calls(differ: Differ, old: m.FlowCall, new: m.FlowCall, name: str) -> None:

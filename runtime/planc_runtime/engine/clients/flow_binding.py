@@ -7,13 +7,39 @@ from dataclasses import replace
 from typing import Any
 
 from planc_runtime.clients import spec as clients
-from planc_runtime.clients.flow_steps import READ_ONLY, CallStep, CheckStep, FlowSpec, Poll
+from planc_runtime.clients.flow_steps import (
+    READ_ONLY,
+    BoundStep,
+    CallStep,
+    CheckStep,
+    EndStep,
+    FlowSpec,
+    ForStep,
+    LetStep,
+    Poll,
+    UntilStep,
+    WhenStep,
+)
+from planc_runtime.engine.clients.flow_remainder import checkpoints_of
 from planc_runtime.plan.compiled_expr import compile_expr
 from planc_runtime.plan.entities import Client
-from planc_runtime.plan.expr import Expr, Var, describe, subexpressions
-from planc_runtime.plan.flows import Flow, FlowCall, FlowExpect, FlowWait
+from planc_runtime.plan.expr import Expr, Var, describe, subexpressions, value_of
+from planc_runtime.plan.flows import (
+    Flow,
+    FlowCall,
+    FlowEnd,
+    FlowExpect,
+    FlowFor,
+    FlowLet,
+    FlowStep,
+    FlowUntil,
+    FlowWait,
+    FlowWhen,
+)
+from planc_runtime.plan.loop_values import loop_values, rounds_of
 from planc_runtime.plan.scope import Missing, Scope
 from planc_runtime.plan.status_code_extraction import awaited_statuses
+from planc_runtime.plan.truth import is_true
 from planc_vocabulary.protocols import get_protocol
 
 
@@ -26,7 +52,8 @@ def with_flows(
         if not isinstance(operation.action, Flow):
             continue
         steps = tuple(_step(client, operation.action, e, scope) for e in operation.action.steps)
-        bound[name] = replace(bound[name], flow=FlowSpec(steps, "202" in client.ok_on))
+        flow = FlowSpec(steps, "202" in client.ok_on, checkpoints_of(client, operation.action))
+        bound[name] = replace(bound[name], flow=flow)
         for step in operation.action.steps:
             if (
                 isinstance(step, FlowCall)
@@ -43,13 +70,45 @@ def _response_fields(client: Client, condition: Any) -> frozenset[str]:
     return names.intersection(get_protocol(client.over, client.program).answer)
 
 
-def _step(
-    client: Client, flow: Flow, step: FlowCall | FlowExpect | FlowWait, scope: Scope
-) -> CallStep | CheckStep | float:
-    if isinstance(step, FlowWait):
-        return float(step.seconds)
-    if isinstance(step, FlowExpect):
-        return CheckStep(describe(step.condition), _violation(step.condition, scope))
+def _step(client: Client, flow: Flow, step: FlowStep, scope: Scope) -> BoundStep:
+    match step:
+        case FlowCall():
+            return _call(client, flow, step, scope)
+        case FlowWait():
+            return float(step.seconds)
+        case FlowExpect():
+            return CheckStep(describe(step.condition), _violation(step.condition, scope))
+        case FlowEnd():
+            return EndStep(step.next, step.names)
+    return _computing_step(step, scope)
+
+
+def _computing_step(step: FlowLet | FlowWhen | FlowFor | FlowUntil, scope: Scope) -> BoundStep:
+    def value(names: clients.Scope) -> Any:
+        return value_of(step.value, _strict(names, scope))
+
+    def holds(names: clients.Scope) -> bool:
+        return is_true(step.value, _strict(names, scope))
+
+    text = describe(step.value)
+    match step:
+        case FlowLet():
+            return LetStep(text, step.name, value)
+        case FlowWhen():
+            return WhenStep(text, holds, step.exit)
+        case FlowUntil():
+            return UntilStep(text, holds, float(step.within), step.exit)
+        case FlowFor():
+            items = rounds_of if step.name is None else loop_values
+            return ForStep(text, step.name, lambda names: items(value(names)), step.exit)
+
+
+def _strict(names: clients.Scope, scope: Scope) -> Scope:
+    """Return the scope of an expression on which a verdict can depend."""
+    return Scope(names, scope.view, strict_types=True, warn=scope.warn)
+
+
+def _call(client: Client, flow: Flow, step: FlowCall, scope: Scope) -> CallStep:
     from planc_runtime.engine.clients.needed_values import needed_as_text
 
     poll = None
@@ -94,11 +153,9 @@ def _unless_none(
 
 
 def _violation(condition: Any, scope: Scope) -> Callable[[clients.Scope], str | None]:
-    holds = compile_expr(condition, scope.view)[0]
-
     def violation(names: clients.Scope) -> str | None:
         try:
-            if holds(names):
+            if is_true(condition, _strict(names, scope)):
                 return None
         except Missing as missing:
             return missing.message

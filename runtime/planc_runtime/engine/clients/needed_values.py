@@ -13,7 +13,7 @@ from planc_runtime.clients.flow_steps import READ_ONLY
 from planc_runtime.plan.compound_expr import OrNone, Text
 from planc_runtime.plan.entities import Client, Operation
 from planc_runtime.plan.expr import Expr, Field, Var, subexpressions
-from planc_runtime.plan.flows import Flow, FlowCall
+from planc_runtime.plan.flows import Flow, FlowCall, FlowLet
 from planc_runtime.plan.requests import Http
 
 
@@ -25,13 +25,27 @@ def needed_as_text(client: Client, flow: Flow, step: FlowCall) -> list[Expr]:
     texts = _interpolated([request.path, request.json, request.body, *request.headers.values()])
     arguments = dict(zip(called.parameters, step.arguments, strict=True))
     passed = [_with_argument(each, arguments) for each in texts]
-    calls = (each for each in flow.steps if isinstance(each, FlowCall))
-    bound = {each.name for each in calls if not _may_be_none(client.operations[each.operation])}
+    bound = _names_with_values(client, flow)
     return [
         each
         for each in (*passed, *_interpolated(step.arguments))
         if each is not None and isinstance(root := _root(each), Var) and root.name in bound
     ]
+
+
+def _names_with_values(client: Client, flow: Flow) -> set[str | None]:
+    """Return the names that only ever stand for a response that has a value, or a field of one."""
+    has_value: dict[str | None, bool] = {}
+    for step in flow.steps:
+        if isinstance(step, FlowCall):
+            is_needed = not _may_be_none(client.operations[step.operation])
+        elif isinstance(step, FlowLet):
+            root = _root(step.value)
+            is_needed = isinstance(root, Var) and has_value.get(root.name, False)
+        else:
+            continue
+        has_value[step.name] = has_value.get(step.name, True) and is_needed
+    return {name for name in has_value if has_value[name]}
 
 
 def _interpolated(things: Iterable[Any]) -> list[Expr]:

@@ -111,7 +111,8 @@ class Aim:
 
     def _note_miss(self, write: AimedOperation) -> None:
         incident = f"`{block[0]}`" if (block := DECLARED_FAULT.get()) else "a fault"
-        self.remark(f"`{write.label}` did not meet {incident}, as it failed before: {write.error}")
+        reason = f"failed before: {write.error}" if write.error else "skipped its last write"
+        self.remark(f"`{write.label}` did not meet {incident}, as it {reason}")
 
     def remark(self, text: str) -> None:
         if text not in self.summary.remarks:

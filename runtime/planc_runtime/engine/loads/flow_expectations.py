@@ -7,7 +7,7 @@ that the defect has hit. A pass therefore needs an explanation for them.
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Container, Iterable, Iterator, Sequence
 from dataclasses import replace
 
 from planc_runtime.checkers.operation_formatting import plural
@@ -21,6 +21,7 @@ from planc_runtime.history.operation_kinds import (
     EXPECT,
     FLOW,
     FLOW_PROCESS,
+    PASSED,
     STOPPED_AT,
     WITNESS,
     kind_of,
@@ -29,7 +30,7 @@ from planc_runtime.history.verdict import Verdict
 from planc_runtime.interfaces.reply_class import DECLINED, UNANSWERED, ReplyClass
 from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.expr import describe
-from planc_runtime.plan.flows import Flow, FlowExpect
+from planc_runtime.plan.flows import Flow, FlowExpect, FlowWhen
 from planc_vocabulary.result_kinds import ResultKind
 
 _HARMLESS = DECLINED | {
@@ -87,7 +88,10 @@ def flow_verdict(
     `limits_errors` is true if the scenario has one of the `ERROR_MEASURES`.
     """
     wanted = describe(check.condition)
-    if wrong := [o for o in flows if o.extra.get(EXPECT) == wanted]:
+    flow = workload.client.operations[name].action
+    assert isinstance(flow, Flow)
+    position = flow.steps.index(check)
+    if wrong := [o for o in flows if EXPECT in o.extra and o.extra[STOPPED_AT] == position]:
         first = wrong[0]
         measured = (
             f"false in {len(wrong):,} of {plural(len(flows), f'`{name}` flow')}; "
@@ -100,11 +104,9 @@ def flow_verdict(
     if not completed:
         reason = f"the first ended with {flows[0].error}" if flows else "run the load for longer"
         return inconclusive(wanted, f"no `{name}` flow was completed: {reason}")
-    flow = workload.client.operations[name].action
-    assert isinstance(flow, Flow)
-    position = flow.steps.index(check)
-    reached = [o for o in flows if _has_passed(o, position)]
-    stopped = [o for o in flows if not _has_passed(o, position)]
+    before = {each for each in range(len(flow.steps)) if position in flow.reachable(each)}
+    reached = [o for o in flows if _has_passed(o, before)]
+    stopped = [o for o in flows if not _has_passed(o, before)]
     unexplained = _unexplained(stopped, reached, faults)
     data = {"reached": len(reached), "stopped": len(stopped), "unexplained": len(unexplained)}
     if len(unexplained) > (len(reached) if limits_errors else 0):
@@ -121,18 +123,35 @@ def flow_verdict(
             data[ALL_TOO_SLOW] = True
         verdict = inconclusive(wanted, measured, **data)
         return replace(verdict, evidence=[advice], kind=ResultKind.FLOWS_STOPPED)
-    measured = f"true in {plural(completed, f'completed `{name}` flow')}"
-    if len(reached) > completed:
-        measured += f" and {len(reached) - completed:,} more"
+    if flow.heads_around(position):
+        evaluated = sum(position in o.extra.get(PASSED, ()) for o in flows)
+        measured = f"reached by {evaluated:,} of {plural(len(flows), f'`{name}` flow')}"
+        if evaluated:
+            measured += ", and true each time"
+        elif not _may_be_skipped(flow, position, flows):
+            advice = "give the load data for which this block runs, or check the other case too"
+            return replace(inconclusive(wanted, measured, **data), evidence=[advice])
+    else:
+        measured = f"true in {plural(completed, f'completed `{name}` flow')}"
+        if len(reached) > completed:
+            measured += f" and {len(reached) - completed:,} more"
     if stopped:
         measured += f"; {len(stopped):,} stopped before it"
     return passed(wanted, measured, **data)
 
 
-def _has_passed(flow: Operation, position: int) -> bool:
-    """Return whether a flow got beyond a step."""
+def _may_be_skipped(flow: Flow, position: int, flows: Sequence[Operation]) -> bool:
+    """Return whether a `when` guards a step, and the flows have checked something else."""
+    is_guarded = any(isinstance(flow.steps[each], FlowWhen) for each in flow.heads_around(position))
+    ran = {each for o in flows for each in o.extra.get(PASSED, ())}
+    ran |= {o.extra[STOPPED_AT] for o in flows if EXPECT in o.extra}
+    return is_guarded and any(isinstance(flow.steps[each], FlowExpect) for each in ran)
+
+
+def _has_passed(flow: Operation, before: Container[int]) -> bool:
+    """Return whether a flow got beyond all positions from which a step can be reached."""
     if STOPPED_AT in flow.extra:
-        return bool(flow.extra[STOPPED_AT] > position)
+        return flow.extra[STOPPED_AT] not in before
     return flow.completed is not None and flow.reply_class not in UNANSWERED
 
 

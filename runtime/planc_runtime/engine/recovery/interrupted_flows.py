@@ -16,7 +16,7 @@ from itertools import islice
 
 from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.checkers.verdicts import inconclusive, violated
-from planc_runtime.engine.clients.flow_remainder import Miss, Remainder, requests_of
+from planc_runtime.engine.clients.flow_remainder import Miss, Remainder, has_work, requests_of
 from planc_runtime.engine.loads.flow_expectations import flow_checks, flows_of, with_same_flows
 from planc_runtime.engine.recovery.exemptions import Excuse, Exemptions
 from planc_runtime.engine.recovery.messages import subject_of
@@ -33,6 +33,7 @@ from planc_runtime.history.verdict import Verdict
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.entities import Workload
 from planc_runtime.plan.expr import describe
+from planc_runtime.plan.flows import FlowExpect
 from planc_vocabulary.faults import HEALED_BY_START
 from planc_vocabulary.recovery_exemptions import NO_SESSION, RESULTS_EXPIRE, Checked
 from planc_vocabulary.result_kinds import LOST, ResultKind
@@ -67,7 +68,7 @@ class InterruptedFlows:
         flows = flows_of(alike, name, self.oplog.history)
         new = [o for o in flows_of([workload], name, flows) if o.index not in self._examined]
         self._examined.update(o.index for o in new)
-        for position, stopped in _interrupted(new, fault_periods(self.faults)).items():
+        for position, stopped in _interrupted(workload, new, fault_periods(self.faults)).items():
             rest = Remainder.of(workload, name, position)
             if rest is None or self.recorder.has_failed:
                 continue
@@ -75,16 +76,20 @@ class InterruptedFlows:
                 self.sender.nodes(workload), Checked.FLOW, with_workers=True
             ):
                 self._announce(excuse, rest)
-            elif verdict := await self._verdict(rest, stopped, flows):
-                self.recorder.record_expectation(rest.check.location, verdict.wanted, verdict)
+            else:
+                await self._judge(rest, stopped, flows)
+
+    def _record(self, check: FlowExpect, verdict: Verdict | None) -> None:
+        if verdict is not None:
+            self.recorder.record_expectation(check.location, verdict.wanted, verdict)
 
     def _announce(self, excuse: Excuse, rest: Remainder) -> None:
         subject = subject_of(rest.workload.on.name, [rest.name])
         self.exemptions.announce(excuse, f"the interrupted flows {subject}")
 
-    async def _verdict(
+    async def _judge(
         self, rest: Remainder, stopped: Sequence[Operation], flows: Sequence[Operation]
-    ) -> Verdict | None:
+    ) -> None:
         history = self.oplog.history.operations
         sample = stopped[:: 1 + len(stopped) // _MAX_FLOWS]
         # The youngest comes first, since it is the last to expire.
@@ -92,12 +97,13 @@ class InterruptedFlows:
             if rest.is_superseded(flow, history) or await self._resume(rest, flow) is None:
                 continue
             if await self._perishes(rest, flow, flows):
-                return self._undecided(rest, sample)
+                self._record(rest.check(), self._undecided(rest, sample))
+                return
             resume = partial(self._resume, rest, flow)
             is_final = partial(self._is_known_outage, rest)
             if miss := await self.retries.lasting(resume, self.retries.default, is_final=is_final):
-                return self._lost(rest, flow, miss, len(stopped))
-        return None
+                self._record(rest.check(miss), self._lost(rest, flow, miss, len(stopped)))
+                return
 
     def _is_known_outage(self, rest: Remainder, miss: Miss | None) -> bool:
         """An answer without the result gets all its time, since it would prove a loss."""
@@ -125,7 +131,7 @@ class InterruptedFlows:
         faults = self.exemptions.healings.of(rest.workload.on.name).faults
         last_fault = max((e.record.start for e in faults if e.kind in HEALED_BY_START), default=0.0)
         later = (o for o in flows if o.invoked > max(last_fault, flow.invoked) and o.succeeded)
-        intact = (o for o in later if not rest.is_superseded(o, history))
+        intact = (o for o in later if rest.was_reached_by(o) and not rest.is_superseded(o, history))
         if not rest.is_last:
             # Nothing can be compared, and a result may belong to the cookies of its client.
             return rest.workload.client.cookies
@@ -145,13 +151,13 @@ class InterruptedFlows:
             last = requests_of(flow, self.oplog.history.operations)[-1]
             if last.reply_class in (ReplyClass.NOT_FOUND, ReplyClass.ABSENT):
                 measured = f"{text}; `{last.f}` of one ended with {last.error}"
-                verdict = inconclusive(describe(rest.check.condition), measured)
+                verdict = inconclusive(describe(rest.check().condition), measured)
                 return replace(verdict, kind=ResultKind.FLOWS_STOPPED)
         self._announce(Excuse(RESULTS_EXPIRE), rest)
         return None
 
     def _lost(self, rest: Remainder, flow: Operation, miss: Miss, stopped: int) -> Verdict:
-        wanted = describe(rest.check.condition)
+        wanted = describe(rest.check(miss).condition)
         measured = (
             f"a fault stopped {plural(stopped, f'`{rest.name}` flow')} whose work was accepted; "
             f"{self.phases.now() - flow.invoked:.0f} s after one of them began, {miss.text}"
@@ -166,12 +172,13 @@ class InterruptedFlows:
 
 
 def _interrupted(
-    flows: Sequence[Operation], faults: Sequence[Period]
+    workload: Workload, flows: Sequence[Operation], faults: Sequence[Period]
 ) -> dict[int, list[Operation]]:
-    """Return the flows that met a fault and stopped, by the position of their last step."""
+    """Return the flows with accepted work that met a fault and stopped, by their last position."""
     found = defaultdict(list)
     for o in flows:
-        has_stopped = STOPPED_AT in o.extra and o.reply_class not in _DECIDED
-        if has_stopped and overlaps_any(o.invoked, o.completed or o.invoked, faults):
+        if STOPPED_AT not in o.extra or o.reply_class in _DECIDED:
+            continue
+        if has_work(workload, o) and overlaps_any(o.invoked, o.completed or o.invoked, faults):
             found[o.extra[STOPPED_AT]].append(o)
     return found

@@ -9,7 +9,7 @@ from planc_runtime.optional.controls.detection_requirement_types import (
     Requirement,
     Requirements,
 )
-from planc_runtime.plan.expr import Var, subexpressions
+from planc_runtime.plan.expr import subexpressions
 from planc_runtime.plan.flows import Flow, FlowCall, FlowExpect
 from planc_vocabulary.controls.argument_parser import ControlSettings
 from planc_vocabulary.controls.catalog import READS, WRITES
@@ -28,11 +28,12 @@ def _of_examined_values(check: FlowCheck) -> Requirement:
     assert isinstance(flow, Flow)
     earlier = flow.steps[: flow.steps.index(check.step)]
     parts = list(subexpressions(check.step.condition))
-    names = {part.name for part in parts if isinstance(part, Var)}
+    names = flow.sources([check.step.condition])
     calls = [step for step in earlier if isinstance(step, FlowCall) and step.name in names]
     # Another `expect`, or an `until`, can stop a flow with a wrong value before it gets here.
     has_rival = sum(isinstance(step, FlowExpect) for step in flow.steps) > 1
-    is_guarded = has_rival or any(step.until is not None for step in calls)
+    # A wrong value can also make a flow take another path, or stop it at a `let`.
+    is_guarded = has_rival or not flow.is_plain or any(step.until is not None for step in calls)
     operations = frozenset(f"{client.name}.{step.operation}" for step in calls)
     return Requirement(
         ControlSettings(FLOW_CONTROL, operations=operations),

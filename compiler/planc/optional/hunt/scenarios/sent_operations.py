@@ -85,7 +85,6 @@ def _of_workload(
         usual = large = [text(values)] if values and _takes(values, meaning) else []
         if usual and values and isinstance(values.size, n.Range):
             large = [f"values size {text(values.size.high)}"]
-        steps = operation.action.steps if isinstance(operation.action, m.Flow) else ()
         yield SentOperation(
             operation.name,
             meaning.verb,
@@ -96,7 +95,7 @@ def _of_workload(
             int(count) if count.isdecimal() else None,
             (*common, *own, *usual),
             (*common, *own, *large),
-            any(isinstance(each, m.FlowExpect) for each in steps),
+            any(isinstance(each, m.FlowExpect) for each in m.walk(operation)),
             _called(client, operation.name),
         )
 
