@@ -81,6 +81,10 @@ def test_a_server_is_restored_exactly(folder, product, backend):
     if backend == "docker":
         require_engine()
     steps = [connect(*LOGINS[product]), step("restores_exactly")]
+    if product == "postgres":
+        steps += [step("rewinds_sequences"), step("reads_huge_numbers")]
+    if product == "mariadb":
+        steps.insert(1, step("knows_volatile_ids"))
     if product != "mongodb":
         steps += [step("follows_the_schema"), step("meets_locks"), "crash db", "start db"]
         steps += ["wait until ready(db) within 60s", step("restores_again")]

@@ -28,7 +28,7 @@ class DatabaseError(Exception):
 
 
 Counters = Mapping[str, int | None]
-"""The state of each sequence of one database, or None if it has given no id yet."""
+"""The position of each sequence of one database. None stands for its declared start."""
 
 
 class Databases(Protocol):

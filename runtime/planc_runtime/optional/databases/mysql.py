@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager, suppress
@@ -27,11 +26,14 @@ from planc_runtime.optional.databases.tables import (
     Omission,
     Record,
     Table,
+    exact_json,
     exact_number,
     quoted,
 )
 
-_DATABASES = """select schema_name from information_schema.schemata where not @@read_only
+# The variable is a word since MariaDB 12.
+_DATABASES = """select schema_name from information_schema.schemata
+where concat(@@read_only) in ('0', 'OFF')
 and schema_name not in ('mysql', 'sys', 'information_schema', 'performance_schema')"""
 _ACCESS_DENIED = (1044, 1045, 1130, 1698)
 _SETTINGS = f"""set names utf8mb4, sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES',
@@ -284,5 +286,5 @@ def _value(type_name: str, cell: str | bytes | None) -> Any:
     if type_name in ("decimal", "float", "double"):
         return exact_number(cell)
     if type_name == "json":
-        return json.loads(cell)
+        return exact_json(cell)
     return cell.replace(" ", "T") if type_name in ("datetime", "timestamp") else cell

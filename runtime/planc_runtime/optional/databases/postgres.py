@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import closing, contextmanager
 from typing import Any
@@ -28,7 +27,7 @@ from planc_runtime.optional.databases.tables import (
     Omission,
     Record,
     Table,
-    exact_number,
+    exact_json,
     quoted,
 )
 
@@ -66,6 +65,9 @@ _TRIGGERS = """select tgrelid::regclass::text, quote_ident(tgname),
 case tgenabled when 'A' then 'always' when 'R' then 'replica' else '' end from pg_trigger
 where (not tgisinternal or tgconstraint = 0) and tgenabled in ('A', '{}')
 and coalesce(pg_partition_root(tgrelid), tgrelid) = any({}::regclass[])"""
+_SEQUENCES = """select format('%s.%I', relnamespace::regnamespace, relname), seqincrement
+from pg_sequence join pg_class on oid = seqrelid where relpersistence <> 't'
+and has_schema_privilege(relnamespace, 'usage') and has_table_privilege(seqrelid, 'select')"""
 _HANDLE = "concat(t.ctid, '/', t.xmin, '/', t.tableoid)"
 
 
@@ -165,7 +167,7 @@ class PostgresDatabase(ServerDatabase):
         return ((handle, (text, cells)) for handle, text, cells in rows)
 
     def _row(self, table: Table, record: Record) -> Row:
-        row: dict[str, Any] = json.loads(record[1], parse_float=exact_number)
+        row: dict[str, Any] = exact_json(record[1])
         binary = (e.name for e in table.columns if e.type == "bytea" and row[e.name])
         return row | {each: row[each].removeprefix("\\x") for each in binary}
 
@@ -222,15 +224,29 @@ class PostgresDatabase(ServerDatabase):
         return Literal(value).as_string(self._connection)
 
     def _counters(self) -> Counters:
-        name = "format('%I.%I', schemaname, sequencename)"
-        return dict(self._fetch(f"select {name}, last_value from pg_sequences"))
+        # `pg_sequences` hides the position that `setval(..., false)` or `restart with` has set.
+        queries = [
+            f"select {self._constant(name)}, "
+            f"last_value::numeric - case when is_called then 0 else {step} end from {name}"
+            for name, step in self._fetch(_SEQUENCES)
+        ]
+        return {name: int(last) for name, last in self._fetch(" union all ".join(queries))}
 
     def _set_counters(self, counters: Counters) -> None:
         for name, last in counters.items():
-            self._connection.execute(
-                "select setval(seqrelid, coalesce(%s::bigint, seqstart), %s) from pg_sequence "
-                "where seqrelid = %s::regclass",
-                (last, last is not None, name),
+            sequence = f"{self._constant(name)}::regclass"
+            ((start, step, lowest, highest, cache),) = self._fetch(
+                "select seqstart, seqincrement, seqmin, seqmax, seqcache "
+                f"from pg_sequence where seqrelid = {sequence}"
+            )
+            position = start - step if last is None else last
+            # The position before the first id can lie outside the sequence's range.
+            is_called = lowest <= position <= highest
+            value = position if is_called else position + step
+            self._fetch(
+                # Only this makes the sessions of the service drop the ids that they have reserved.
+                f"alter sequence {name} restart" if cache > 1 else "",
+                f"select setval({sequence}, {value}, {is_called})",
             )
 
     def _fetch(self, *statements: str) -> list[Any]:

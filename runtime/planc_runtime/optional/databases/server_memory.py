@@ -8,12 +8,14 @@ from __future__ import annotations
 
 import re
 import socket
+from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
 from typing import Any
 
 from planc_runtime.clients.redis_protocol import ReplyParser, encode_command
 from planc_runtime.optional.databases.servers import TIMEOUT, Host, Login, Server, candidates
+from planc_runtime.optional.databases.tables import quoted
 from planc_vocabulary.products import MYSQL, POSTGRES, REDIS
 
 _CLEAN_STOPS = {POSTGRES.name: "SIGINT", MYSQL.name: "SIGTERM", REDIS.name: "SIGTERM"}
@@ -26,6 +28,13 @@ _VOLATILE_IN_REDIS = {
 """The lines of INFO that show state which a later scenario would lack."""
 _MEMORY_TABLES = """select table_name from information_schema.tables where engine = 'MEMORY'
     and table_schema not in ('information_schema', 'performance_schema')"""
+_SEQUENCES = """select table_schema, table_name from information_schema.tables
+    where table_type = 'SEQUENCE'"""
+_HAS_CACHED_IDS = "cache_size > 1 and (next_not_cached_value <> start_value or cycle_count > 0)"
+_AUTO_INCREMENTS = """select table_schema, table_name, column_name, auto_increment
+    from information_schema.tables join information_schema.columns using (table_schema, table_name)
+    where engine = 'InnoDB' and extra like '%auto_increment%' and auto_increment > 1
+    and table_schema <> 'mysql'"""
 _SET_IN_MARIADB = "information_schema.system_variables where global_value_origin = 'SQL'"
 _SET_IN_MYSQL = "performance_schema.variables_info where variable_source = 'DYNAMIC'"
 _SET_AT_EACH_START = {"read_only", "rpl_semi_sync_master_enabled"}
@@ -82,4 +91,24 @@ def _loss_in_mysql(server: Server) -> str:
         cursor.execute(f"select lower(variable_name) from {source}")
         if names := {name for (name,) in cursor.fetchall()} - _SET_AT_EACH_START:
             return f"keeps the setting {min(names)} only in its memory"
+        if name := next(_counters_in_memory(cursor), ""):
+            return f"keeps the next id of {name} only in its memory"
     return ""
+
+
+def _counters_in_memory(cursor: Any) -> Iterator[str]:
+    """Yield the sequences and the tables that may give another id after a restart."""
+    cursor.execute(_SEQUENCES)
+    for schema, name in cursor.fetchall():
+        if cursor.execute(f"select 1 from {_identifier(schema, name)} where {_HAS_CACHED_IDS}"):
+            yield name
+    # InnoDB forgets the ids that it has reserved for a bulk insert or for a failed one.
+    cursor.execute(_AUTO_INCREMENTS)
+    for schema, name, column, next_id in cursor.fetchall():
+        cursor.execute(f"select max({_identifier(column)}) from {_identifier(schema, name)}")
+        if next_id != (cursor.fetchone()[0] or 0) + 1:
+            yield name
+
+
+def _identifier(*parts: str) -> str:
+    return ".".join(quoted(each, "`") for each in parts)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from array import array
 from collections.abc import Iterable
 from dataclasses import dataclass, field
@@ -81,7 +82,22 @@ def unpacked(state: bytes) -> Iterable[int]:
 
 def exact_number(text: str) -> float | str:
     """Return a decimal number as a float, unless that would hide a difference."""
-    return float(text) if Decimal(repr(float(text))) == Decimal(text) else text
+    try:
+        return float(text) if Decimal(repr(float(text))) == Decimal(text) else text
+    except ArithmeticError:
+        return text  # The type `json` accepts any exponent.
+
+
+def exact_json(text: str) -> Any:
+    """Parse JSON, and keep the text of each number that Python cannot represent or print."""
+    return json.loads(text, parse_float=exact_number, parse_int=_exact_integer)
+
+
+def _exact_integer(text: str) -> int | str:
+    try:
+        return int(text)
+    except ValueError:
+        return text  # Python limits the number of digits.
 
 
 def quoted(name: str, quote: str = '"') -> str:

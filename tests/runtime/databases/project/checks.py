@@ -10,6 +10,8 @@ from schemas import JAR_QUERIES, JAR_WRITES, JARS, SCHEMAS
 
 from planc_runtime.optional.databases.contents import DatabaseError
 
+LOSS_IN_RESTART = "planc_runtime.optional.databases.server_memory:loss_in_restart"
+
 
 class System:
     def __init__(self, clients):
@@ -77,6 +79,49 @@ async def restores_exactly(system):
         assert (now := await system.run(schema.show)) == expected, (now, expected)
         assert await databases.read() == contents
     system.first = first
+
+
+async def rewinds_sequences(system):
+    name = '"Seq %s"'
+    for options, seed, expected in (
+        ("", "select 1", 1),
+        ("", f"select setval('{name}', 21, false)", 21),
+        ("", f"select setval('{name}', 21)", 22),
+        ("increment 5", f"alter sequence {name} restart with 3", 3),
+        ("increment -1", "select 1", -1),
+        ("maxvalue 3 cycle", f"select setval('{name}', 3)", 1),
+        ("start 7 cache 20", "select 1", 7),
+    ):
+        await system.run(f"create sequence {name} {options}\n{seed}")
+        counters = await system.databases.counters()
+        for _ in range(3):
+            found = await system.run(f"select 1 where nextval('{name}') = {expected}")
+            assert found != [[]], (options, seed)
+            await system.databases.rewind(counters)
+        await system.run(f"drop sequence {name}")
+
+
+async def reads_huge_numbers(system):
+    digits, power = "9" * 5000, "1e" + "9" * 30
+    await system.run(f"create table huge as select {digits} a, '[{digits}, {power}]'::json b")
+    assert (await system.databases.read())["huge"].rows == [{"a": digits, "b": [digits, power]}]
+    await system.run("drop table huge")
+
+
+async def knows_volatile_ids(system):
+    nodes = system.clients.topology.nodes_of("db")
+    table = "create table ids (id serial, a int)"
+    for script, is_volatile in (
+        ("create sequence ids", False),
+        ("create sequence ids nocache\nselect nextval(ids)", False),
+        ("create sequence ids\nselect nextval(ids)", True),
+        (f"{table}\ninsert into ids (a) values (1), (2)", False),
+        (f"{table}\ninsert into ids (a) select seq from seq_1_to_4", True),
+    ):
+        await system.run(script)
+        loss = await system.clients.user_code.call(LOSS_IN_RESTART, list(nodes))
+        assert loss == "keeps the next id of ids only in its memory" * is_volatile, (script, loss)
+        await system.run("drop table ids")
 
 
 async def follows_the_schema(system):
