@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 from itertools import groupby, islice
+from math import inf
+from time import thread_time
 
 from planc.advice.fidelity import is_respelling, keeps_meaning, keeps_values
 from planc.advice.forms import SLOT, Form
@@ -28,6 +30,8 @@ from planc.syntax.foreign_syntax_rewrites import (
     suggest_rewrite,
 )
 
+_MAX_SECONDS = 0.9
+"""An editor asks at each keystroke. The rest of one second is for the lines without trials."""
 _MAX_CANDIDATES = 3
 _TIE = 0.05
 _REWRITES = ("PLC0115", "PLC0156")
@@ -43,17 +47,20 @@ _PARSER_STOPPED = ("PLC0152", "PLC0154")
 _MISSING_UNIT = "PLC0301"
 
 
-def advise(analyzer: Analyzer, found: Iterable[Diagnostic]) -> list[Diagnostic]:
+def advise(
+    analyzer: Analyzer, found: Iterable[Diagnostic], *, has_deadline: bool = True
+) -> list[Diagnostic]:
     """Return the diagnostics of an analysis, in which every suggested fix compiles in its place.
 
     A line with a fix has one error, and the errors that the fix removes elsewhere are omitted.
     """
+    deadline = thread_time() + _MAX_SECONDS if has_deadline else inf
     advised = []
     for path, group in groupby(sorted(found, key=lambda e: e.sort_key), lambda e: e.span.path):
         file = analyzer.project.files.get(path)
         source = file.tree.source if file and path in analyzer.files else None
         own = list(group)
-        advised += _FileAdviser(analyzer, source, own).advise() if source else own
+        advised += _FileAdviser(analyzer, source, own, deadline).advise() if source else own
     return advised
 
 
@@ -67,10 +74,12 @@ class _Repair:
 
 
 class _FileAdviser:
-    def __init__(self, analyzer: Analyzer, source: SourceFile, found: list[Diagnostic]) -> None:
+    def __init__(
+        self, analyzer: Analyzer, source: SourceFile, found: list[Diagnostic], deadline: float
+    ) -> None:
         self.source = source
         self.symbols = analyzer.files[source.path]
-        self.trials = Trials(analyzer.project, source)
+        self.trials = Trials(analyzer.project, source, deadline)
         self.found = found
         self.accepted: list[Edit] = []
         """The fixes of earlier lines. Trials include them, since later lines may depend on them."""
@@ -116,6 +125,7 @@ class _FileAdviser:
     def _advise_line(
         self, line: Line, inside: str, own: list[Diagnostic]
     ) -> tuple[list[Diagnostic], _Repair | None]:
+        self.trials.require_budget()
         is_statement = "expect" in line_keywords(inside) and len(line.text) <= MAX_LINE_LENGTH
         is_guess = is_statement and any(map(_shows_a_guess, own))
         ranked = rank(line.text, names_at(line, self.symbols), inside) if is_guess else []

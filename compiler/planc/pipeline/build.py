@@ -50,7 +50,7 @@ class Build:
 
     # --- one plan -------------------------------------------------------------------------------
 
-    def diagnostics(self, path: str) -> list[Diagnostic]:
+    def diagnostics(self, path: str, *, has_deadline: bool = True) -> list[Diagnostic]:
         """Return the diagnostics of an analysed file and its libraries, with compiled advice."""
         file = self.project.load(path)
         found = tuple(each for each in self.project.problems.all() if file.is_affected_by(each))
@@ -59,7 +59,7 @@ class Build:
         from planc.advice import advise
 
         if found not in self._advised:
-            self._advised[found] = advise(self.analyzer, found)
+            self._advised[found] = advise(self.analyzer, found, has_deadline=has_deadline)
         return self._advised[found]
 
     def plan(self, path: str, *, modules: bool) -> Entry:

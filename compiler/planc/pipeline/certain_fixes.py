@@ -24,7 +24,8 @@ def fixed_texts(root: str, paths: Sequence[str]) -> dict[str, str]:
             build.analyzer.plan(path)
             # A file that could not be decoded exactly must not be written back.
             if not build.source(path).problems:
-                found = build.diagnostics(path)
+                # The new text must not depend on the speed of the host.
+                found = build.diagnostics(path, has_deadline=False)
                 certain += [each for each in found if each.is_certain and each.span.path == path]
         if not certain:
             break

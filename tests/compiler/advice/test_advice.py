@@ -185,3 +185,14 @@ def test_suggestions_past_the_budget_are_withdrawn(
     found = diagnose(scenario(*["partiton n1 | n2"] * 4), tmp_path)
 
     assert [bool(each.fix) for each in found] == [True, True, False, False]
+
+
+def test_the_deadline_ends_the_advice_but_not_the_fixes(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("planc.advice.adviser._MAX_SECONDS", -1)
+    text = scenario(*["partiton n1 | n2"] * 2)
+    (tmp_path / "late.plan").write_text(text)
+
+    assert [bool(each.fix) for each in diagnose(text, tmp_path)] == [False, False]
+    assert "partiton" not in fixed_texts(str(tmp_path), ["late.plan"])["late.plan"]
