@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import re
+import unicodedata
 from collections import Counter
 from collections.abc import Iterator, Mapping
+from itertools import islice
 from typing import Any
 
 import yaml
@@ -24,6 +27,18 @@ from planc.diagnostics.spelling import did_you_mean
 
 Path = tuple[str | int, ...]
 
+_PLAIN_CHARACTERS = {
+    **dict.fromkeys("\u200b\u2060\ufeff", ""),
+    **dict.fromkeys("\u201c\u201d\u201e", '"'),
+    **dict.fromkeys("\u2018\u2019", "'"),
+    **dict.fromkeys("\u2013\u2014", "-"),
+    "\uff1a": ":",
+}
+_LOOK_ALIKE = re.compile(f"[\t\xa0\u2000-\u200a\u202f\u3000{''.join(_PLAIN_CHARACTERS)}]")
+"""Unusual spaces, and the punctuation of text that was copied from a web page or a document."""
+_MAX_LOOK_ALIKES = 50
+_NUMBER = re.compile(r"[-+]?\d+(\.\d+)?")
+
 _UNKNOWN_KEY_MESSAGES: Mapping[type[BaseModel], str] = {
     File: "is not a setting",
     Profile: "is not a profile setting",
@@ -37,6 +52,13 @@ _UNKNOWN_KEY_MESSAGES: Mapping[type[BaseModel], str] = {
 
 def read(text: str) -> dict[str, Any]:
     """Return the arguments for Config, or raise ConfigError with all errors in file order."""
+    try:
+        return _read(text)
+    except ConfigError as error:
+        raise ConfigError(_look_alikes(text, str(error)) or str(error)) from error
+
+
+def _read(text: str) -> dict[str, Any]:
     try:
         node = yaml.compose(text, Loader=yaml.SafeLoader)
         data = yaml.safe_load(text)
@@ -95,6 +117,40 @@ def _settings(
 # --- error messages ---
 
 
+def _look_alikes(text: str, message: str) -> str:
+    """Describe the look-alikes of YAML's syntax that are a cause of an error's message, or "".
+
+    Such a character is valid in a comment or a string, so a trial without it has to decide.
+    """
+    found = list(islice(_LOOK_ALIKE.finditer(text), _MAX_LOOK_ALIKES))
+    repaired = _error_of(_with_plain_characters(text)) if found else message
+    if repaired == message:
+        return ""
+    causes = []
+    for each in found:
+        before, after = map(_with_plain_characters, (text[: each.start()], text[each.end() :]))
+        if _error_of(before + each[0] + after) != repaired:
+            line, plain = before.count("\n") + 1, _with_plain_characters(each[0])
+            name = unicodedata.name(each[0], "tab").lower()
+            fix = {"": "remove it", " ": "write a plain space"}.get(plain, f"write `{plain}`")
+            causes.append(
+                f"{CONFIG}:{line}: has the character U+{ord(each[0]):04X} ({name}); {fix}"
+            )
+    return "\n".join(dict.fromkeys(causes))
+
+
+def _with_plain_characters(text: str) -> str:
+    return _LOOK_ALIKE.sub(lambda found: _PLAIN_CHARACTERS.get(found[0], " "), text)
+
+
+def _error_of(text: str) -> str:
+    try:
+        _read(text)
+    except ConfigError as error:
+        return str(error)
+    return ""
+
+
 def _format_error(error: Any, data: Any, lines: Mapping[Path, int]) -> tuple[int, str]:
     # pydantic marks an error in a mapping key with "[key]".
     path: Path = tuple(part for part in error["loc"] if part != "[key]")
@@ -120,10 +176,14 @@ def _error_text(error: Any, path: Path) -> str:
         return f"must be a {'directory' if folder else 'string'}, but is {_format_value(given)}" + (
             f'; write "{given}" if that is its name' if isinstance(given, int | float) else ""
         )
+    if kind == "bool_type" and given in ("true", "false"):
+        return f"must be true or false, but is text; write {given} without quotes"
     if kind == "bool_type":
         return f"must be true or false, but is {_format_value(given)}"
     if kind.startswith(("int", "float")):
         qualifier = "whole " if kind.startswith("int") else ""
+        if isinstance(given, str) and _NUMBER.fullmatch(given):
+            return f"must be a {qualifier}number, but is text; write {given} without quotes"
         return f"must be a {qualifier}number, but is {_format_value(given)}"
     limit = {"greater_than_equal": ("at least", "ge"), "less_than_equal": ("at most", "le")}
     if kind in limit:
@@ -185,6 +245,10 @@ def _format_yaml_error(error: yaml.YAMLError) -> str:
     mark = getattr(error, "problem_mark", None)
     place = f"{CONFIG}:{mark.line + 1}" if mark is not None else CONFIG
     problem = getattr(error, "problem", None) or str(error)
+    # A missing colon or an open quote is noticed only on a later line.
+    start = getattr(error, "context_mark", None)
+    if isinstance(error, yaml.scanner.ScannerError) and start is not None:
+        place, problem = f"{CONFIG}:{start.line + 1}", f"{problem} {error.context}"
     return f"{place}: is not valid YAML: {problem}"
 
 
