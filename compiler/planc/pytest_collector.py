@@ -21,6 +21,7 @@ import warnings
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from fnmatch import fnmatch
+from hashlib import sha256
 from pathlib import Path
 from types import ModuleType
 from typing import TYPE_CHECKING, Any
@@ -149,7 +150,9 @@ class _Compiled(pytest.Module):
     def _load(self, result: Result, stale: list[PlanResult]) -> ModuleType:
         """Import the module of a compiled plan, using the project's copy if it is up to date."""
         folder = _current_modules(result, self.config) if stale else result.root
-        return _import(Path(folder, result.plans[0].output))
+        return _import(
+            Path(folder, result.plans[0].output), Path(result.root, result.plans[0].output)
+        )
 
     def _is_valid(self, result: Result, advice: str = "") -> bool:
         """Raise the errors of a plan, once for the plan and its module together."""
@@ -333,8 +336,10 @@ def placeholder_function(index: dict[str, Any], row: dict[str, Any]) -> Callable
 # --- modules ------------------------------------------------------------------------------------
 
 
-def _import(path: Path) -> ModuleType:
-    name = f"planc_plans.{path.stem}_{abs(hash(str(path))):x}"
+def _import(path: Path, usual_path: Path) -> ModuleType:
+    # Plug-ins order tests by this name, so it must be the same in each worker of xdist.
+    # That rules out `hash` and `path`, which may be a worker's own temporary folder.
+    name = f"planc_plans.{path.stem}_{sha256(bytes(usual_path)).hexdigest()[:12]}"
     spec = importlib.util.spec_from_file_location(name, path)
     if spec is None or spec.loader is None:
         raise pytest.Collector.CollectError(f"{path} cannot be imported")

@@ -183,6 +183,23 @@ def test_collecting_imports_no_module_without_a_table(project: Path) -> None:
     assert "[]" in done.stdout.splitlines()
 
 
+@pytest.mark.cold
+def test_a_module_has_the_same_name_in_each_process(
+    project: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """pytest-randomly orders the modules by their names, and all workers need the same order."""
+    (project / "conftest.py").write_text(
+        "def pytest_collection_modifyitems(items):\n    print(items[0].module.__name__)\n"
+    )
+    names = []
+    for seed in ("1", "2"):
+        monkeypatch.setenv("PYTHONHASHSEED", seed)
+        lines = run(project, "plans", "--collect-only", "-q").stdout.splitlines()
+        names += [each for each in lines if each.startswith("planc_plans.")]
+    first, second = names
+    assert first == second
+
+
 def test_fixtures_for_all_tests_are_for_plans_too(project: Path) -> None:
     (project / "conftest.py").write_text(
         "import pytest\n"
