@@ -63,6 +63,9 @@ def pytest_configure(config: pytest.Config) -> None:
         signal.signal(signal.SIGINT, signal.default_int_handler)
     # Users have bytecode caches, and a fault or a stale cache can show a bug only if they exist.
     os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
+    # JUnit reports have more attributes on these services.
+    for name in ("GITHUB_ACTIONS", "GITLAB_CI", "CIRCLECI"):
+        os.environ.pop(name, None)
     # Child processes import the same modules, so write their bytecode during collection.
     sys.dont_write_bytecode = False
     # Each worker would compile all of planc again, as pytest does for the package of a plug-in.

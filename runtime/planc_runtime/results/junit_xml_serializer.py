@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 import xml.etree.ElementTree as ET
 from collections.abc import Iterable
@@ -13,6 +14,8 @@ _NOT_XML = re.compile(
     "[^\t\n\r\x20-\x7e\x85\xa0-\ud7ff\ue000-\ufdcf\ufdf0-\ufffd\U00010000-\U0010fffd]"
 )
 """The characters that XML 1.0 forbids or discourages."""
+_HOSTS_WITH_LINKS = ("GITHUB_ACTIONS", "GITLAB_CI", "CIRCLECI")
+"""The variables of the CI services that use the `file` of a test case."""
 
 
 def suite_element(suite: TestSuite) -> ET.Element:
@@ -28,6 +31,9 @@ def junit_document(suites: Iterable[ET.Element]) -> str:
     """Return the text of a JUnit file with these suites and their totals."""
     root = ET.Element("testsuites")
     root.extend(suites)
+    if not any(map(os.environ.get, _HOSTS_WITH_LINKS)):
+        for suite in root:
+            _move_file_to_suite(suite)
     for name in ("tests", "failures", "errors"):
         root.set(name, str(sum(int(suite.get(name, 0)) for suite in root)))
     root.set("time", f"{sum(float(suite.get('time', 0)) for suite in root):.3f}")
@@ -38,6 +44,16 @@ def junit_document(suites: Iterable[ET.Element]) -> str:
             element.set(name, xml_text(value))
     ET.indent(root)
     return '<?xml version="1.0" encoding="UTF-8"?>\n' + ET.tostring(root, encoding="unicode") + "\n"
+
+
+def _move_file_to_suite(suite: ET.Element) -> None:
+    """The xUnit plug-in of Jenkins rejects a report in which a case has a `file` or a `line`."""
+    files = set()
+    for case in suite.iter("testcase"):
+        files.add(case.attrib.pop("file", ""))
+        case.attrib.pop("line", None)
+    if len(files) == 1 and (file := files.pop()):
+        suite.set("file", file)
 
 
 def xml_text(text: str) -> str:

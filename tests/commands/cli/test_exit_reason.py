@@ -49,8 +49,8 @@ def test_a_failed_gate_is_named_and_is_a_failure_in_junit(project: Path, planc: 
         "success rate": 1,
         "inconclusive rate": 0,
     }
-    plan_cases = etree.parse(project / "reports/small/junit.xml").iter("testcase")
-    assert {case.get("file") for case in plan_cases} == {"plans/small.plan"}
+    suites = etree.parse(project / "reports/small/junit.xml").iter("testsuite")
+    assert {suite.get("file") for suite in suites} == {"plans/small.plan"}
 
     (project / "planc.yaml").write_text("backend: sim\n")
     assert "exit status" not in planc("run", "-k", "moment").out

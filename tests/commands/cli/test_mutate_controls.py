@@ -51,7 +51,7 @@ def test_a_surviving_expectation_is_reported_everywhere_and_can_be_replayed(regi
     assert list(folder.rglob("junit.xml")) == [folder / "junit.xml"]
     suite = ET.parse(folder / "junit.xml").find("testsuite")
     assert [suite.get(name) for name in ("tests", "failures", "skipped")] == ["5", "1", "1"]
-    assert {case.get("file") for case in suite.iter("testcase")} == {"plans/first.plan"}
+    assert {each.get("file") for each in suite.iter("testsuite")} == {"plans/first.plan"}
     assert "| `dropped-writes` | **survived** |" in (folder / "matrix.md").read_text()
     page = (folder / "index.html").read_text()
     assert "weak &lt;b&gt;" in page

@@ -93,7 +93,7 @@ def test_the_files_agree(tmp_path: Path) -> None:
     assert data["scenarios"][0]["bugs"] == {"bug": "missed"}
     suite = ET.parse(tmp_path / "junit.xml").getroot()[0]
     assert (suite.get("tests"), suite.get("failures")) == ("2", "1")
-    assert all(case.get("file", "").endswith(".plan") for case in suite)
+    assert suite.get("file", "").endswith(".plan")
     assert [case.get("name") for case in suite] == [
         "scenario 0: healthy",
         "scenario 0: catches bug",

@@ -85,7 +85,7 @@ def test_a_file_of_the_run_names_line_seed_backend_owner_severity_covers(
     root = parse((reports / "consensus/first/junit.xml").read_text())
     properties = {each.get("name"): each.get("value") for each in root.iter("property")}
     assert properties["test_kept.line"] == "first.plan:22"
-    assert root.find(".//testcase").get("line") == "22"
+    assert root.find("testsuite").get("file").endswith("first.plan")
     assert properties["seed"] == "7"
     assert properties["backend"] == "sim"
     assert properties["owner"] == "storage team"
@@ -114,3 +114,13 @@ def test_very_long_runs_have_plain_times() -> None:
     root = parse(junit.render(plan_of(one(ScenarioVerdict.PASSED, wall=1e-9))))
     parse(junit.render(plan_of(one(ScenarioVerdict.PASSED, wall=1e16))))
     assert root.get("time") == "0.000"
+
+
+def test_a_case_has_its_place_where_the_service_links_to_it(
+    leave: Leave, reports: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("GITLAB_CI", "true")
+    leave()
+    assemble(reports)
+    case = etree.parse(reports / "consensus/first/junit.xml").find(".//testcase")
+    assert (Path(case.get("file")).name, case.get("line")) == ("first.plan", "22")
