@@ -28,7 +28,17 @@ MAX_SIZE = 4096
 _CONTROL = re.compile(r"[\x00-\x08\x0a-\x1f\x7f]")
 _LOOPBACK = re.compile(r"(.+\.)?localhost\.?|127(\.\d+){3}|\[::1\]")
 """The hosts that browsers and curl trust as if they had TLS."""
+_DOTTED_NAME = re.compile(r".+\.[a-z][^.]*")
+"""A domain that can have hosts below it, unlike the address or the name of one node."""
 _MAX_AGE = re.compile(r"-?[0-9]+")
+
+
+class _Key(NamedTuple):
+    domain: str
+    path: str
+    name: str
+    parent: str = ""
+    """The `Domain` of a cookie that the nodes have set for more than their own host."""
 
 
 class _Cookie(NamedTuple):
@@ -54,8 +64,8 @@ def _loop_time() -> float:
 class CookieJar:
     def __init__(self, clock: Callable[[], float] = _loop_time) -> None:
         self._clock = clock
-        self._cookies: dict[tuple[str, str, str], _Cookie] = {}
-        """The cookies by domain, path and name, oldest first."""
+        self._cookies: dict[_Key, _Cookie] = {}
+        """The cookies, oldest first."""
         self._expires = inf
         self._login: CookieJar | None = None
         self._for_every_request: bytes | None = b""
@@ -87,7 +97,7 @@ class CookieJar:
         return restore
 
     def names(self) -> list[str]:
-        return [name for _, _, name in self._cookies]
+        return [key.name for key in self._cookies]
 
     def values(self) -> list[str]:
         return [each.value for each in self._cookies.values()]
@@ -95,7 +105,7 @@ class CookieJar:
     def value_of(self, name: str) -> str | None:
         """Return the decoded value of the nodes' newest cookie with a name, whatever its path."""
         self._expire()
-        for (host, _, own), cookie in reversed(self._cookies.items()):
+        for (host, _, own, _), cookie in reversed(self._cookies.items()):
             if (host, own) == (NODES, name):
                 value = cookie.value
                 is_quoted = len(value) > 1 and value[0] == value[-1] == '"'
@@ -118,7 +128,7 @@ class CookieJar:
         path = _path_of(target)
         found = [
             (-len(prefix), f"{name}={cookie.value}")
-            for (domain, prefix, name), cookie in self._cookies.items()
+            for (domain, prefix, name, _), cookie in self._cookies.items()
             if host == domain or (cookie.subdomains and host.endswith(f".{domain}"))
             if _is_under(path, prefix) and (secure or not cookie.secure)
         ]
@@ -158,23 +168,30 @@ class CookieJar:
         listed = [(key.strip().lower(), text.strip()) for key, _, text in pairs]
         attributes = dict(listed)
         domain = attributes.get("domain", "").lstrip(".").lower()
-        secure, is_foreign = "secure" in attributes, False
+        secure, is_foreign, parent = "secure" in attributes, False, ""
         if host == NODES:
             secure = secure and not _LOOPBACK.fullmatch(site)
-            is_foreign, domain = bool(site and domain) and not _is_within(site, domain), ""
+            is_foreign = bool(site and domain) and not _is_within(site, domain)
+            if not is_foreign and domain != site and _DOTTED_NAME.fullmatch(domain):
+                parent = domain
+            domain = ""
         elif domain and not _is_within(host, domain):
             return
         if not (prefix := attributes.get("path", "")).startswith("/"):
             prefix = path.rpartition("/")[0] or "/"
-        key = domain or host, prefix, name
+        key = _Key(domain or host, prefix, name, parent)
         # An application under test may still name its production domain, so a foreign cookie is
         # kept. As in a browser, it can neither replace nor delete one of the site's own.
-        if is_foreign and key in self._cookies and not self._cookies[key].is_foreign:
+        if is_foreign and self._has_own(key):
             return
         expires = self._clock() + _lifetime(listed, date)
         self._cookies[key] = _Cookie(value, expires, secure, bool(domain), is_foreign)
         if len(self._cookies) > MAX_COOKIES:
             del self._cookies[next(iter(self._cookies))]
+
+    def _has_own(self, wanted: _Key) -> bool:
+        own = (key for key, cookie in self._cookies.items() if not cookie.is_foreign)
+        return any(key._replace(parent="") == wanted for key in own)
 
     def _expire(self) -> None:
         if self._expires <= self._clock():
@@ -184,7 +201,7 @@ class CookieJar:
         now = self._clock()
         cookies = self._cookies = {k: c for k, c in self._cookies.items() if c.expires > now}
         self._expires, pairs, uniform = inf, [], True
-        for (domain, path, name), cookie in cookies.items():
+        for (domain, path, name, _), cookie in cookies.items():
             self._expires = min(self._expires, cookie.expires)
             if domain == NODES:
                 pairs.append(f"{name}={cookie.value}")

@@ -113,7 +113,11 @@ def test_only_a_client_with_cookies_keeps_them(cookies: bool, wanted: list[str])
         ("localhost.example", ["s=1; Secure"], []),
         ("localhost", ["s=1", "s=; Domain=old.example; Max-Age=0"], ["s=1"]),
         ("localhost", ["s=1; Domain=shop.example", "s=2; Domain=shop.example"], ["s=2"]),
-        ("a.shop.example", ["s=1", "s=; Domain=.shop.example; Max-Age=0"], []),
+        ("a.shop.example", ["s=1", "s=; Domain=.shop.example; Max-Age=0"], ["s=1"]),
+        ("a.shop.example", ["s=1; Domain=shop.example", "s=; Max-Age=0"], ["s=1"]),
+        ("a.shop.example", ["s=1", "s=2; Domain=shop.example"], ["s=1", "s=2"]),
+        ("a.shop.example", ["s=1; Domain=shop.example", "s=2; Domain=old.example"], ["s=1"]),
+        ("a.shop.example", ["s=1; Domain=shop.example", "s=2; Domain=.Shop.example"], ["s=2"]),
     ],
 )
 def test_the_host_header_names_the_site_of_the_cookies(
