@@ -21,6 +21,7 @@ an error instead of a run that consumes unbounded time and memory.
 - `planc check` rejects a larger value with `PLC0360`, its location and a fix. It follows constants,
   tables, loop variables, fault parameters and arithmetic. If a table or loop has more than 64
   values, it checks the first 64 and those with the smallest and the largest numbers.
+  A constant that is outside the range of its own setting, as in `nodes 20000`, gets `PLC0310`.
 - A value that is known only at run time, such as a count in a response, is checked when it is used.
   If it is too large, the scenario ends with an error.
 - A larger value on the command line or in planc.yaml is a usage error, with exit status 2.
