@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from planc import model as m
 from planc.analysis.call_resolver import CallResolver
 from planc.analysis.expression_resolver import ExpressionResolver
@@ -11,6 +13,8 @@ from planc.analysis.symbol_tables import Symbol
 from planc.syntax import nodes as n
 from planc.vocabulary.keywords import HTTP_METHODS
 
+_COLON_OR_BACKSLASH = re.compile(r"(?P<kept>/:\w+(?:[.-]:\w+)*)|:(?=[A-Za-z_])|\\")
+"""A segment such as `/:id` or `/:name.:format` is another spelling of parameters."""
 _REQUEST_FIELDS = ("method", "path", "query", "headers", "text", "json")
 """The request fields that a response can use. The plan's own names take precedence."""
 
@@ -80,17 +84,24 @@ def _route(resolver: ExpressionResolver, line: n.MockRoute, scope: Scope) -> m.M
 
 def _path(resolver: ExpressionResolver, node: n.Text) -> tuple[str, list[n.Name]]:
     """Return a route's path in the runtime's form, `/orders/:id`, and its parameters."""
-    pieces, names = [], []
+    pieces: list[str] = []
+    names = []
     for part in node.parts:
         if isinstance(part, n.Name):
             names.append(part)
             pieces.append(f":{part.id}")
         elif isinstance(part, str):
-            pieces.append(part)
+            pieces.append(_escaped(part, follows_name=bool(pieces)))
         else:
             return resolver.plain(node, "the path of a route"), []
     SettingsBlock(resolver, "the path", ()).unique(names, "the path has the parameter")
     return "".join(pieces), names
+
+
+def _escaped(text: str, *, follows_name: bool) -> str:
+    """Put a backslash before text that the runtime would take for a part of a parameter."""
+    text = _COLON_OR_BACKSLASH.sub(lambda found: found["kept"] or f"\\{found[0]}", text)
+    return f"\\{text}" if follows_name and re.match(r"\w", text) else text
 
 
 def _reply(resolver: ExpressionResolver, reply: n.MockReply, scope: Scope) -> m.MockReply:

@@ -3,15 +3,22 @@
 from __future__ import annotations
 
 import asyncio
-import json
+import re
 import string
+from collections import defaultdict
 from typing import Any, NamedTuple
 from urllib.parse import quote
 
 import h11
 
+from planc_runtime.clients.http_body import fields_of
+from planc_runtime.clients.http_parser import HttpResponse
+from planc_runtime.plan.undecodable_body import Undecodable
+
 _MAX_HEAD_BYTES = 64 * 1024
 _WITHOUT_BODY = (204, 304)
+_ORIGIN = re.compile(r"(?i)^https?://[^/?]*/?")
+"""The start of an absolute target, which a client sends to a proxy."""
 
 
 class Response(NamedTuple):
@@ -33,6 +40,8 @@ class MockConnection:
         self._reader, self._writer = reader, writer
         self._http = h11.Connection(h11.SERVER)
         self._method = ""
+        self.body_problem = ""
+        """Why the body of the last request is still compressed, or ""."""
 
     async def read_request(self) -> dict[str, Any]:
         """Return the fields that a plan can read of the next request."""
@@ -48,7 +57,19 @@ class MockConnection:
         while isinstance(event := await self._next_event(), h11.Data):
             body += event.data
         self._method = head.method.decode()
-        return _fields(head, body.decode("utf-8", "replace"))
+        path, _, query = _ORIGIN.sub("/", head.target.decode()).partition("?")
+        headers = _headers(head)
+        fields = {"method": self._method.upper(), "path": path, "query": query, "headers": headers}
+        return fields | self._body_fields(headers, bytes(body))
+
+    def _body_fields(self, headers: dict[str, str], body: bytes) -> dict[str, Any]:
+        # A request has the same content codings and charsets as a response.
+        fields = fields_of(HttpResponse(200, headers, body))
+        if isinstance(fields["text"], Undecodable):
+            self.body_problem = fields["text"].reason
+            return {"text": body.decode("utf-8", "replace"), "json": None}
+        self.body_problem = ""
+        return {"text": fields["text"], "json": fields["json"]}
 
     async def send(self, response: Response) -> bool:
         """Return whether the connection stays open. Raises InvalidResponse before it writes."""
@@ -97,18 +118,10 @@ def _repaired(data: bytes) -> bytes:
     return line + (b"" if has_host else b"\r\nhost:") + newline + rest
 
 
-def _fields(head: h11.Request, text: str) -> dict[str, Any]:
-    path, _, query = head.target.decode().partition("?")
-    try:
-        parsed = json.loads(text)
-    except ValueError:
-        parsed = None
-    given = (header for header in head.headers if header != (b"host", b""))
-    return {
-        "method": head.method.decode().upper(),
-        "path": path,
-        "query": query,
-        "headers": {name.decode(): value.decode("latin-1") for name, value in given},
-        "text": text,
-        "json": parsed,
-    }
+def _headers(head: h11.Request) -> dict[str, str]:
+    """Return the headers, with the values of a repeated one joined."""
+    values = defaultdict(list)
+    for name, value in head.headers:
+        if (name, value) != (b"host", b""):
+            values[name.decode()].append(value.decode("latin-1"))
+    return {name: ("; " if name == "cookie" else ", ").join(each) for name, each in values.items()}

@@ -13,9 +13,10 @@ import re
 import socket
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from functools import cache
 from random import Random
 from typing import Any
-from urllib.parse import unquote
+from urllib.parse import quote, unquote
 
 import h11
 
@@ -40,6 +41,8 @@ from planc_runtime.plan.scope import Missing, Scope
 
 PORT = 8080
 """The default port on a simulated host. Real backends choose a free port."""
+_PATH_TOKEN = re.compile(r":([A-Za-z_]\w*)|(\*)|\\?(.)", re.S)
+"""A parameter, a wildcard, or one character of text, which a backslash may precede."""
 
 
 class MockServer:
@@ -100,7 +103,8 @@ class MockServer:
     def route_of(self, request: Mapping[str, Any]) -> str:
         """Return the method and the declared path that a request matches: `POST /orders/:id`."""
         paths = (each.path for each in self._mock.routes if matched(each, request) is not None)
-        return f"{request['method']} {next(paths, '*')}"
+        path = next(paths, "*").replace("\\", "")
+        return f"{request['method']} {path}"
 
     def forget(self) -> None:
         """Do nothing: unlike a node, a mock has no status that a fault could invalidate."""
@@ -153,6 +157,10 @@ class MockServer:
         request = await connection.read_request()
         request["at"] = self._context.now()
         self.requests.append(request)
+        if connection.body_problem:
+            remark = f"the mock {self.name} has not decoded a request: {connection.body_problem}"
+            if remark not in self._recorder.summary.remarks:
+                self._recorder.summary.remarks.append(remark)
         try:
             if (response := await self._answer(request)) is None:
                 writer.transport.abort()
@@ -209,12 +217,25 @@ def matched(route: MockRoute, request: Mapping[str, Any]) -> dict[str, str] | No
     """Return the names in a route's path (`/price/:id`, `*`) with their values, or None."""
     if route.method.upper() not in (request["method"], "ANY"):
         return None
-    pattern = re.escape(route.path).replace(r"\*", ".*")
-    pattern = re.sub(r":([A-Za-z_]\w*)", r"(?P<\1>[^/]+)", pattern)
-    found = re.fullmatch(pattern, request["path"])
-    if found is None:
-        return None
-    return {name: unquote(value) for name, value in found.groupdict().items()}
+    pattern, names = _compiled(route.path)
+    found = pattern.fullmatch(request["path"])
+    return None if found is None else dict(zip(names, map(unquote, found.groups()), strict=True))
+
+
+@cache
+def _compiled(path: str) -> tuple[re.Pattern[str], list[str]]:
+    pieces, names = [], []
+    for name, wildcard, character in _PATH_TOKEN.findall(path):
+        if name:
+            names.append(name)
+            pieces.append("([^/]+)")
+        elif wildcard:
+            pieces.append(".*")
+        elif (encoded := quote(character)) != character:
+            pieces.append(f"(?:{re.escape(character)}|(?i:{encoded}))")
+        else:
+            pieces.append(re.escape(character))
+    return re.compile("".join(pieces)), names
 
 
 def rendered(reply: MockReply, scope: Scope) -> tuple[int, dict[str, str], bytes]:

@@ -2,7 +2,9 @@
 
 import asyncio
 import contextlib
+import gzip
 import socket
+import zlib
 from http.client import HTTPConnection
 
 import pytest
@@ -81,3 +83,25 @@ def test_a_hand_written_request_is_accepted():
     [request], _ = converse(sending("GET /200é HTTP/1.1\r\n\r\n".encode()))
 
     assert (request["path"], request["headers"]) == ("/200%C3%A9", {})
+
+
+@pytest.mark.parametrize(
+    ("coding", "pack", "parsed"),
+    [("gzip", gzip.compress, [1]), ("deflate", zlib.compress, [1]), ("br", gzip.compress, None)],
+)
+def test_a_compressed_body_is_unpacked(coding, pack, parsed):
+    body = pack(b"[1]")
+    head = f"PUT /200 HTTP/1.1\r\nContent-Encoding: {coding}\r\nContent-Length: {len(body)}\r\n\r\n"
+
+    [request], _ = converse(sending(head.encode() + body))
+
+    assert request["json"] == parsed
+
+
+def test_an_absolute_target_and_repeated_headers():
+    headers = b"Via: a\r\nCookie: a=1\r\nVia: b\r\nCookie: b=2\r\n\r\n"
+
+    [request], _ = converse(sending(b"GET http://mock:80/200?a=/b HTTP/1.1\r\n" + headers))
+
+    assert (request["path"], request["query"]) == ("/200", "a=/b")
+    assert request["headers"] == {"via": "a, b", "cookie": "a=1; b=2"}

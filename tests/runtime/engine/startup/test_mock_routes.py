@@ -1,0 +1,38 @@
+"""The requests that the path of a route matches, from the plan's text to the mock."""
+
+import runpy
+
+import pytest
+
+from planc.cli.main import main
+from planc_runtime.engine.startup.mock_server import matched
+
+
+@pytest.mark.parametrize(
+    ("route", "path", "names"),
+    [
+        ("/charges/{id}:refund", "/charges/7:refund", {"id": "7"}),
+        ("/charges/{id}:refund", "/charges/7%3arefund", {"id": "7"}),
+        ("/charges/{id}:refund", "/charges/7:capture", None),
+        ("/accounts:lookup", "/accounts:delete", None),
+        ("/projects/-:lookup", "/projects/-:delete", None),
+        ("/charges/:id:refund", "/charges/7:capture", None),
+        ("/charges/:id", "/charges/7", {"id": "7"}),
+        ("/:name.:format", "/a.csv", {"name": "a", "format": "csv"}),
+        ("/:id/parts/:id", "/1/parts/2", {"id": "2"}),
+        ("/images/{id}:{tag}", "/images/a:b", {"id": "a", "tag": "b"}),
+        ("/v{id}_small", "/v7_small", {"id": "7"}),
+        ("/v{id}_small", "/v7_large", None),
+        ("/café/*", "/caf%C3%A9/a/b", {}),
+    ],
+)
+def test_only_a_parameter_matches_other_text(tmp_path, monkeypatch, route, path, names):
+    monkeypatch.chdir(tmp_path)
+    scenario = 'scenario "s" { expect http GET "{shop.url}/" }'
+    text = f'plan "P"\nmock shop {{\n  GET "{route}" -> 200\n}}\n{scenario}\n'
+    (tmp_path / "plans").mkdir()
+    (tmp_path / "plans/p.plan").write_text(text, "utf-8")
+    assert main(["compile"]) == 0
+    [compiled] = runpy.run_path("generated/test_p.py")["shop"].routes
+
+    assert matched(compiled, {"method": "GET", "path": path}) == names
