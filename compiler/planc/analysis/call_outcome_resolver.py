@@ -13,6 +13,7 @@ from planc.analysis.call_resolver import (
     visible_fields,
     with_http_status,
 )
+from planc.analysis.hidden_field_checks import FieldScope, check_reads_response
 from planc.analysis.operator_type_rules import condition
 from planc.analysis.scope import Local, Scope
 from planc.syntax import nodes as n
@@ -38,17 +39,21 @@ def resolve_condition(
         )
     has = None
     if node.has is not None:
-        has = condition(
-            calls.resolver,
-            node.has,
-            scope.inner(response_words(calls, resolved, scope)),
-            "the condition after `has`",
-        )
+        has = resolve_has(calls, node.has, response_scope(calls, resolved, scope))
     return m.CallOutcome(span=node.span, call=resolved, form=node.form, has=has)
 
 
-def response_words(calls: CallResolver, resolved: m.Call, scope: Scope) -> dict[str, Local]:
-    """Return the fields of a call's response."""
+def resolve_has(calls: CallResolver, node: n.Expr, scope: FieldScope) -> m.Expression:
+    """Resolve the condition after `has`."""
+    has = condition(calls.resolver, node, scope, "the condition after `has`")
+    # An invalid part has been replaced, and may be the one that reads the response.
+    if not any(isinstance(each, m.Constant) and each.type == "any" for each in m.walk(has)):
+        check_reads_response(calls.problems, has, scope)
+    return has
+
+
+def response_scope(calls: CallResolver, resolved: m.Call, scope: Scope) -> FieldScope:
+    """Add the fields of a call's response to a scope."""
     types: dict[str, str] = {}
     names: tuple[str, ...] = ()
     match resolved:
@@ -57,8 +62,10 @@ def response_words(calls: CallResolver, resolved: m.Call, scope: Scope) -> dict[
         case m.ExecCall():
             names, types = EXEC_RESULT, RESPONSE_FIELD_TYPES
         case m.ClientCall():
-            protocol_fields = visible_fields(scope, calls.response_fields(resolved))
             value = () if calls.returns_nothing(resolved) else ("value",)
-            names = (*value, *_OUTCOME_FIELDS, *protocol_fields)
-    fields = {name: Local("word", types.get(name, "any")) for name in names}
-    return with_http_status(fields, scope) if calls.is_http(resolved) else fields
+            names = (*value, *_OUTCOME_FIELDS, *calls.response_fields(resolved))
+    visible = visible_fields(scope, names) if isinstance(resolved, m.ClientCall) else names
+    fields = {name: Local("word", types.get(name, "any")) for name in visible}
+    if calls.is_http(resolved):
+        fields = with_http_status(fields, scope)
+    return FieldScope(scope.file, fields, scope, fields=names)

@@ -4,12 +4,13 @@ Python.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import replace
 
 from planc import model as m
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.form_resolver import with_form
+from planc.analysis.hidden_field_checks import FieldScope
 from planc.analysis.member_access_resolver import HTTP_STATUS
 from planc.analysis.operator_type_rules import check_pattern
 from planc.analysis.port_checks import check_published_port
@@ -32,12 +33,22 @@ _HIDDEN_BY_PLAN = ("status", "errors")
 
 
 def with_words(
-    scope: Scope, words: tuple[str, ...], texts: tuple[str, ...] = (), *, is_http: bool = False
-) -> Scope:
-    """Add the fields of a response to a scope. Those in `texts` are strings in this protocol."""
-    words = visible_fields(scope, words)
-    fields = {w: Local("word", "text" if w in texts else _type_of(w)) for w in words}
-    return scope.inner(with_http_status(fields, scope) if is_http else fields)
+    scope: Scope,
+    words: tuple[str, ...],
+    texts: tuple[str, ...] = (),
+    *,
+    is_http: bool = False,
+    hidden: Collection[str] = (),
+) -> FieldScope:
+    """Add the fields of a response to the scope of a declaration.
+
+    Those in `texts` are strings in this protocol, and those in `hidden` yield to the plan's names.
+    """
+    visible = (w for w in visible_fields(scope, words) if w not in hidden)
+    fields = {w: Local("word", "text" if w in texts else _type_of(w)) for w in visible}
+    names = with_http_status(fields, scope) if is_http else fields
+    parameters = tuple(w for w in words if (local := scope.find(w)) and local.means == "parameter")
+    return FieldScope(scope.file, names, scope, fields=words, parameters=parameters)
 
 
 def with_http_status(fields: Mapping[str, Local], scope: Scope) -> dict[str, Local]:

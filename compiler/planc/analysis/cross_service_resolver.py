@@ -8,6 +8,7 @@ from planc import model as m
 from planc.analysis.call_resolver import CallResolver
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.hidden_field_checks import FieldScope
 from planc.analysis.scope import Local, Scope
 from planc.syntax import nodes as n
 from planc_vocabulary.operation_semantics import UNIQUE_ROLES
@@ -194,13 +195,16 @@ def check_selections(
 
 
 def _with_operation(scope: Scope, operation: m.Operation) -> Scope:
-    return scope.inner({name: Local("word") for name in (RESULT, *operation.parameters)})
+    names = (RESULT, *operation.parameters)
+    visible = {name: Local("word") for name in names}
+    return FieldScope(scope.file, visible, scope, fields=names, subject="selected operation")
 
 
 def _for_lookup(scope: Scope, operation: m.Operation | None) -> Scope:
     """Return the scope of the query of `appears`, in which the plan's own names come first."""
     names = (RESULT, *operation.parameters) if operation else ()
-    return scope.inner({name: Local("word") for name in names if not scope.declares(name)})
+    visible = {name: Local("word") for name in names if not scope.declares(name)}
+    return FieldScope(scope.file, visible, scope, fields=names, subject="selected operation")
 
 
 def _words(part: object) -> set[str]:

@@ -20,7 +20,7 @@ def dialogue(
     _check(client, protocol, line, node, is_request=line.action.method == "SEND")
     # The parameters hide the fields of a message.
     parameters = {each.id for each in line.parameters}
-    received = with_words(scope, tuple(w for w in ("json", "text") if w not in parameters))
+    received = with_words(scope, ("json", "text"), hidden=parameters)
     steps = []
     for step in node.steps:
         if isinstance(step, n.DialogueSend):

@@ -8,6 +8,7 @@ from planc import model as m
 from planc.analysis import constant_folding, member_access_resolver, operator_type_rules
 from planc.analysis.builtin_function_resolver import FunctionResolver
 from planc.analysis.diagnostic_sink import DiagnosticSink
+from planc.analysis.hidden_field_checks import check_hidden_field
 from planc.analysis.python_module_checks import PythonModules
 from planc.analysis.resolver_base import ResolverBase
 from planc.analysis.scope import Local, Scope
@@ -54,6 +55,7 @@ class ExpressionResolver(ResolverBase):
             case n.PeersText(template=template, separator=separator):
                 return self.peers(node, template, separator, scope)
             case n.Name():
+                check_hidden_field(self.problems, node.id, span, scope)
                 return self.names.name(node, scope)
             case n.Attribute():
                 return member_access_resolver.attribute(self, node, scope)

@@ -112,14 +112,16 @@ def _call(client: SettingsBlock, protocol: Protocol, node: n.FlowCall, scope: Sc
     _check_operation(client, node, needs_value=protocol.answers)
     every = _duration(client, node.every, scope, "the interval")
     within = _duration(client, node.within, scope, "the deadline")
-    # The names of the flow hide the fields of the response.
-    fields = tuple(word for word in protocol.answer if scope.find(word) is None)
     if node.name is not None:
         (_check_update if node.is_update else _define)(client, node.name, scope)
-        fields = tuple(word for word in fields if word != node.name.id)
     until = None
     if node.until is not None:
-        inner = with_words(scope, fields, protocol.text_fields, is_http=protocol.name == "http")
+        # The names of the flow hide the fields of the response.
+        hidden = [word for word in protocol.answer if scope.find(word)]
+        is_http = protocol.name == "http"
+        inner = with_words(
+            scope, protocol.answer, protocol.text_fields, is_http=is_http, hidden=hidden
+        )
         until = condition(resolver, node.until, inner, "the condition after `until`")
     return m.FlowCall(
         span=node.span,

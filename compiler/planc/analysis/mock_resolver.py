@@ -7,6 +7,7 @@ import re
 from planc import model as m
 from planc.analysis.call_resolver import CallResolver
 from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.hidden_field_checks import FieldScope
 from planc.analysis.scope import Local, Scope
 from planc.analysis.settings_reader import SettingsBlock
 from planc.analysis.symbol_tables import Symbol
@@ -57,13 +58,10 @@ def _route(resolver: ExpressionResolver, line: n.MockRoute, scope: Scope) -> m.M
         resolver.problems.report(
             "relative-path", line.path.span, "the path of a route must begin with `/`"
         )
-    request_locals = {
-        field_name: Local("word")
-        for field_name in _REQUEST_FIELDS
-        if scope.file.find(field_name) is None
-    }
-    route_scope = scope.inner(
-        {**request_locals, **{name.id: Local("word", "text", name.span) for name in names}}
+    path_scope = scope.inner({name.id: Local("word", "text", name.span) for name in names})
+    visible = {field: Local("word") for field in _REQUEST_FIELDS if not path_scope.declares(field)}
+    route_scope = FieldScope(
+        scope.file, visible, path_scope, fields=_REQUEST_FIELDS, subject="request"
     )
     replies = tuple(_reply(resolver, reply, route_scope) for reply in line.replies)
     total_probability = sum(reply.probability or 0.0 for reply in replies)

@@ -17,6 +17,7 @@ from planc.analysis.type_compatibility import (
     replace,
     with_unit,
 )
+from planc.diagnostics import Severity
 from planc.syntax import nodes as n
 from planc_vocabulary.measures import MEASURES
 
@@ -113,6 +114,7 @@ def _comparison(
                 )
                 return resolver.placeholder(node.span)
     _check_role(resolver, node, left, right)
+    _warn_of_unknown_role(resolver, right, left)
     return _fold_constants(resolver, node, "bool", left, right)
 
 
@@ -120,21 +122,34 @@ def _check_role(
     resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression
 ) -> None:
     """Check that a role is compared only with a role that the service declares."""
-    match left:
+    if unknown := _unknown_role(resolver, left, right):
+        resolver.problems.unknown("unknown-role", node.right.span, *unknown)
+
+
+def _warn_of_unknown_role(resolver: ResolverBase, role: m.Expression, name: m.Expression) -> None:
+    """Released plans may have such a name in a list or on the left, so it is no error there."""
+    if unknown := _unknown_role(resolver, role, name):
+        message, _, roles = unknown
+        help = f"its roles are: {', '.join(roles) or 'none'}"
+        resolver.problems.report(
+            "impossible-value", name.span, message, help=help, severity=Severity.WARNING
+        )
+
+
+def _unknown_role(
+    resolver: ResolverBase, role: m.Expression, name: m.Expression
+) -> tuple[str, str, list[str]] | None:
+    """Return a message, the name and the declared roles, if a role never has that name."""
+    match role:
         case m.Apply(function="role", arguments=(target,)) | m.Member(field="role", value=target):
             services = resolver.names.services(target)
         case _:
-            return
-    roles = [role for service in services for role in service.role_names()]
-    role_name = constant_folding.value_of(right) if constant_folding.known(right) else None
-    if services and isinstance(role_name, str) and role_name not in roles:
-        resolver.problems.unknown(
-            "unknown-role",
-            node.right.span,
-            f"`{services[0].name}` has no role `{role_name}`",
-            role_name,
-            roles,
-        )
+            return None
+    roles = [each for service in services for each in service.role_names()]
+    word = constant_folding.value_of(name) if constant_folding.known(name) else None
+    if services and isinstance(word, str) and word not in roles:
+        return f"`{services[0].name}` has no role `{word}`", word, roles
+    return None
 
 
 def _comparable(op: str, left: str, right: str) -> bool:
@@ -169,6 +184,15 @@ def _search(
     resolver: ResolverBase, node: n.Binary, left: m.Expression, right: m.Expression
 ) -> m.Expression:
     container, side = (right, node.right) if node.op == "in" else (left, node.left)
+    part = left if node.op == "in" else right
+    if node.op != "matches" and _may_be_range(container):
+        if not fits(part.type, container.type):
+            _report_not_comparable(resolver, node, left, right)
+            return resolver.placeholder(node.span)
+        return m.Operator(span=node.span, type="bool", op=node.op, operands=(left, right))
+    if node.op != "matches":
+        for item in container.items if isinstance(container, m.ListOf) else ():
+            _warn_of_unknown_role(resolver, part, item)
     allowed = ("text",) if node.op == "matches" else ("list", "text", "record", "nodes", "cluster")
     if container.type != "any" and container.type not in allowed:
         resolver.problems.report(
@@ -181,6 +205,12 @@ def _search(
     if node.op == "matches":
         check_pattern(resolver, right, node.right)
     return m.Operator(span=node.span, type="bool", op=node.op, operands=(left, right))
+
+
+def _may_be_range(value: m.Expression) -> bool:
+    """A range has the type of its ends. The preflight checks find out what a name holds."""
+    has_form = isinstance(value, m.Interval | m.Spread | m.Reference | m.Conditional)
+    return has_form and value.type in COMPUTABLE and not constant_folding.known(value)
 
 
 def check_pattern(resolver: ResolverBase, pattern: m.Expression, node: n.Expr) -> None:

@@ -6,10 +6,11 @@ from __future__ import annotations
 
 from planc import model as m
 from planc.analysis.after_ready_resolver import after_ready
-from planc.analysis.call_outcome_resolver import response_words
+from planc.analysis.call_outcome_resolver import resolve_has, response_scope
 from planc.analysis.call_resolver import CallResolver, with_words
 from planc.analysis.env_file_resolver import env_files
 from planc.analysis.expression_resolver import PEER_WORDS, ExpressionResolver
+from planc.analysis.hidden_field_checks import FieldScope
 from planc.analysis.hook_resolver import hooks
 from planc.analysis.image_resolver import has_configured_image, image
 from planc.analysis.lifecycle_resolver import job, restart_policy
@@ -249,7 +250,7 @@ class _ServiceResolver:
 
     # --- probes -----------------------------------------------------------------------------------
 
-    def response_scope(self, node: n.Node) -> Scope:
+    def response_scope(self, node: n.Node) -> FieldScope:
         """Return the scope of an expression over a probe's response."""
         if isinstance(node, n.GrpcCall):
             return grpc.response_scope(self.scope)
@@ -276,14 +277,7 @@ class _ServiceResolver:
                 severity=Severity.WARNING,
             )
         has = (
-            condition(
-                self.resolver,
-                node.has,
-                self.response_scope(node.probe),
-                "the condition after `has`",
-            )
-            if node.has
-            else None
+            resolve_has(self.calls, node.has, self.response_scope(node.probe)) if node.has else None
         )
         probe = (
             grpc.resolve_probe(self.calls, node.probe, node, self.scope, self.port_names)
@@ -297,8 +291,8 @@ class _ServiceResolver:
             return None
         has = None
         if node.has:
-            scope = self.scope.inner(response_words(self.calls, call, self.scope))
-            has = condition(self.resolver, node.has, scope, "the condition after `has`")
+            scope = response_scope(self.calls, call, self.scope)
+            has = resolve_has(self.calls, node.has, scope)
         return m.Ready(span=node.span, probe=call, has=has, within=within)
 
     def status(self) -> m.Status | None:
@@ -330,7 +324,7 @@ class _ServiceResolver:
                 help="add `returns` with a part of the response: "
                 + ", ".join(self.calls.response_fields(call)),
             )
-        scope = self.scope.inner(response_words(self.calls, call, self.scope))
+        scope = response_scope(self.calls, call, self.scope)
         returns = self.resolver.analyse(node.returns, scope) if node.returns else None
         return m.Status(span=node.span, request=call, returns=returns)
 
@@ -364,7 +358,13 @@ class _ServiceResolver:
                 f"{self.body.what} derives roles from its status, but declares no status request",
                 'add `status GET "/status" on PORT`',
             )
-        scope = self.scope.inner({"status": Local("word", "any")})
+        scope = FieldScope(
+            self.scope.file,
+            {"status": Local("word")},
+            self.scope,
+            fields=("status",),
+            subject="node",
+        )
         return tuple(
             m.Role(
                 span=line.span,

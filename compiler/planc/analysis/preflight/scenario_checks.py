@@ -10,8 +10,10 @@ from itertools import product
 from planc import model as m
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.preflight.checker_needs import check_needs
+from planc.analysis.preflight.condition_checks import ConditionChecks
 from planc.analysis.preflight.evaluator import Evaluator
 from planc.analysis.preflight.finding_collector import Findings
+from planc.analysis.preflight.idle_statements import FinalWatchers, check_blocks
 from planc.analysis.preflight.node_sets import Nodes, one, place
 from planc.analysis.preflight.statement_checks import BUDGET, StatementChecker, sample
 from planc.analysis.preflight.static_values import UNKNOWN, Names, Record, Value, as_nodes, number
@@ -24,10 +26,14 @@ Declared = Callable[[str], m.Declaration | None]
 def check_declarations(
     problems: DiagnosticSink, path: str, own: Iterable[str], declared: Declared
 ) -> None:
-    """Check the amounts in the declarations of one file, given by their keys."""
+    """Check the declarations of one file, given by their keys."""
     evaluator = Evaluator(Findings(problems, path), declared)
+    conditions = ConditionChecks(problems, declared)
     for key in own:
         declaration = declared(key)
+        if declaration is not None:
+            conditions.check(declaration)
+            check_blocks(problems, declaration)
         if isinstance(declaration, m.Workload):
             evaluator.findings.visit(declaration.span)
             check_workload(evaluator, declaration)
@@ -45,10 +51,14 @@ def check_plan(
 ) -> None:
     """Check every scenario of a plan that has no other errors."""
     checks = _ScenarioChecker(Evaluator(Findings(problems, plan.path, strict=strict), declared))
+    conditions, watchers = ConditionChecks(problems, declared), FinalWatchers(problems, declared)
     tests = 0
     for scenario in plan.scenarios:
         tests += checks.scenario(scenario)
         check_needs(problems, plan, scenario)
+        conditions.check(scenario)
+        watchers.check(scenario)
+        check_blocks(problems, scenario)
         if not checks.findings.within(limits.TESTS, tests, scenario.title.span):
             return
 
@@ -93,6 +103,10 @@ class _ScenarioChecker:
         tables: list[tuple[str | None, Sequence[Value]]] = []
         for loop in scenario.loops:
             values = evaluator.side(loop.values, {})
+            if values == ():
+                message = "the list is empty, so the scenario has no tests"
+                help = "add a value, or remove the scenario"
+                self.findings.failure("no-cases", loop.values.span, message, help)
             tables.append((loop.name, values if type(values) is tuple else (UNKNOWN,)))
         if (cases := scenario.cases) is not None:
             cells = ([evaluator.side(cell, {}) for cell in row] for row in cases.rows)

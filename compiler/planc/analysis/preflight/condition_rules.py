@@ -1,0 +1,157 @@
+"""Rules for one comparison or condition whose result would not depend on the system.
+
+What is invalid in every run is an error. What has a meaning that a plan may intend is a warning.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+
+from planc import model as m
+from planc.analysis import constant_folding
+from planc.analysis.operator_type_rules import COMPARISONS
+from planc.analysis.preflight.value_kinds import NODE_SETS, REPORTED, Kind
+from planc.analysis.type_compatibility import QUANTITIES
+from planc.diagnostics import Severity
+from planc.source.span import Span
+from planc.vocabulary import FUNCTIONS
+
+KindOf = Callable[[m.Expression], Kind]
+_NUMBERS = (Kind.NUMBER, Kind.QUANTITY)
+_LISTS = (Kind.LIST, Kind.PER_NODE, *NODE_SETS)
+_FAMILIES = (
+    _NUMBERS, _LISTS, (Kind.TEXT, Kind.OUTCOME), (Kind.BOOL,), (Kind.RECORD,), (Kind.RANGE,),
+)  # fmt: skip
+"""The kinds that can be compared with each other."""
+_MAY_CHANGE = (Kind.UNKNOWN, Kind.LIST, Kind.RECORD, *NODE_SETS)
+"""The kinds that may be or hold a node or a mock, whose fields are read anew each time."""
+_OUTCOMES = ("ok", "fail", "unknown")
+_COUNTS = ("count", "len")
+_NEVER_NONE = (*_COUNTS, "str", "text", "captures", "files", "leaders", "followers", "running")
+_PER_NODE_HELP = "use `all`, `any`, `min`, `max` or `contains`, or check each node in a `for` loop"
+
+
+@dataclass(frozen=True, slots=True)
+class Problem:
+    name: str
+    span: Span
+    message: str
+    help: str
+    severity: Severity = Severity.WARNING
+
+
+def comparison_problems(operator: m.Operator, kind_of: KindOf) -> Iterator[Problem]:
+    if operator.op in COMPARISONS:
+        left, right = operator.operands
+        yield from unlike_kinds(operator.span, kind_of(left), kind_of(right))
+        yield from _decided_count(operator)
+        for subject, other in ((left, right), (right, left)):
+            yield from _doubtful_operand(subject, other, kind_of)
+    elif operator.op in ("in", "contains"):
+        part, whole = operator.operands if operator.op == "in" else operator.operands[::-1]
+        yield from _futile_search(operator.span, kind_of(part), kind_of(whole))
+        for item in whole.items if isinstance(whole, m.ListOf) else ():
+            yield from _doubtful_operand(part, item, kind_of)
+        if kind_of(whole) is Kind.RANGE:
+            yield from _doubtful_operand(part, whole, kind_of)
+
+
+def unlike_kinds(span: Span, left: Kind, right: Kind) -> Iterator[Problem]:
+    kinds = {left, right}
+    if Kind.RANGE in kinds and left is not right:
+        message = "a range cannot be compared with a single value"
+        help = "write `x in 1..5` or `not (x in 1..5)`, or compare with each end"
+    elif sum(not kinds.isdisjoint(family) for family in _FAMILIES) > 1:
+        message = f"{left.value} cannot be compared with {right.value}"
+        help = _PER_NODE_HELP if Kind.PER_NODE in kinds else "convert one side, as with `int(x)`"
+    else:
+        return
+    yield Problem("not-comparable", span, message, help, Severity.ERROR)
+
+
+def _futile_search(span: Span, part: Kind, whole: Kind) -> Iterator[Problem]:
+    if whole in _NUMBERS:
+        help = "search a list, a string, a record or a range"
+    elif whole in NODE_SETS and part in (*_NUMBERS, Kind.TEXT, Kind.BOOL, Kind.RECORD):
+        help = 'write the node without quotes, or search a field, as in `"n1" in nodes(C).name`'
+    elif whole is Kind.RECORD and part in (*_NUMBERS, *_LISTS, Kind.BOOL):
+        help = "a record contains the names of its fields, and records with some of its fields"
+    elif whole is Kind.RANGE and part in (*_LISTS, Kind.RANGE):
+        help = "test one value, such as `min(x)` or `max(x)`"
+    else:
+        return
+    message = f"{part.value} is never in {whole.value}"
+    yield Problem("not-comparable", span, message, help, Severity.ERROR)
+
+
+def _doubtful_operand(
+    subject: m.Expression, other: m.Expression, kind_of: KindOf
+) -> Iterator[Problem]:
+    kind = kind_of(subject)
+    has_unit = other.type in QUANTITIES or kind_of(other) is Kind.QUANTITY
+    if kind in REPORTED and has_unit and constant_folding.number_of(other) != 0:
+        yield Problem(
+            "unstated-unit",
+            subject.span,
+            f"{kind.value} has no unit, but it is compared with a quantity",
+            "multiply it by its unit, as in `took * 1ms > 2s` or `share * 1% >= 99%`; "
+            "otherwise `2s` stands for 2, and `99%` for 0.99",
+        )
+    if not constant_folding.known(other):
+        return
+    value = constant_folding.value_of(other)
+    if kind is Kind.OUTCOME and isinstance(value, str) and value not in _OUTCOMES:
+        help = 'an outcome is "ok", "fail" or "unknown"'
+        yield Problem("impossible-value", other.span, "no call has this outcome", help)
+    if value is None and isinstance(subject, m.Apply) and subject.function in _NEVER_NONE:
+        message = f"`{subject.function}` never returns none"
+        help = "compare its argument with `none`, or a count with 0"
+        yield Problem("impossible-value", other.span, message, help)
+
+
+def _decided_count(operator: m.Operator) -> Iterator[Problem]:
+    match operator.op, operator.operands:
+        case ("<", (m.Apply() as count, limit)) | (">", (limit, m.Apply() as count)):
+            if count.function in _COUNTS and constant_folding.number_of(limit) == 0:
+                message = f"`{count.function}` is never below 0"
+                yield Problem("impossible-value", operator.span, message, "write `== 0` or `> 0`")
+
+
+def truth_problems(condition: m.Expression, kind: Kind, *, is_negated: bool) -> Iterator[Problem]:
+    """Check a value that a claim uses as a condition."""
+    span = condition.span
+    if kind in (Kind.LIST, Kind.PER_NODE, Kind.RANGE):
+        message = f"a condition must be true or false, but this is {kind.value}"
+        help = "write `all(...)` or `any(...)` around it, or compare its `count(...)`"
+        yield Problem("not-a-condition", span, message, help, Severity.ERROR)
+    elif kind in (Kind.RESPONSE, Kind.OUTCOME):
+        message = f"{kind.value} counts as true even if the call has failed"
+        help = "compare a field with the value that you expect, as in `reply.code == 200`"
+        yield Problem("untyped-condition", span, message, help)
+    elif kind is Kind.RESPONSE_VALUE and not is_negated:
+        message = 'this may have any type, and even the string "false" counts as true'
+        help = "add `== true`, or `!= none` if the value only has to be there"
+        yield Problem("untyped-condition", span, message, help)
+
+
+def unchanging_condition(condition: m.Condition, kind_of: KindOf) -> Iterator[Problem]:
+    """Check a condition that is watched over time. Constant ones are left to `planc lint`."""
+    names = []
+    for part in m.walk(condition):
+        match part:
+            case m.CallOutcome() | m.Measure():
+                return
+            case m.Apply(function=name) if name not in FUNCTIONS or FUNCTIONS[name].needs:
+                return
+            case m.Reference(known=False):
+                if part.means not in ("variable", "loop") or kind_of(part) in _MAY_CHANGE:
+                    return
+                names.append(part.name)
+    if names:
+        yield Problem(
+            "idle-statement",
+            condition.span,
+            f"this condition cannot change, because `{names[0]}` keeps the value that it was given",
+            "read the node or make the call in the condition itself, or use `expect`",
+        )
