@@ -20,6 +20,7 @@ RELEASE = Path(__file__).parent / "first_release"
 STORED = RELEASE / "stored"
 VERDICTS = json.loads((STORED / "verdicts.json").read_text(encoding="utf-8"))
 SUITES = sorted({plan.partition("/")[0] for plan in VERDICTS})
+SLOW = {"quickstart", "guarantees"}
 
 CORRECTED = {
     # Its load reads and writes keys of 400 once each: no write is ever read back.
@@ -41,7 +42,9 @@ def project(tmp_path):
     return folder
 
 
-@pytest.mark.parametrize("suite", SUITES)
+@pytest.mark.parametrize(
+    "suite", [pytest.param(each, marks=[pytest.mark.nightly] * (each in SLOW)) for each in SUITES]
+)
 @pytest.mark.sampled(2)
 def test_generated_modules_give_the_same_verdicts(project, suite):
     options = ("-q", "--import-mode=importlib", *STORED_MODULES)

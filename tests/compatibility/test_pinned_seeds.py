@@ -77,7 +77,7 @@ its scenarios use every rule by which those simulators steer a load.
 """
 
 
-@pytest.fixture(scope="module", params=["stored", "recompiled"])
+@pytest.fixture(scope="module")
 def shapes(request, tmp_path_factory):
     """A copy of the project, and the names in its module of shapes.plan."""
     project = shutil.copytree(FOURTH_RELEASE, tmp_path_factory.mktemp("shapes") / "project")
@@ -88,9 +88,20 @@ def shapes(request, tmp_path_factory):
 
 
 @pytest.mark.skipif(sys.version_info >= (3, 12), reason="recorded with the asyncio of Python 3.11")
-@pytest.mark.parametrize("version", [2, 7], ids="simulator{}".format)
 @pytest.mark.parametrize("test", SHAPES)
+@pytest.mark.parametrize(
+    ("shapes", "version"),
+    [
+        ("stored", 2),
+        pytest.param("stored", 7, marks=pytest.mark.nightly),
+        pytest.param("recompiled", 2, marks=pytest.mark.nightly),
+        ("recompiled", 7),
+    ],
+    indirect=["shapes"],
+    scope="module",
+)
 def test_a_released_simulator_keeps_every_shape_of_load(shapes, monkeypatch, test, version):
+    """CI compares every digest, with one of the two modules."""
     project, names = shapes
     monkeypatch.chdir(project)
     chosen = options.Options(seed=5, simulator=version)

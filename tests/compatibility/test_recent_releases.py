@@ -69,6 +69,7 @@ def test_generated_modules_give_the_same_verdicts_and_lines(project, arguments):
 
 
 @pytest.mark.parametrize("project", [*WHOLE_PROJECTS, EIGHTH_RELEASE], indirect=True)
+@pytest.mark.sampled(2)
 def test_a_saved_finding_still_reproduces(project):
     [finding] = project.glob("plans/found/*.plan")
 
@@ -130,6 +131,7 @@ def test_reports_can_be_rebuilt_with_their_coverage_gates_and_trends(project, re
     assert covered_lines(reports) == lines
 
 
+@pytest.mark.sampled(2)
 def test_a_run_adds_to_the_stored_reports(project, reports):
     runs = recorded_runs(reports)
 

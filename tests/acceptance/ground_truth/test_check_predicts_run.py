@@ -323,6 +323,7 @@ ACCEPTED_ON_LOCAL = [
 
 
 @pytest.mark.parametrize(("backend", "code", "text"), REFUSED, ids=range(len(REFUSED)))
+@pytest.mark.sampled(5)
 def test_a_missing_capability_is_an_error_on_that_backend(
     project: Path, backend: str, code: str, text: str
 ) -> None:

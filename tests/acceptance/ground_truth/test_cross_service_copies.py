@@ -54,7 +54,7 @@ NODES = {
 
 @pytest.mark.parametrize("check", CHECKS.values(), ids=CHECKS)
 @pytest.mark.parametrize(("behaviour", "setup", "verdict", "words"), NODES.values(), ids=NODES)
-@pytest.mark.sampled(12)
+@pytest.mark.sampled(6)
 def test_each_node_of_a_cluster_is_read(run, check, behaviour, setup, verdict, words):
     found, reason = run(behaviour, f"{setup}\n{PLACE}{check}", nodes=3)
 

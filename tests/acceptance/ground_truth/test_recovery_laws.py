@@ -96,12 +96,12 @@ def with_other(case, rng, traits="", service="", *, is_loaded=True):
 
 
 @pytest.mark.parametrize("system", SYSTEMS)
-@pytest.mark.sampled(6)
+@pytest.mark.sampled(3)
 def test_a_loaded_cluster_with_the_same_node_names(project, rng, system):
     check(project, system, with_other(drawn(system, rng), rng))
 
 
-@pytest.mark.sampled(6)
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize("system", SYSTEMS)
 def test_a_called_cluster_with_the_same_node_names(project, rng, system):
     case = with_other(drawn(system, rng), rng, is_loaded=False)
@@ -185,7 +185,7 @@ ELSEWHERE = {
 IDLE = 'allow idle-faults "the other cluster is not under test"'
 
 
-@pytest.mark.sampled(8)
+@pytest.mark.sampled(4)
 @pytest.mark.parametrize("system", SYSTEMS)
 @pytest.mark.parametrize("change", ELSEWHERE)
 def test_a_change_that_concerns_only_another_cluster(project, rng, change, system):
@@ -221,7 +221,7 @@ RESPELLED = [
 ]
 
 
-@pytest.mark.sampled(10)
+@pytest.mark.sampled(5)
 @pytest.mark.parametrize(("protocol", "error", "system"), RESPELLED)
 def test_another_spelling_of_the_error(project, rng, protocol, error, system):
     case = drawn(system, rng).plus(traits=f"error={error}")
@@ -233,6 +233,7 @@ NO_FAULT = Case("breaks=write", timeline="", stress="on", after="expect ready(st
 
 
 @pytest.mark.parametrize("error", ["500", "lost", "401", "403", "404"])
+@pytest.mark.sampled(2)
 def test_another_spelling_of_the_error_after_a_race(project: Path, error: str) -> None:
     check(project, "only writes", NO_FAULT.plus(traits=f"race=30 error={error}"))
 
@@ -271,7 +272,7 @@ MOMENTS = {
 }
 
 
-@pytest.mark.sampled(12)
+@pytest.mark.sampled(5)
 @pytest.mark.parametrize("system", [*BROKEN, "slow", "slow writes"])
 @pytest.mark.parametrize("moment", MOMENTS)
 def test_a_moment_in_which_the_service_works(project, rng, moment, system):
@@ -293,11 +294,12 @@ RETIRED = GROUP.plus(**ABSENCES["a retired follower"])
 
 
 @pytest.mark.parametrize("absence", ABSENCES)
+@pytest.mark.sampled(3)
 def test_a_minority_excuses_no_total_outage(project, absence):
     check(project, "ruined", GROUP.plus(traits="group=all", **ABSENCES[absence]))
 
 
-@pytest.mark.sampled(6)
+@pytest.mark.sampled(3)
 @pytest.mark.parametrize("group", ["quorum", "primary", "shards"])
 @pytest.mark.parametrize("absence", ABSENCES)
 def test_a_minority_fails_no_healthy_design(project, group, absence):

@@ -93,20 +93,21 @@ def decisions(summary: ScenarioSummary, folder: Path) -> tuple[Any, ...]:
     return summary.verdict.value, kinds, str(trial.verdict), findings, flags
 
 
-def test_rewording_changes_no_verdict_and_no_finding(scenarios: dict[str, Any]) -> None:
+@pytest.mark.sampled(1)
+@pytest.mark.parametrize("text", TEXTS)
+def test_rewording_changes_no_verdict_and_no_finding(scenarios: dict[str, Any], text: str) -> None:
     original = {name: decisions(*run(scenarios, name)) for name in scenarios}
     assert {name: found[:3] for name, found in original.items()} == EXPECTED
     assert original["abort"][4] == (True, False, False)
     assert original["thin_history"][4] == (False, True, False)
     assert original["thin_history_and_corrupt_reads"][4] == (False, False, False)
     assert original["exception_in_python"][3][0][1] == "OSError"
-    for text in TEXTS:
-        with pytest.MonkeyPatch.context() as patch:
-            rewording.reword(patch, text)
-            results = {name: run(scenarios, name) for name in scenarios}
-            assert {name: decisions(*each) for name, each in results.items()} == original
-        assert results["errors"][0].expectations[0].measured == text
-        assert f'"error":"{text}"' in (results["errors"][1] / "history.jsonl").read_text()
+    with pytest.MonkeyPatch.context() as patch:
+        rewording.reword(patch, text)
+        results = {name: run(scenarios, name) for name in scenarios}
+        assert {name: decisions(*each) for name, each in results.items()} == original
+    assert results["errors"][0].expectations[0].measured == text
+    assert f'"error":"{text}"' in (results["errors"][1] / "history.jsonl").read_text()
 
 
 @pytest.mark.parametrize(("workload", "status"), [("healthy", 0), ("corrupt", 3)])

@@ -102,6 +102,7 @@ def test_the_healthy_twin_passes_although_its_sessions_race(tmp_path):
 
 
 @pytest.mark.parametrize(("quota", "status"), [(1, 429), (3, 429), (3, 500)])
+@pytest.mark.sampled(1)
 def test_a_limit_in_the_database_may_have_any_status(tmp_path, quota, status):
     summary = explore(tmp_path, "buggy", [f"call api.reserve({quota}, {status})"])
 

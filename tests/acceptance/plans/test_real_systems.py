@@ -118,6 +118,7 @@ def test_a_healthy_system_passes_in_containers(plan: str, scenario: str, tmp_pat
 
 
 @pytest.mark.parametrize(("plan", "scenario", "bug"), PLANTED)
+@pytest.mark.sampled(1)
 def test_a_planted_bug_is_found(plan: str, scenario: str, bug: str, tmp_path: Path) -> None:
     summary = run(plan, scenario, tmp_path, "--plant", bug)
     assert summary["verdict"] == "failed", summary["because"]

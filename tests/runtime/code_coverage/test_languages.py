@@ -131,7 +131,11 @@ def project(name, root):
     return root
 
 
-@pytest.mark.parametrize("name", SERVICES)
+@pytest.mark.parametrize(
+    "name",
+    # g++ has the same counters as gcc.
+    [pytest.param(each, marks=[pytest.mark.nightly] * (each == "g++")) for each in SERVICES],
+)
 def test_a_process_that_crashes(name, tmp_path):
     root = project(name, tmp_path / "a shop")
     command = command_of(name, f"'{root}'")
@@ -213,6 +217,7 @@ def test_containers_need_only_access_to_the_engine(name):
         assert user.foreign_directories() == []
 
 
+@pytest.mark.nightly
 def test_a_program_of_this_host_in_a_container(tmp_path):
     require_engine()
     root = build("go", tmp_path)

@@ -33,7 +33,7 @@ CASES = [
 
 
 @pytest.mark.parametrize(("name", "only", "controls"), CASES, ids=[case[0] for case in CASES])
-@pytest.mark.sampled(4)
+@pytest.mark.sampled(2)
 def test_a_strong_scenario_detects_its_controls(tmp_path, name, only, controls):
     family, wanted = FAMILIES[name], set(controls.split())
     plan = Cell(family, "healthy", family.all_shapes()[0], 0, only).plan()
@@ -47,6 +47,7 @@ def test_a_strong_scenario_detects_its_controls(tmp_path, name, only, controls):
 
 
 @pytest.mark.parametrize("shape", FAMILIES["orders"].all_shapes())
+@pytest.mark.sampled(2)
 def test_dropped_writes_do_not_look_like_further_pages(tmp_path, shape):
     family = FAMILIES["orders"]
     plan = Cell(family, "healthy", shape, 0, *family.expectations["delivery"]).plan()

@@ -93,7 +93,12 @@ def test_a_server_is_restored_exactly(folder, product, backend):
 
 @pytest.mark.parametrize(
     ("product", "mode"),
-    [("postgres", "redirect"), ("postgres", "loopback"), ("mariadb", None), ("mongodb", None)],
+    [
+        ("postgres", "redirect"),
+        pytest.param("postgres", "loopback", marks=nightly),
+        ("mariadb", None),
+        ("mongodb", None),
+    ],
 )
 def test_only_the_nodes_own_server_is_written(folder, monkeypatch, product, mode):
     if mode is not None:

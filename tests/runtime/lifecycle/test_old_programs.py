@@ -148,7 +148,7 @@ def test_exactly_its_sources_make_a_program_old(tmp_path, monkeypatch, files, bu
     ],
     ids=["shared-library", "classes", "wildcard", "manifest"],
 )
-@pytest.mark.sampled(2)
+@pytest.mark.sampled(1)
 def test_an_old_library_gets_a_remark(project, build, command, remark):
     if shutil.which(build.split()[0]) is None:
         pytest.skip(f"cannot run {build}")

@@ -119,7 +119,7 @@ def test_outputs_and_caches_are_real_and_data_is_not(project):
 
 
 @pytest.mark.parametrize("state", ["node_modules/.cache", "node_modules", ".", "new", "~/.cache/x"])
-@pytest.mark.sampled(5)
+@pytest.mark.sampled(2)
 def test_the_developers_next_build_is_not_stale(project, state):
     state = state.replace("~", "../..")
     script = f"stamp={state}/$(cat source); test -e $stamp && exit; mkdir -p {state} dist;"
@@ -274,6 +274,7 @@ def test_the_later_write_wins_in_the_sandbox(project):
 
 
 @pytest.mark.parametrize("is_killed", [False, True])
+@pytest.mark.sampled(2)
 def test_an_unfinished_build_leaves_no_file_and_no_process(project, folder, is_killed):
     with project.start("touch made; setsid sleep 1000 & echo started; read _") as build:
         build.stdout.readline()

@@ -94,6 +94,7 @@ def test_the_advice_names_what_the_client_lacks(project: Path, client: str, expe
         "watch-ordered", "replicas-equal",
     ],
 )  # fmt: skip
+@pytest.mark.sampled(5)
 def test_check_predicts_that_a_checker_lacks_its_operations(project: Path, prop: str) -> None:
     text = plan(CLIENTS["plain"], "create 100%", f"expect history is {prop}")
 

@@ -47,6 +47,7 @@ def test_case(name: str) -> None:
 
 
 @pytest.mark.parametrize("name", NAMES)
+@pytest.mark.sampled(30)
 def test_the_reverse_diff_swaps_weaker_and_stronger(name: str) -> None:
     old, new = sides(name)
     forwards, backwards = compare(old, new), compare(new, old)

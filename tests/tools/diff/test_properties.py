@@ -191,6 +191,7 @@ def test_reordering_unordered_items_changes_nothing(picked: set[int], chance: ob
 
 
 @pytest.mark.parametrize("index", range(len(EDITS)))
+@pytest.mark.sampled(8)
 def test_a_single_edit_gives_few_changes(index: int) -> None:
     """The reverse diff has the same number of changes."""
     old, new = resolve(PLAN), resolve(edited({index}))

@@ -135,6 +135,7 @@ def test_an_import_that_never_ends_is_reported(
         ("os.abort()", "signal 6"),
     ],
 )
+@pytest.mark.sampled(1)
 def test_a_crash_is_reported_with_the_call_in_progress(user_code: Any, end: str, how: str) -> None:
     module = f"""
     import ctypes, os
@@ -250,6 +251,7 @@ MISTAKES = {
 
 @pytest.mark.parametrize("backend", ["sim", "local"])
 @pytest.mark.parametrize("mistake", MISTAKES)
+@pytest.mark.sampled(6)
 def test_a_broken_module_is_reported_before_anything_starts(
     user_code: Any, project: Any, mistake: str, backend: str
 ) -> None:

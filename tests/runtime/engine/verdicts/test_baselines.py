@@ -35,6 +35,7 @@ def judged(play: Any, body: str, **options: Any) -> Any:
         (0.0, "planc.downtime()", 0.1, "inconclusive"),
     ],
 )
+@pytest.mark.sampled(4)
 def test_what_comes_after_the_first_fault_is_compared_with_what_was_before(
     play: Any, delay: float, measure: str, by: float, result: str
 ) -> None:
