@@ -24,7 +24,12 @@ def loop_values(resolver: ExpressionResolver, values: n.Expr, scope: Scope) -> m
             message = "a loop can count only through whole numbers"
             help = "list the values instead, such as [1s, 2s, 3s]"
             resolver.problems.report("wrong-type", values.span, message, help=help)
-    elif not fits(found.type, "list"):
+    elif not fits(found.type, "list") and not _names_range(found, scope):
         resolver.mismatch(values, found.type, "list", "the values of a loop")
         return resolver.placeholder(values.span)
     return found
+
+
+def _names_range(value: m.Expression, scope: Scope) -> bool:
+    local = scope.find(value.name) if isinstance(value, m.Reference) else None
+    return local is not None and local.is_range

@@ -14,6 +14,7 @@ from planc.analysis.fault_resolver import FaultResolver
 from planc.analysis.generator_source_resolver import resolve_value_source
 from planc.analysis.hidden_measure_checks import check_hidden_measure, comparison_of_variable
 from planc.analysis.known_bug_resolver import with_mark
+from planc.analysis.loop_resolver import loop_values
 from planc.analysis.operator_type_rules import condition
 from planc.analysis.overlap_resolver import explore_together
 from planc.analysis.scope import Local, Scope
@@ -355,7 +356,7 @@ class StatementResolver:
         elif node.largest:
             found = self.search_values(values, scope)
         else:
-            found = self.loop_values(values, scope)
+            found = loop_values(self.resolver, values, scope)
         self.variables.check_hiding(name, scope)
         kind = found.type if isinstance(found, m.Interval) else element_type(found)
         kind = "any" if resolved else kind
@@ -368,25 +369,6 @@ class StatementResolver:
             largest=node.largest,
             generated=resolved,
         )
-
-    def loop_values(self, values: n.Expr, scope: Scope) -> m.Expression:
-        """Resolve the values of a loop, which are a list, nodes or a range of whole numbers."""
-        found = self.resolver.analyse(values, scope)
-        source = found
-        while isinstance(source, m.Reference) and isinstance(
-            declared := self.resolver.names.model(source.key), m.Let
-        ):
-            source = declared.value
-        if isinstance(source, m.Interval):
-            ends = (constant_folding.number_of(each) for each in (source.low, source.high))
-            if source.type not in ("number", "any") or any(each and each % 1 for each in ends):
-                message = "a loop can count only through whole numbers"
-                help = "list the values instead, such as [1s, 2s, 3s]"
-                self.problems.report("wrong-type", values.span, message, help=help)
-        elif not fits(found.type, "list") and not _names_range(found, scope):
-            self.resolver.mismatch(values, found.type, "list", "the values of a loop")
-            return self.resolver.placeholder(values.span)
-        return found
 
     def generated(self, node: n.Generated, scope: Scope) -> m.GeneratedValues:
         count = self.resolver.amount(node.count, scope, "number", "the number of values", least=1)
@@ -437,11 +419,6 @@ def _takes_time(statement: m.Statement) -> bool:
         return statement.call is not None
     watches, blocks = (m.Always, m.Never, m.Abort), (m.For, m.When, m.RepeatTimes, m.FaultUse)
     return not isinstance(statement, watches + blocks)
-
-
-def _names_range(value: m.Expression, scope: Scope) -> bool:
-    local = scope.find(value.name) if isinstance(value, m.Reference) else None
-    return local is not None and local.is_range
 
 
 def _unwatchable(condition: m.Expectation) -> str:

@@ -76,7 +76,7 @@ CASES = {
     ),
     "unlike types": (FIRST + "expect found.next != 1", "healthy", RUN, "failed", "a string"),
     "a loop over no list": (
-        FIRST + "for each in found.next { wait 1ms }", "healthy", CALL, "failed", "a list"
+        FIRST + "for each in found.lines[0] { wait 1ms }", "healthy", CALL, "failed", "a list"
     ),
 }  # fmt: skip
 

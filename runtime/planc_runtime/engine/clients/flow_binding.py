@@ -21,6 +21,7 @@ from planc_runtime.clients.flow_steps import (
     WhenStep,
 )
 from planc_runtime.engine.clients.flow_remainder import checkpoints_of
+from planc_runtime.plan.comparisons import Range
 from planc_runtime.plan.compiled_expr import compile_expr
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.expr import Expr, Var, describe, subexpressions, value_of
@@ -36,7 +37,7 @@ from planc_runtime.plan.flows import (
     FlowWait,
     FlowWhen,
 )
-from planc_runtime.plan.loop_values import loop_values, rounds_of
+from planc_runtime.plan.loop_items import loop_items
 from planc_runtime.plan.scope import Missing, Scope
 from planc_runtime.plan.status_code_extraction import awaited_statuses
 from planc_runtime.plan.truth import is_true
@@ -98,9 +99,12 @@ def _computing_step(step: FlowLet | FlowWhen | FlowFor | FlowUntil, scope: Scope
             return WhenStep(text, holds, step.exit)
         case FlowUntil():
             return UntilStep(text, holds, float(step.within), step.exit)
+        case FlowFor() if step.name is None:
+            return ForStep(
+                text, None, lambda names: loop_items(Range(1, int(value(names)))), step.exit
+            )
         case FlowFor():
-            items = rounds_of if step.name is None else loop_values
-            return ForStep(text, step.name, lambda names: items(value(names)), step.exit)
+            return ForStep(text, step.name, lambda names: loop_items(value(names)), step.exit)
 
 
 def _strict(names: clients.Scope, scope: Scope) -> Scope:
