@@ -756,6 +756,7 @@ module.exports = grammar({
       $.roll_back,
       $.rollout,
       $.fault_call,
+      $.bare_call,
     ),
 
     run: $ => seq('run', list($.plain), optional(seq('for', $._expr)), optional(seq('at', $._expr)), optional($.known_bug), optional($.block)),
@@ -833,6 +834,8 @@ module.exports = grammar({
     rollout: $ => seq('roll', 'out', $.targets),
 
     fault_call: $ => seq($.dotted, '(', optional($.arguments), ')', optional(seq('for', $._expr))),
+
+    bare_call: $ => $.dotted,
 
     block: $ => seq('{', items($, $._statement), '}'),
 

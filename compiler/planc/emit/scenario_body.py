@@ -158,8 +158,8 @@ class ScenarioBodyWriter:
                     "s.explore", exprs.lower(machine), keyword("steps", exprs.number(steps))
                 )
             case m.FaultUse(place="scenario"):
-                steps = Variable(self.actions.function_of(node))
-                return call("s.steps", steps, *self.actions.given(node))
+                function = Variable(self.actions.function_of(node))
+                return call("s.steps", function, *self.actions.given(node))
             case m.ExploreTogether():
                 return explore_together(self.module, self.local.block(), self.marks, node)
             case m.Play(schedule=schedule, client=client):

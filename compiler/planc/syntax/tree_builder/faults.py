@@ -63,6 +63,9 @@ class Faults(Calls):
     def fault_call(self, span: Span, children: Children) -> n.FaultCall:
         return n.FaultCall(span, children[0], children[1] or (), children[2])
 
+    def bare_call(self, span: Span, children: Children) -> n.FaultCall:
+        return n.FaultCall(span, children[0], (), None)
+
 
 _FIELD_BY_SLOT = {"links": "links", "pattern": "pattern", "nodes": "target"}
 """The node field for each slot in a fault's syntax. All other slots map to `amount`."""
