@@ -3,8 +3,8 @@
 Each condition is evaluated again after every observation, and an invariant also whenever a node
 starts, ends or pauses. It is undecided if a node is down, there is no leader, or a node reports no
 status: `eventually` then keeps waiting, and `always` and `never` ignore the observation. The result
-is inconclusive if fewer than half of the observations decided the condition, or if it refers to a
-role that no node ever had.
+is inconclusive if fewer than half of the observations decided the condition, if a node did not
+return (see `absences`), or if it refers to a role that no node ever had.
 """
 
 from __future__ import annotations
@@ -23,6 +23,7 @@ from planc_runtime.engine.calls.fanout import Fanout
 from planc_runtime.engine.calls.target_node_resolver import failing_over
 from planc_runtime.engine.control_hooks import ControlHooks, InvariantCheck
 from planc_runtime.engine.monitor import condition_observation_coverage
+from planc_runtime.engine.monitor.absences import Absences
 from planc_runtime.engine.monitor.condition_sampler import (
     Sample,
     is_plain,
@@ -30,6 +31,7 @@ from planc_runtime.engine.monitor.condition_sampler import (
     sample_without_requests,
 )
 from planc_runtime.engine.monitor.status_poller import SILENCE_GRACE, Observer
+from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.overload.patience import PROMPT
 from planc_runtime.engine.state.eval_context import EvalContext
@@ -76,11 +78,17 @@ class Conditions:
     fanout: Fanout
     controls: ControlHooks
     dead_nodes: Callable[[], DeadNodes]
+    is_down_for_good: Callable[[ClusterNode], bool]
     backs_off: bool = False
     """Whether a call is repeated less often as it keeps failing."""
     on_monitor: list[Callable[[InvariantMonitor], None]] = field(default_factory=list)
     watching: list[InvariantMonitor] = field(default_factory=list)
     """The monitors that follow the observations now."""
+
+    @property
+    def context_of_waits(self) -> EvalContext:
+        """Under an earlier simulator, a wait has to end when it always has."""
+        return replace(self.context, omits_down_nodes=self.context.poll is None)
 
     async def show_invariants(self) -> None:
         """Let the invariants see what a step has done, which the next one may undo."""
@@ -133,21 +141,21 @@ class Conditions:
         await self.context.refresh(condition, patient=False)
         if isinstance(condition, CallCondition):
             return await self._retry_call(condition, within, since)
-        began = clock()
+        began, context = clock(), self.context_of_waits
         quiet = False if is_plain(condition) else None
-        last = await sample_condition(condition, self.context, self.observations, since, quiet)
+        last = await sample_condition(condition, context, self.observations, since, quiet)
         was_false = False
         while not last.holds:
             was_false = was_false or last.holds is False
             remaining = deadline - clock()
             if remaining <= 0:
                 if quiet is False:
-                    last = await sample_condition(condition, self.context, self.observations, since)
+                    last = await sample_condition(condition, context, self.observations, since)
                 return None, last
             with contextlib.suppress(TimeoutError):
                 async with asyncio.timeout(remaining):
                     await self.context.observed()
-            last = await sample_condition(condition, self.context, self.observations, since, quiet)
+            last = await sample_condition(condition, context, self.observations, since, quiet)
         return clock() - began, replace(last, follows_false=was_false)
 
     async def _retry_call(
@@ -366,6 +374,7 @@ class Conditions:
             self.controls,
             location,
             self.watching,
+            Absences(self.topology, self.is_down_for_good),
         )
         for listener in self.on_monitor:
             listener(monitor)
@@ -466,6 +475,7 @@ class InvariantMonitor:
     location: SourceLocation | None
     watching: list[InvariantMonitor]
     """See `Conditions`."""
+    absences: Absences
     since: float = field(init=False)
     _first_look: asyncio.Future[None] | None = None
     samples: int = 0
@@ -544,9 +554,10 @@ class InvariantMonitor:
     def look(self) -> None:
         """Look for a violation in the current state. It is not counted as an observation."""
         if self.violation is None:
-            self._keep_violation(
-                sample_without_requests(self.condition, self.context, self.observations, self.since)
+            found = sample_without_requests(
+                self.condition, self.context, self.observations, self.since
             )
+            self._keep_violation(found.of_running_nodes())
 
     def look_at_roles(self) -> None:
         """See `Invariant`."""
@@ -556,7 +567,8 @@ class InvariantMonitor:
             self.look()
 
     def _keep_violation(self, sample: Sample) -> None:
-        if sample.holds is (not self.wanted) and self.violation is None:
+        is_violated = sample.holds is (not self.wanted) or bool(sample.condition_error)
+        if is_violated and self.violation is None:
             self.violation, self.violated_at = sample, self.context.now()
             # A `stays` has no location here, and is recorded at once.
             if self.location is not None:
@@ -570,9 +582,11 @@ class InvariantMonitor:
         await self.controls.invariant_observed(self, last=True)
 
     async def sample(self) -> Sample:
-        return await sample_condition(
+        found = await sample_condition(
             self.condition, self.context, self.observations, self.since, self.quiet
         )
+        self.absences.note(found, self.since, self.context.now())
+        return found.of_running_nodes()
 
     async def once(self) -> None:
         try:
@@ -600,7 +614,7 @@ class InvariantMonitor:
             violated = f"it {'did not hold' if self.wanted else 'held'} at {self.violated_at:.3f} s"
             return Verdict(
                 Result.FAILED,
-                violated,
+                self.violation.condition_error or violated,
                 wanted,
                 self.violation.seen,
                 {PERIOD: [self.violated_at] * 2},
@@ -619,6 +633,8 @@ class InvariantMonitor:
             total = self.samples + self.unobserved
             measured = f"the condition could be evaluated in only {count} of {total:,}"
             return Verdict(Result.INCONCLUSIVE, measured, wanted, self.unknown, data)
+        if self.absences.doubt:
+            return Verdict(Result.INCONCLUSIVE, self.absences.doubt, wanted, (), data)
         measured = f"true in all of {count}" if self.wanted else f"true in none of {count}"
         measured = "; ".join(
             filter(None, (measured, condition_observation_coverage.describe_visibility(sample)))
@@ -665,6 +681,7 @@ class CallMonitor(InvariantMonitor):
         if is_inverted:
             condition, wanted = replace(condition, wanted="fails"), True
         found = await self.conditions.sample_call(condition, self.context.now(), wanted)
+        found = found.of_running_nodes()
         if wanted and found.holds and found.doubt:
             return Sample(None, found.seen, [found.doubt])
         if found.holds is None:

@@ -18,7 +18,14 @@ from planc_runtime.plan.expr import (
     value_of,
 )
 from planc_runtime.plan.scope import BodyUndecodable, Incomparable, Missing, NoColumn, Scope
-from planc_runtime.plan.truth import LIST_CONDITIONS, checked_list, is_true
+from planc_runtime.plan.truth import (
+    LIST_CONDITIONS,
+    QUANTIFIERS,
+    checked_list,
+    either_is,
+    is_true,
+    require_each_node,
+)
 from planc_runtime.plan.value_formatting import as_text, show
 
 
@@ -47,7 +54,7 @@ class Both(Expr):
     right: Any
 
     def value(self, scope: Scope) -> bool:
-        return is_true(self.left, scope) and is_true(self.right, scope)
+        return not either_is(False, self.left, self.right, scope)
 
     def binding(self) -> Binding:
         return Binding.AND
@@ -68,7 +75,7 @@ class Either(Both):
     """`a or b`."""
 
     def value(self, scope: Scope) -> bool:
-        return is_true(self.left, scope) or is_true(self.right, scope)
+        return either_is(True, self.left, self.right, scope)
 
     def binding(self) -> Binding:
         return Binding.OR
@@ -267,6 +274,8 @@ class Call(Expr):
 
     def value(self, scope: Scope) -> Any:
         values = [value_of(argument, scope) for argument in self.arguments]
+        if self.name in QUANTIFIERS:
+            require_each_node(self.name, self.arguments[0], values[0], scope)
         if scope.strict_types and self.name in LIST_CONDITIONS:
             values[0] = checked_list(self.name, self.arguments[0], values[0], scope)
         try:

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from typing import Any, Protocol
 
 from planc_runtime.interfaces.node import NodeFiles, NodeLog, Placement
 from planc_runtime.interfaces.sql_row import Row
-from planc_runtime.plan.scope import Missing, NoColumn
+from planc_runtime.plan.scope import Missing, NoColumn, NodeDown
 
 
 class NodeView(Protocol):
@@ -65,6 +65,11 @@ class NodeView(Protocol):
 class Each(list[Any]):
     """A list with one value per node. Field access is applied to each element."""
 
+    def __init__(self, values: Iterable[Any] = (), left_out: tuple[str, ...] = ()) -> None:
+        super().__init__(values)
+        self.left_out = left_out
+        """The names of the nodes that have no value here, because they were down."""
+
 
 class Records(list[Any]):
     """A list that is known to hold records, so that it has their fields even if it is empty."""
@@ -106,9 +111,22 @@ class NodeSet:
         if named:
             return NodeSet((named[0],), single=True)
         readable = [node for node in self.nodes if node.running or name != "status"]
+        down = tuple(self._down()) if len(readable) < len(self.nodes) else ()
         if not readable:
-            raise Missing(f"no node is running whose {name} could be read")
-        return Each(node.field(name) for node in readable)
+            raise NodeDown(f"no node is running whose {name} could be read", nodes=down)
+        try:
+            return Each((node.field(name) for node in readable), down)
+        except NodeDown as starting:
+            raise NodeDown(starting.message, nodes=(*starting.nodes, *down)) from None
+
+    def _down(self) -> Iterator[str]:
+        for node in (each for each in self.nodes if not each.running):
+            try:
+                node.field("status")
+            except NodeDown as down:
+                yield from down.nodes
+            except Missing:
+                continue  # No status is due from an unused spare or a completed job.
 
     def at(self, index: int) -> NodeSet:
         """Return the node at an index. Raises Missing, because roles change the size of a set."""
@@ -135,7 +153,7 @@ def field_of(value: Any, key: Any) -> Any:
         case NodeSet():
             return value.at(key) if isinstance(key, int) else value.field(str(key))
         case Each() if isinstance(key, str):
-            return Each(field_of(item, key) for item in value)
+            return Each((field_of(item, key) for item in value), value.left_out)
         case Records() | [Mapping(), *_] if isinstance(key, str):
             return [field_of(item, key) for item in value]
         case Mapping():

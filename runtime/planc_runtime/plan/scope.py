@@ -19,6 +19,15 @@ class Missing(PlancError, LookupError):
     """A value, such as a field, status or leader, does not exist (yet). `or none` catches this."""
 
 
+class NodeDown(Missing):
+    """A value depends on nodes that are crashed, stopped, paused or still starting."""
+
+    def __init__(self, message: str, *, nodes: Sequence[str] = ()) -> None:
+        super().__init__(message)
+        self.nodes = nodes
+        """Their display names."""
+
+
 class NotObserved(Missing):
     """A node did not report a value about itself, so its absence is inconclusive."""
 
@@ -132,6 +141,8 @@ class Scope:
     """The node whose result a multi-node step evaluates to. With None, all nodes must agree."""
     warn: Callable[[str], None] = lambda text: None
     """Receives a warning about a condition, perhaps many times."""
+    omits_down_nodes: bool = False
+    """True if `all` and `any` are only about the nodes that run."""
 
     def with_names(self, **names: Any) -> Scope:
         """Return a scope with additional names and no prefetched values."""

@@ -8,7 +8,7 @@ from typing import Any
 from planc_runtime.plan.comparisons import Range, type_name, with_type
 from planc_runtime.plan.expr import describe, value_of
 from planc_runtime.plan.nodeset import Each, NodeSet
-from planc_runtime.plan.scope import Incomparable, Scope
+from planc_runtime.plan.scope import Incomparable, Missing, NodeDown, Scope
 
 QUANTIFIERS = ("all", "any")
 LIST_CONDITIONS = (*QUANTIFIERS, "same")
@@ -21,6 +21,45 @@ def is_true(condition: Any, scope: Scope) -> bool:
     if isinstance(value, bool) or not scope.strict_types:
         return bool(value)
     return _truth(value, f"`{describe(condition)}`", scope)
+
+
+def either_is(deciding: bool, left: Any, right: Any, scope: Scope) -> bool:
+    """Return whether one of two conditions has the value that decides an `and` or an `or`.
+
+    A node that is down on the left must not hide a violation on the right.
+    """
+    try:
+        if is_true(left, scope) is deciding:
+            return True
+    except NodeDown as down:
+        if scope.omits_down_nodes:
+            raise
+        try:
+            if is_true(right, scope) is deciding:
+                return True
+        except NodeDown as other:
+            raise NodeDown(down.message, nodes=(*down.nodes, *other.nodes)) from None
+        except Missing:
+            pass  # The left side may be what guards the right one.
+        raise
+    return is_true(right, scope) is deciding
+
+
+def require_each_node(quantifier: str, argument: Any, values: Any, scope: Scope) -> None:
+    """Raise NodeDown if the result of `all` or `any` depends on a node that is down."""
+    if not isinstance(values, Each) or not values.left_out or scope.omits_down_nodes:
+        return
+    is_decided = not all(values) if quantifier == "all" else any(values)
+    if not is_decided:
+        raise NodeDown(
+            f"{describe_left_out(argument, values)}; write `running(...)` for the other nodes",
+            nodes=values.left_out,
+        )
+
+
+def describe_left_out(expression: Any, values: Each) -> str:
+    verb = "is" if len(values.left_out) == 1 else "are"
+    return f"{describe(expression)} lacks {', '.join(values.left_out)}, which {verb} down"
 
 
 def checked_list(function: str, argument: Any, value: Any, scope: Scope) -> Any:
@@ -41,7 +80,7 @@ def _truth(value: Any, subject: str, scope: Scope) -> bool:
     match value:
         case bool() | None:
             return bool(value)
-        case Each() if len(value) == 1:
+        case Each() if len(value) == 1 and not value.left_out:
             return _truth(value[0], subject, scope)
         case list() | tuple() | Set() | Range() | NodeSet(single=False):
             raise Incomparable(

@@ -28,9 +28,16 @@ from planc_runtime.plan.expr import (
     value_of,
 )
 from planc_runtime.plan.node_targets import FilteredNodes, InRole, Leader, OneNode
-from planc_runtime.plan.nodeset import NodeSet
-from planc_runtime.plan.scope import Incomparable, Missing, NotObserved, Scope, StatusUnavailable
-from planc_runtime.plan.truth import is_true
+from planc_runtime.plan.nodeset import Each, NodeSet
+from planc_runtime.plan.scope import (
+    Incomparable,
+    Missing,
+    NodeDown,
+    NotObserved,
+    Scope,
+    StatusUnavailable,
+)
+from planc_runtime.plan.truth import describe_left_out, is_true
 from planc_runtime.plan.value_diff import evidence_lines
 from planc_runtime.plan.value_formatting import show
 
@@ -60,6 +67,15 @@ class Sample:
     """The outcomes of the calls that the condition has made."""
     follows_false: bool = False
     """True if the wait that has ended with this sample has seen the condition false."""
+    down: Sequence[str] = ()
+    """The names of the nodes that left the condition undecided, because they are down."""
+    without_down_nodes: Sample | None = None
+    """In that case, the result if `all` and `any` are only about the other nodes."""
+
+    def of_running_nodes(self) -> Sample:
+        """Return the sample that can violate an invariant, even while a node is down."""
+        found = self.without_down_nodes
+        return self if found is None else replace(found, down=self.down, quotes=self.quotes)
 
     @property
     def examples(self) -> list[Exchange]:
@@ -102,14 +118,19 @@ async def sample_condition(
     if quiet is not None:
         view = HypotheticalView(context.view)
         scope = Scope(
-            {"history": context.history}, view, since, strict_types=True, warn=context.warn
+            {"history": context.history},
+            view,
+            since,
+            strict_types=True,
+            warn=context.warn,
+            omits_down_nodes=context.omits_down_nodes,
         )
         found, _ = _evaluated(condition, scope)
         roles = tuple(view.asked)
         if found is quiet and _is_certain(condition, scope, view, found):
             return Sample(found, roles=roles)
     view = HypotheticalView(context.view)
-    scope = replace(context.scope(), view=view, since=since, strict_types=True)
+    scope = _scope(context, view, since)
     if isinstance(condition, Expr):
         await prefetch(condition, scope)
     sample = _sample(condition, scope, view, observations)
@@ -126,12 +147,19 @@ def sample_without_requests(
     No time passes and no task runs, so the schedule of a simulation stays the same.
     """
     view = HypotheticalView(context.view)
-    scope = replace(context.scope(), view=view, since=since, strict_types=True)
+    scope = _scope(context, view, since)
     fetched = [part for part in subexpressions(condition) if isinstance(part, AsyncExpr)]
     for part in reversed(fetched):
         unread = StatusUnavailable(f"{part.describe()} was not read", responded_before=False)
         scope.readings[id(part)] = False if _asks_if_down_node_is_ready(part, scope) else unread
     return _sample(condition, scope, view, observations)
+
+
+def _scope(context: EvalContext, view: HypotheticalView, since: float) -> Scope:
+    omits = context.omits_down_nodes
+    return replace(
+        context.scope(), view=view, since=since, strict_types=True, omits_down_nodes=omits
+    )
 
 
 def _asks_if_down_node_is_ready(part: AsyncExpr, scope: Scope) -> bool:
@@ -147,8 +175,24 @@ def _sample(
     condition: Any, scope: Scope, view: HypotheticalView, observations: Observations
 ) -> Sample:
     found, missing = _evaluated(condition, scope)
+    sample = _with_evidence(condition, scope, view, observations, found, missing)
+    if not isinstance(missing, NodeDown) or scope.omits_down_nodes:
+        return sample
+    others = _sample(condition, replace(scope, omits_down_nodes=True), view, observations)
+    return replace(sample, down=missing.nodes, without_down_nodes=others)
+
+
+def _with_evidence(
+    condition: Any,
+    scope: Scope,
+    view: HypotheticalView,
+    observations: Observations,
+    found: bool | None,
+    missing: Missing | None,
+) -> Sample:
     roles = tuple(view.asked)
     seen = [*_observed_values(condition, scope), *_forced_stops(condition, scope)]
+    seen += _left_out_nodes(condition, scope) if missing is None else ()
     if isinstance(missing, Incomparable):
         return Sample(None, seen, condition_error=missing.message, roles=roles)
     unavailable = [
@@ -193,6 +237,18 @@ def _observed_values(condition: Any, scope: Scope) -> list[str]:
         return list(dict.fromkeys(evidence_lines(condition, scope)))
     except Missing as missing:
         return [missing.message]
+
+
+def _left_out_nodes(condition: Any, scope: Scope) -> list[str]:
+    """Name the nodes that are missing from the lists of statuses that a condition reads."""
+    found = []
+    for part in subexpressions(condition):
+        match part:
+            case Field(key=str("status")) | NamedValue(known=Each()) if is_plain(part):
+                with contextlib.suppress(Missing):
+                    if isinstance(values := part.value(scope), Each) and values.left_out:
+                        found.append(describe_left_out(part, values))
+    return list(dict.fromkeys(found))
 
 
 def _forced_stops(condition: Any, scope: Scope) -> list[str]:

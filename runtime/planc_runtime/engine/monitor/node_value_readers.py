@@ -22,7 +22,7 @@ from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.interfaces.backend import CountsConnections, CrashesChildren
 from planc_runtime.plan.expr import Refuted
 from planc_runtime.plan.nodeset import Each, NodeSet
-from planc_runtime.plan.scope import Missing
+from planc_runtime.plan.scope import Missing, NodeDown
 
 if TYPE_CHECKING:
     from planc_runtime.engine.monitor.failovers import Failovers
@@ -118,7 +118,14 @@ class ValueReaders:
 
 
 async def _of_each(quantity: str, read: Reader, target: Any, *arguments: Any) -> Any:
-    values = [await read(node, *arguments) for node in _node_set(quantity, target)]
+    values = []
+    for node in _node_set(quantity, target):
+        try:
+            values.append(await read(node, *arguments))
+        except Missing as missing:
+            if node.running:
+                raise
+            raise NodeDown(missing.message, nodes=(node.display_name,)) from None
     return values[0] if len(values) == 1 else Each(values)
 
 

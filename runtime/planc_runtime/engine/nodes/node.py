@@ -44,7 +44,7 @@ from planc_runtime.plan.builtin_functions import host_and_port, uses_tls
 from planc_runtime.plan.entities import Cluster, Service
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.requests import Http
-from planc_runtime.plan.scope import Missing, Scope, StatusUnavailable
+from planc_runtime.plan.scope import Missing, NodeDown, Scope, StatusUnavailable
 from planc_vocabulary.cluster_tag import ClusterTag
 
 if TYPE_CHECKING:
@@ -271,9 +271,10 @@ class ClusterNode:
     def status(self) -> Any:
         if not self.known:
             self._raise_if_unresponsive("status")
-            raise Missing(
-                f"the status of {self.display_name} is not known: it is {self.state.value}"
-            )
+            message = f"the status of {self.display_name} is not known: it is {self.state.value}"
+            if not self.starts or self.completed or self.service.status is None:
+                raise Missing(message)
+            raise NodeDown(message, nodes=(self.display_name,))
         return self._status
 
     def field(self, name: str) -> Any:

@@ -35,6 +35,8 @@ class EvalContext:
     """See `Scope.warn`."""
     poll: Callable[[Iterable[StatusRead], float], Awaitable[None]] | None = None
     """See `Observer.refresh`. It is None under the simulators that read the last periodic poll."""
+    omits_down_nodes: bool = False
+    """See `Scope`. It applies to the samples of conditions."""
 
     async def refresh(self, *things: Any, since: float = math.inf, patient: bool = True) -> None:
         """Poll the nodes whose status or role some expressions, steps or faults read.

@@ -104,7 +104,7 @@ class AbortMonitor:
             self.abort(error)
 
     async def _check(self, watch: _Watch) -> None:
-        sample = await self._sample(watch)
+        sample = (await self._sample(watch)).of_running_nodes()
         if sample.condition_error:
             invalid = StepFailed(sample.condition_error)
             invalid.location = watch.location

@@ -8,6 +8,7 @@ from functools import cache, partial
 from typing import TYPE_CHECKING
 
 from planc_runtime.engine.control_hooks import ControlHooks
+from planc_runtime.engine.monitor.absences import is_down_for_good
 from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.state_machine_explorer import StateMachineExplorer
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
@@ -59,6 +60,7 @@ def build_checks(
         requests.fanout,
         requests.controls,
         dead_nodes,
+        partial(is_down_for_good, phases, run.faults),
         backs_off=run.config.is_aimed,
     )
     explorer = StateMachineExplorer(topology, context, observer, requests.executor, conditions)
