@@ -137,17 +137,20 @@ class Conditions:
     ) -> tuple[float | None, Sample]:
         """Wait until a condition holds. Return the elapsed seconds or None, and the last sample."""
         clock = self.context.now
-        deadline = clock() + within
+        began = clock()
         await self.context.refresh(condition, patient=False)
         if isinstance(condition, CallCondition):
             return await self._retry_call(condition, within, since)
-        began, context = clock(), self.context_of_waits
+        polled, context = clock(), self.context_of_waits
         quiet = False if is_plain(condition) else None
         last = await sample_condition(condition, context, self.observations, since, quiet)
+        if last.holds:
+            # The first observation counts however long its poll took.
+            return clock() - polled, last
         was_false = False
         while not last.holds:
             was_false = was_false or last.holds is False
-            remaining = deadline - clock()
+            remaining = began + within - clock()
             if remaining <= 0:
                 if quiet is False:
                     last = await sample_condition(condition, context, self.observations, since)
@@ -558,6 +561,14 @@ class InvariantMonitor:
                 self.condition, self.context, self.observations, self.since
             )
             self._keep_violation(found.of_running_nodes())
+
+    def keep_absences(self) -> None:
+        """Remember the nodes that are still down, before the end of the scenario starts them."""
+        found = sample_without_requests(self.condition, self.context, self.observations, self.since)
+        # A condition that needs a request has only its latest observation.
+        if not found.unknowns:
+            self.absences.note(found, self.since, self.context.now())
+        self.absences.finish()
 
     def look_at_roles(self) -> None:
         """See `Invariant`."""

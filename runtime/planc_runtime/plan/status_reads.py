@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import fields, is_dataclass
 from typing import Any, NamedTuple
 
 from planc_runtime.plan.actions import Fault, Heal, Step
@@ -15,6 +16,7 @@ from planc_runtime.plan.builtin_functions import CountBy
 from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.compound_expr import Call
 from planc_runtime.plan.entities import Cluster
+from planc_runtime.plan.expectations import RunExpectation
 from planc_runtime.plan.expr import Expr, Field, NamedValue, Var
 from planc_runtime.plan.node_targets import ChangedNodes, InRole, OneNode
 from planc_runtime.plan.nodeset import NodeSet, NodeView
@@ -31,10 +33,12 @@ class StatusRead(NamedTuple):
 def status_reads(thing: Any, scope: Scope) -> Iterator[StatusRead]:
     """Yield the reads of an expression, a step or a fault, or of a collection of them."""
     match thing:
+        case Fault() if _has(ChangedNodes, thing):
+            return  # It waits for the poll that shows a change, which must not come before it.
         case InRole() | CountBy() | ChangedNodes() | Python():
             yield from (StatusRead(node, False) for node in _nodes(thing, scope))
         case Field(key=str("status" | "role")) | Call(name="role"):
-            is_required = not _selects_by_role(thing)
+            is_required = not _has(InRole, thing)
             yield from (StatusRead(node, is_required) for node in _nodes(thing, scope))
         case NamedValue():
             # Its data may be large, and holds no expressions.
@@ -44,8 +48,8 @@ def status_reads(thing: Any, scope: Scope) -> Iterator[StatusRead]:
                 yield from status_reads(part, scope)
 
 
-def _selects_by_role(expression: Expr) -> bool:
-    return isinstance(expression, InRole) or any(map(_selects_by_role, expression.parts()))
+def _has(kind: type[Expr], thing: Any) -> bool:
+    return isinstance(thing, kind) or any(_has(kind, part) for part in parts_of(thing))
 
 
 def _nodes(thing: Any, scope: Scope) -> Iterator[NodeView]:
@@ -67,6 +71,8 @@ def parts_of(thing: Any) -> Iterable[Any]:
     match thing:
         case CallCondition():
             return thing.step, thing.has
+        case RunExpectation() if is_dataclass(thing):
+            return [getattr(thing, each.name) for each in fields(thing)]
         case Expr():
             return thing.parts()
         case Step(kind="python"):

@@ -31,11 +31,14 @@ class Absences:
     is_down_for_good: Callable[[ClusterNode], bool]
     doubt: str = ""
     """Why the invariant cannot pass if it ends with the latest observation."""
+    _is_final: bool = False
     _down_since: dict[ClusterNode, float] = field(default_factory=dict)
     _silent_since: float | None = None
 
     def note(self, sample: Sample, began: float, now: float) -> None:
         """Take an observation of an invariant that `began` at some time."""
+        if self._is_final:
+            return
         nodes = self.topology.nodes() if sample.down else ()
         down = (each for each in nodes if each.display_name in sample.down and not each.running)
         self._down_since = {node: self._down_since.get(node, now) for node in down}
@@ -44,6 +47,12 @@ class Absences:
         elif self._silent_since is None:
             self._silent_since = now
         self.doubt = self._doubt(sample, middle=(began + now) / 2)
+
+    def finish(self) -> None:
+        """Ignore later observations. The latest may be older than the return of its nodes."""
+        if self._down_since and all(node.running for node in self._down_since):
+            self.doubt = ""
+        self._is_final = True
 
     def _doubt(self, last: Sample, middle: float) -> str:
         for node, since in self._down_since.items():

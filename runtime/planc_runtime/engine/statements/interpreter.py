@@ -109,7 +109,7 @@ class Interpreter:
 
     async def end_body(self) -> None:
         """Complete what the last statement has left open."""
-        await self._steps.late_effects.finish()
+        await self._steps.end_body()
 
     async def explain_failed_step(self) -> None:
         """Look for the violation behind a step that has ended the body."""

@@ -210,7 +210,8 @@ class BlockRunner:
         """Collect the statements of a block, then execute them."""
         collected = Block(self.context)
         yield collected
-        await self.context.refresh(seconds, rate)
+        targets = [each.nodes for each in loads if isinstance(each, Workload)]
+        await self.context.refresh(seconds, rate, targets)
         # `--stretch` lengthens the block, but it scales neither `at` times nor `until` deadlines.
         stretch = self.config.options.stretch if until is None else 1.0
         length = None if seconds is None else number(seconds, self.context.scope()) * stretch

@@ -25,7 +25,7 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.statements.late_effects import LateEffects
 from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
-from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator
+from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator, needs_checker
 from planc_runtime.engine.verdicts.expectation_kinds import (
     claim_of,
     compares_data,
@@ -139,6 +139,12 @@ class StepRunner:
         yield from range(count)
         if self._leak_checks:
             yield from self._leak_checks.extra_rounds(count, taken_before)
+
+    async def end_body(self) -> None:
+        """Complete what must precede the healing at the end of the scenario."""
+        await self.late_effects.finish()
+        for monitor in self._conditions.watching:
+            monitor.keep_absences()
 
     def finish(self, *, completed: bool) -> None:
         """Record the verdicts that had to wait for the end of the body."""
@@ -288,6 +294,8 @@ class StepRunner:
         self._recorder.record_claim(location, claim_of(expectation))
         if self._controls.can_skip(expectation):
             return
+        if needs_checker(expectation):  # A plain condition polls by itself.
+            await self._context.refresh(expectation)
         await self._evaluator.log_checks.wait_for_output(expectation)
         statement_text = f"expect {describe(expectation)}"
         statement_text = statement_text if window is None else f"{statement_text} {window}"
