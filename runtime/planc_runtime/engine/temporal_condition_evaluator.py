@@ -137,17 +137,20 @@ class Conditions:
     ) -> tuple[float | None, Sample]:
         """Wait until a condition holds. Return the elapsed seconds or None, and the last sample."""
         clock = self.context.now
-        began = clock()
-        await self.context.refresh(condition, patient=False)
+        began, context = clock(), self.context_of_waits
+        quiet = False if is_plain(condition) else None
+        was_false = False
+        if quiet is False:
+            # The last poll cannot end the wait, but it can show that a fault has been felt.
+            earlier = await sample_condition(condition, context, self.observations, since, quiet)
+            was_false = earlier.holds is False
+        await context.refresh(condition, patient=False)
         if isinstance(condition, CallCondition):
             return await self._retry_call(condition, within, since)
-        polled, context = clock(), self.context_of_waits
-        quiet = False if is_plain(condition) else None
+        polled = clock()
         last = await sample_condition(condition, context, self.observations, since, quiet)
-        if last.holds:
-            # The first observation counts however long its poll took.
+        if last.holds and not was_false:
             return clock() - polled, last
-        was_false = False
         while not last.holds:
             was_false = was_false or last.holds is False
             remaining = began + within - clock()

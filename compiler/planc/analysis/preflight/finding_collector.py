@@ -59,6 +59,9 @@ class Findings:
             severity = Severity.ERROR if self.strict else Severity.WARNING
             self._report("may-not-run", span, message, help, severity)
 
+    def warn(self, name: str, span: Span, message: str, help: str) -> None:
+        self._report(name, span, message, help, Severity.WARNING)
+
     def unknown(self, name: str, span: Span, message: str, word: str, known: Iterable[str]) -> None:
         names = list(dict.fromkeys(known))
         listed = ", ".join(f"`{each}`" for each in names[:8]) or "none"

@@ -11,6 +11,7 @@ from planc import model as m
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.preflight.checker_needs import check_needs
 from planc.analysis.preflight.condition_checks import ConditionChecks
+from planc.analysis.preflight.down_node_checks import DownNodeChecker
 from planc.analysis.preflight.evaluator import Evaluator
 from planc.analysis.preflight.finding_collector import Findings
 from planc.analysis.preflight.idle_statements import FinalWatchers, check_blocks
@@ -146,6 +147,7 @@ class _ScenarioChecker:
             for cluster in group:
                 self._start(cluster, names)
         StatementChecker(evaluator).top(scenario.body, names)
+        DownNodeChecker(evaluator).check(scenario.body, names)
 
     def _nodes(self, cluster: m.Cluster, counts: tuple[float | None, ...]) -> Value:
         if None in counts:
