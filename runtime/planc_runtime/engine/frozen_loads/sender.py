@@ -194,10 +194,12 @@ class _BurstClient(Client):
         if bursts.wants_more and not self._run.done.done():
             self._scheduler.hurry(bursts, self._clock())
 
-    def _complete_ok(self, value: Any, node: str | None) -> None:
+    def _complete_ok(
+        self, value: Any, node: str | None, extra: dict[str, Any] | None = None
+    ) -> None:
         if self._member is not None:
             self._member.ended(Reply(Outcome.OK), self._clock())
-        super()._complete_ok(value, node)
+        super()._complete_ok(value, node, extra)
         if self._scheduler.bursts.may_chase:
             self._hurry(self._scheduler.bursts)
 
