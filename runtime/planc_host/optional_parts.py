@@ -36,6 +36,57 @@ VERBS = {
     for verb in ("doctor", "hunt", "init", "kubernetes", "lsp", "mutate", "up")
 }
 """The module of each optional subcommand."""
+BACKENDS = {
+    "local": Entry(f"{_RUNTIME}.backends.local.backend:LocalBackend"),
+    "docker": Entry(f"{_RUNTIME}.backends.docker.backend:DockerBackend"),
+    "kubernetes": Entry(f"{_RUNTIME}.backends.kubernetes.backend:KubernetesBackend"),
+    "external": Entry(f"{_RUNTIME}.backends.external.backend:ExternalBackend"),
+}
 
-# The engine
+# Programs that run with `python -m`
+DOCTOR = f"{_RUNTIME}.doctor"
+PORTABLE_DOCTOR = f"{_RUNTIME}.portable_doctor"
+FIXTURE_WORKER = f"{_COMPILER}.cli.fixture_worker"
+
+# Compose
+load_stack = Entry(f"{_COMPILER}.compose.stack_loader:load_used_stack")
+declare_stack = Entry(f"{_COMPILER}.compose.stack_resolver:declare_stack")
+stack_inputs = Entry(f"{_COMPILER}.compose.stack_inputs:input_paths")
+outside_inputs = Entry(f"{_COMPILER}.compose.stack_inputs:outside_inputs")
+with_stacks = Entry(f"{_RUNTIME}.compose.compose_stacks:with_stacks")
+
+# gRPC. Its transport has a row in `planc_vocabulary.protocols`, like that of every protocol.
+grpc_descriptors = Entry(f"{_COMPILER}.grpc.call_checks:checked_descriptors")
+is_grpc_stream = Entry(f"{_COMPILER}.grpc.embedding:is_streaming")
+
+# Searches and negative controls
+explore_together = Entry(f"{_RUNTIME}.overlaps.wiring:explore_together")
+hunt_interpreter = Entry(f"{_RUNTIME}.points.wiring:interpreter_variant")
+shrink = Entry(f"{_COMPILER}.hunt.failed_run_shrinking:shrink_failures")
 controller = Entry(f"{_RUNTIME}.controls.wiring:build_controller")
+
+# Test commands as loads
+open_suite = Entry(f"{_RUNTIME}.suites.factory:open_suite")
+suite_recovery = Entry(f"{_RUNTIME}.suites.recovery:SuiteRecovery")
+
+# Clusters that stay up
+hold = Entry(f"{_RUNTIME}.hold.wiring:build_hold")
+holding_executor = Entry(f"{_COMPILER}.cli.cluster_console:holding_executor")
+require_live_backend = Entry(f"{_COMPILER}.live.up_session:require_backend")
+report_live_coverage = Entry(f"{_COMPILER}.live.coverage_report:report_coverage")
+
+# Sessions in a container, in a pod or on other hosts
+engine_place = Entry(f"{_COMPILER}.cli.engine_place:engine_place")
+kubernetes_target = Entry(f"{_COMPILER}.cli.kubernetes_target:target_of")
+kubernetes_dry_run = Entry(f"{_COMPILER}.cli.kubernetes_target:dry_run")
+runner_pod = Entry(f"{_COMPILER}.cli.kubernetes_target:pod_for")
+dask_executor = Entry(f"{_COMPILER}.dask.dask_executor:DaskExecutor")
+
+# Loads, workers and builds on real backends
+drive_in_processes = Entry(f"{_RUNTIME}.process_pool:drive_in_processes")
+namespace_hosts = Entry(f"{_RUNTIME}.namespace_hosts:NamespaceHosts")
+guard_worker = Entry(f"{_RUNTIME}.backends.external.audit_filter:guard_worker")
+loss_in_restart = Entry(f"{_RUNTIME}.databases.server_memory:loss_in_restart")
+withheld_changes = Entry(f"{_RUNTIME}.linux.netns.file_view.withheld:WithheldChanges")
+compiled_forms = Entry(f"{_RUNTIME}.linux.netns.file_view.withheld:compiled_forms")
+opened_files = Entry(f"{_RUNTIME}.linux.syscalls.opened_files:OpenedFiles")

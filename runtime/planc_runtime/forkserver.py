@@ -30,6 +30,7 @@ import sys
 from pathlib import Path
 from types import SimpleNamespace
 
+from planc_host import optional_parts
 from planc_host.startup_tuning import (
     ONCE_OPTION,
     defer_dataclass_methods,
@@ -47,7 +48,6 @@ PRELOADED = (
     "planc_runtime.clients.http",
     "planc_runtime.clients.redis",
     "planc_runtime.clients.sql",
-    "planc_runtime.optional.controls.defects.registry",
     "planc_runtime.backends.sim",
     "planc_runtime.backends.sim.node_steps",
     "planc_runtime.backends.sim.stdlib_patching",
@@ -193,6 +193,8 @@ def prepare() -> None:
 
     for name in PRELOADED:
         importlib.import_module(name)
+    # `planc mutate --controls` starts a session for each defect.
+    optional_parts.controller.load()
     _preload_pytest_plugins()
     compile_templates()
     build_validators()

@@ -13,10 +13,10 @@ from typing import Any
 
 import pytest
 
-from planc_formats.optional.compose.host_access import KINDS
 from planc_formats.optional.compose.loader import Selection, load_stack
 from planc_formats.optional.compose.settings import RESOURCES, SERVICE, ListOf, MapOf, Record
 from planc_runtime.engine.nodes.program_lookup import REQUIRE_SYSTEMS
+from planc_vocabulary.compose_files import HOST_ACCESSES
 
 _SECONDS = {"h": 3600, "m": 60, "s": 1, "ms": 1e-3, "µs": 1e-6, "ns": 1e-9}
 _DURATIONS = ("interval", "timeout", "start_period", "start_interval", "stop_grace_period")
@@ -59,7 +59,7 @@ def both_readings(
         files or ["compose.yaml"],
         Selection(profiles),
         environment=environment,
-        allowed=KINDS,
+        allowed=HOST_ACCESSES,
     )
     errors = f"planc: {stack.errors}\ncompose: {done.stderr}"
     ours: Any = REJECTED

@@ -37,16 +37,17 @@ from planc.analysis.seed_checks import check_seeds
 from planc.analysis.service_resolver import service
 from planc.analysis.settings_reader import SettingsBlock
 from planc.analysis.sql_interleaving_resolver import schedule
-from planc.analysis.stack_loader import report_different_options
 from planc.analysis.state_machine_resolver import machine
 from planc.analysis.statement_placement_rules import shared_context
 from planc.analysis.statement_resolver import StatementResolver
 from planc.analysis.symbol_tables import Declared, FileSymbols, Symbol
+from planc.analysis.used_stack import report_different_options
 from planc.analysis.workload_resolver import workload
 from planc.diagnostics import Severity
 from planc.model.blocks import places_of
 from planc.source.span import Span
 from planc.syntax import nodes as n
+from planc_host import optional_parts
 
 _EMITTED_DECLARATIONS = (
     m.Let, m.Service, m.Cluster, m.Client, m.Workload, m.FaultDeclaration, m.Mock, m.StateMachine,
@@ -108,13 +109,11 @@ class Analyzer:
                 self.import_names(file_symbols, used.node, library)
             self.import_groups(file_symbols, used.node, library)
         extensions = [node for node in file.tree.declarations if isinstance(node, n.Extend)]
-        if file.stacks or extensions:
-            # Imported late, because the YAML library would slow down every other plan.
+        for stack in file.stacks:
+            optional_parts.declare_stack(self.resolver.names, file_symbols, stack)
+        if extensions:
             from planc.analysis.extension_resolver import declare_extension
-            from planc.optional.compose.stack_resolver import declare_stack
 
-            for stack in file.stacks:
-                declare_stack(self.resolver.names, file_symbols, stack)
             for extension in extensions:
                 declare_extension(self.resolver, file_symbols, extension)
         return file_symbols

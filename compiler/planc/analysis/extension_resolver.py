@@ -18,7 +18,7 @@ from planc.analysis.settings_reader import SettingsBlock
 from planc.analysis.symbol_tables import FileSymbols, Symbol
 from planc.analysis.target_resolver import with_target
 from planc.model.base import Part, fields
-from planc.optional.compose.stack_resolver import node_names, reference_to
+from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc_vocabulary.limits import LOCAL_NODES
 
@@ -176,3 +176,13 @@ def _name_of(entry: Any) -> object:
     if isinstance(entry, Part):
         return getattr(entry, "name", id(entry))
     return entry[0] if isinstance(entry, tuple) else entry
+
+
+def node_names(label: str, count: int) -> tuple[str, ...]:
+    return (label,) if count == 1 else tuple(f"{label}{index + 1}" for index in range(count))
+
+
+def reference_to(symbol: Symbol, span: Span) -> m.Reference:
+    """Return a reference without resolving the declaration, which may refer back."""
+    kind: m.ReferenceKind = "service" if symbol.kind == "service" else "cluster"
+    return m.Reference(span=span, type=kind, name=symbol.name, means=kind, key=symbol.key)

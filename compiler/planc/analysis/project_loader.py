@@ -8,11 +8,12 @@ from pathlib import Path
 
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.file_path_resolver import PathError, ResolvedPath, resolve_library
-from planc.analysis.stack_loader import ReadData, UsedStack, load_used_stack
+from planc.analysis.used_stack import ReadData, UsedStack
 from planc.cache import Inputs
 from planc.diagnostics import Diagnostic
 from planc.source.span import Span
 from planc.syntax import nodes as n
+from planc_host import optional_parts
 
 Read = Callable[[str], tuple[n.File, list[Diagnostic]]]
 """A function that parses the file at a path relative to the project root."""
@@ -105,7 +106,9 @@ class Project:
             if isinstance(node, n.Use):
                 self._use(file, node, seen)
             elif isinstance(node, n.UseStack):
-                used = load_used_stack(self.root, path, node, self.data, self.problems)
+                used: UsedStack = optional_parts.load_stack(
+                    self.root, path, node, self.data, self.problems
+                )
                 file.stacks.append(used)
                 file.tried |= used.tried
         self._open.pop()

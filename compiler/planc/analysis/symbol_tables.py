@@ -12,7 +12,7 @@ from functools import cached_property
 
 from planc import model as m
 from planc.analysis.diagnostic_sink import DiagnosticSink
-from planc.analysis.stack_loader import UsedStack
+from planc.analysis.used_stack import UsedStack
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc_host import bundled_libraries

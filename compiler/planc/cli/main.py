@@ -8,7 +8,7 @@ from __future__ import annotations
 import sys
 
 from planc.exit_status import CANNOT_RUN, CLEAN
-from planc_host import optional_parts, startup_tuning
+from planc_host import startup_tuning
 from planc_host.ci_commands import DisarmedOutput
 
 _GROUPS = {
@@ -153,6 +153,8 @@ def _dispatch(arguments: list[str]) -> int:
 
 
 def module_of(verb: str) -> str:
+    from planc_host import optional_parts
+
     return optional_parts.VERBS.get(verb, f"planc.cli.verbs.{verb}")
 
 

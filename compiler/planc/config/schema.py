@@ -59,10 +59,10 @@ def _severity(text: str) -> str:
 
 
 def _host_access(text: str) -> str:
-    from planc_formats.optional.compose.host_access import KINDS
+    from planc_vocabulary.compose_files import HOST_ACCESSES
 
-    if text not in KINDS:
-        raise ValueError(f"must be one of {', '.join(KINDS)}")
+    if text not in HOST_ACCESSES:
+        raise ValueError(f"must be one of {', '.join(HOST_ACCESSES)}")
     return text
 
 

@@ -19,6 +19,7 @@ from typing import TYPE_CHECKING, Any
 from planc.atomic_write import write_atomically
 from planc.errors import UsageError
 from planc_host.network_mode_variable import VARIABLES
+from planc_host.optional_parts import DOCTOR, PORTABLE_DOCTOR
 from planc_host.platform_support import remedy, unsupported_reason
 from planc_host.system_calls.paths import text_or_empty
 from planc_host.system_calls.processes import user_id
@@ -26,8 +27,6 @@ from planc_host.system_calls.processes import user_id
 if TYPE_CHECKING:
     from planc.pipeline.project_diagnostics import HostCapabilities as Here
 
-MODULE = "planc_runtime.optional.doctor"
-PORTABLE_MODULE = "planc_runtime.optional.portable_doctor"
 CACHE_FILE = Path(".planc", "machine.json")
 _SETTINGS = (*VARIABLES, "DOCKER_HOST", "DOCKER_CONTEXT")
 """The environment variables that affect the result."""
@@ -54,7 +53,7 @@ def missing_on_engine(allow_remote: bool = False) -> dict[str, str]:
     """Return the capabilities that the container engine is known to lack, with the reasons."""
     import subprocess
 
-    command = doctor_command(PORTABLE_MODULE, "json", allow_remote)
+    command = doctor_command(PORTABLE_DOCTOR, "json", allow_remote)
     try:
         process = subprocess.run(command, capture_output=True, check=False)
         return dict(json.loads(process.stdout)["docker"].get("limits", {}))
@@ -94,7 +93,7 @@ class HostCapabilities:
     def _probe(self) -> dict[str, Any]:
         import subprocess
 
-        command = [*_PYTHON, MODULE, "--format", "json"]
+        command = [*_PYTHON, DOCTOR, "--format", "json"]
         process = subprocess.run(command, capture_output=True, text=True, check=False)
         # Python also exits with 1 after an exception, but then nothing was printed.
         if process.returncode not in _OK_STATUSES or not process.stdout:

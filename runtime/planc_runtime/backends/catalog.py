@@ -3,27 +3,15 @@
 from __future__ import annotations
 
 from functools import cache
-from importlib import import_module
 from importlib.metadata import entry_points
-from typing import Any
 
+from planc_host.optional_parts import BACKENDS, Entry
 from planc_host.platform_support import unsupported_reason
 from planc_runtime.interfaces.backend import Traits
 
 GROUP = "planc.backends"
-BUILT_IN = {
-    "sim": "planc_runtime.backends.sim.backend:SimBackend",
-    "local": "planc_runtime.optional.backends.local.backend:LocalBackend",
-    "docker": "planc_runtime.optional.backends.docker.backend:DockerBackend",
-    "kubernetes": "planc_runtime.optional.backends.kubernetes.backend:KubernetesBackend",
-    "external": "planc_runtime.optional.backends.external.backend:ExternalBackend",
-}
+BUILT_IN = {"sim": Entry("planc_runtime.backends.sim.backend:SimBackend"), **BACKENDS}
 """These are listed here because scanning the entry points takes longer than loading a backend."""
-
-
-def built_in_class(name: str) -> Any:
-    module, _, attribute = BUILT_IN[name].partition(":")
-    return getattr(import_module(module), attribute)
 
 
 @cache
@@ -36,7 +24,7 @@ def traits_of(name: str) -> Traits:
     if unsupported_reason(name):
         return Traits()
     if name in BUILT_IN:
-        traits = vars(built_in_class(name)).get("traits")
+        traits = vars(BUILT_IN[name].load()).get("traits")
     else:
         try:
             traits = vars(entry_points(group=GROUP)[name].load()).get("traits")

@@ -17,6 +17,7 @@ from unittest import mock
 from coverage import Coverage, inorout
 
 from planc_host.platform_support import where
+from planc_host.process_variables import RUNNER_NAME_VARIABLE
 from planc_runtime.backend_support.launch.jvm_hook_builder import build_hook
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.code_coverage import jacoco_installation
@@ -27,7 +28,6 @@ from planc_runtime.code_coverage.readers import python
 from planc_runtime.code_coverage.readers.tools import Unreadable
 from planc_runtime.code_coverage.source_tree import SourceTree, own_folders
 from planc_runtime.engine.import_path import project_path
-from planc_runtime.optional.container_engine.runner_context import NAME_VARIABLE
 from planc_runtime.plan.entities import Service
 from planc_runtime.plan.library_loader import is_library
 from planc_runtime.plan.scenario import ScenarioDeclaration
@@ -63,7 +63,9 @@ class CoverageMeasurement:
         with self._traced(tree, folders, settings) if is_traced else nullcontext():
             yield
         relative = [os.path.relpath(each, tree.root) for each in folders]
-        self._record = convert(self._folder, tree, relative, may_defer=NAME_VARIABLE in os.environ)
+        self._record = convert(
+            self._folder, tree, relative, may_defer=RUNNER_NAME_VARIABLE in os.environ
+        )
         self._record.shares_process = in_process
         if summary.nodes and not in_process and not (self._folder / FOLDER / NODES).is_dir():
             others = f"`local` or `docker`{where('local')}"

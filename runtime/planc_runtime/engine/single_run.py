@@ -12,6 +12,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from planc_host import optional_parts
 from planc_host.kept_secrets import export_kept_secrets
 from planc_host.platform_support import with_backend
 from planc_host.system_calls.resources import allow_many_descriptors
@@ -105,10 +106,7 @@ def run_once(
         settings = replace(settings, budget=_budget(), allow_hosts=options.allow_hosts)
         settings = replace(settings, may_adopt=_may_adopt(declaration))
         if uses_compose(declaration.clusters):
-            # Imported late, because the YAML library would slow down every other scenario.
-            from planc_runtime.optional.compose.compose_stacks import with_stacks
-
-            config = with_stacks(config, summary)
+            config = optional_parts.with_stacks(config, summary)
         config = _with_redacted_progress(config)
         measured = coverage and coverage.running(summary)
         with (

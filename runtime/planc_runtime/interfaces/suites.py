@@ -1,4 +1,4 @@
-"""Interface through which a `run` block drives a test command as its load."""
+"""Interfaces through which the engine runs a test command as a load, and checks its recovery."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from typing import Any, Protocol
 class RunsSuite(Protocol):
     started: asyncio.Event
     """Set when the times of the block begin to count."""
+    has_failed: bool
     location: Any
     """The latest `run` of the suite."""
 
@@ -17,3 +18,11 @@ class RunsSuite(Protocol):
 
     async def drive(self, ended: asyncio.Event) -> None:
         """Run the command once, or as load until the block has ended."""
+
+
+class ChecksSuites(Protocol):
+    recovered_at: float
+
+    async def after_block(self, suite: RunsSuite) -> None: ...
+    async def check(self) -> None: ...
+    async def verify_passes(self) -> None: ...

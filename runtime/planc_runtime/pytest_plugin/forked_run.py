@@ -20,8 +20,8 @@ from typing import IO, NamedTuple
 
 import pytest
 
+from planc_host.system_calls.parent_death import die_with_parent
 from planc_runtime.engine.options import Options
-from planc_runtime.optional.linux.process.libc import die_with_parent
 from planc_runtime.pytest_plugin.execution import (
     folder_of,
     imported_declaration,

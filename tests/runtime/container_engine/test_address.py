@@ -212,4 +212,4 @@ def test_the_option_lets_a_run_look_for_a_remote_engine(monkeypatch: pytest.Monk
 
     with pytest.raises(UsageError, match="another machine"):
         place_of(run_parser().read([]), ["docker"])
-    assert place_of(run_parser().read(["--allow-remote-engine"]), ["docker"]).engine is None
+    assert not place_of(run_parser().read(["--allow-remote-engine"]), ["docker"]).is_in_container

@@ -5,8 +5,8 @@ from pathlib import Path
 import pytest
 
 from planc_runtime.engine.evidence import key_reader
-from planc_runtime.engine.recovery import commands
 from planc_runtime.engine.startup import start_waiter
+from planc_runtime.optional.suites import recovery as commands
 from support.running import ran
 
 pytestmark = [pytest.mark.system, pytest.mark.realtime, pytest.mark.only_on("Linux")]

@@ -7,8 +7,8 @@ import sys
 import pytest
 from tests.support.running import ran
 
-from planc_runtime.engine.recovery import commands
 from planc_runtime.optional.linux.detection import network_mode
+from planc_runtime.optional.suites import recovery as commands
 from planc_runtime.optional.suites import runner
 
 pytestmark = pytest.mark.system

@@ -9,25 +9,19 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
 
 from planc import model as m
 from planc.analysis.call_resolver import CallResolver, with_words
 from planc.analysis.expression_resolver import ExpressionResolver
-from planc.analysis.file_path_resolver import PathError
-from planc.analysis.file_path_resolver import resolve as resolve_path
 from planc.analysis.operator_type_rules import condition
 from planc.analysis.protocols.base import ParameterPositions, RequestContext, parameters_in
 from planc.analysis.scope import Scope
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk
-from planc_host import program_lookup
+from planc_host import optional_parts, program_lookup
 from planc_vocabulary.grpc_statuses import HEALTH, HEALTH_CHECK
 from planc_vocabulary.protocols import PROTOCOLS
-
-if TYPE_CHECKING:
-    from planc.optional.grpc.loader import ProtoFiles
 
 FieldPath = tuple[str | None, ...]
 _MODULES = ("h2", "grpc_tools")
@@ -48,9 +42,7 @@ def may_stream(request: m.ProtocolRequest) -> bool:
     schema = request.arguments[-1]
     if not isinstance(schema, m.Constant) or not schema.value:
         return True
-    from planc.optional.grpc.embedding import is_streaming
-
-    return is_streaming(str(schema.value))
+    return bool(optional_parts.is_grpc_stream(str(schema.value)))
 
 
 def response_scope(scope: Scope) -> Scope:
@@ -85,8 +77,8 @@ def resolve_call(
         resolver.problems.report("unknown-grpc-method", span, text, help="write `SERVICE.METHOD`")
     elif (file is not None or name == HEALTH) and _has_extra(resolver, span):
         name = HEALTH_CHECK if name == HEALTH else name
-        if proto := _load(resolver, None if name == HEALTH_CHECK else file):
-            descriptors = _check(resolver, node, name, proto, message, paths)
+        descriptors = optional_parts.grpc_descriptors(resolver, node, name, file, message, paths)
+        if descriptors is not None:
             schema = m.Constant(span=span, type="text", value=descriptors)
     until = None
     if node.until is not None:
@@ -129,63 +121,6 @@ def _has_extra(resolver: ExpressionResolver, span: Span) -> bool:
         fix = program_lookup.install_extra("grpc")
         resolver.problems.report("missing-extra", span, message, help=fix)
     return not missing
-
-
-def _load(resolver: ExpressionResolver, file: n.Text | None) -> ProtoFiles | None:
-    """Load a `.proto` file, or the health protocol if there is none."""
-    from planc.optional.grpc import embedding, loader
-    from planc_formats.optional.grpc.schema import SchemaError
-
-    if file is None:
-        return embedding.health_protocol()
-    name, span = resolver.plain(file, "the path"), file.span
-    if resolver.modules is None or span.path not in resolver.modules.project.files:
-        return None  # The span is in an editor buffer that has no file.
-    project = resolver.modules.project
-    tried = project.files[span.path].tried
-    found = resolve_path(project.root, span.path, name)
-    tried.update(found.tried)
-    if isinstance(found, PathError):
-        help = "a path is relative to this file or to the project root, and must stay inside it"
-        message = f"`{name}` is not a file in this project"
-        resolver.problems.report("missing-file", span, message, help=help)
-        return None
-    try:
-        return loader.load(project.root, found.path, tried)
-    except SchemaError as error:
-        resolver.problems.report("bad-proto", span, error.message, help=error.help)
-        return None
-
-
-def _check(
-    resolver: ExpressionResolver,
-    node: n.GrpcCall,
-    name: str,
-    proto: ProtoFiles,
-    message: m.Expression,
-    paths: dict[FieldPath, Span],
-) -> str:
-    """Check a call against its descriptors, and return them encoded."""
-    from planc.optional.grpc.embedding import embed
-    from planc.optional.grpc.message_checks import check_request
-    from planc_formats.optional.grpc import schema
-
-    report = resolver.problems.report
-    try:
-        method = schema.find_method(name, proto.services)
-    except schema.SchemaError as error:
-        report("unknown-grpc-method", node.method.span, error.message, help=error.help)
-        return ""
-    check_request(resolver.problems, method, message)
-    for path, span in paths.items():
-        try:
-            schema.check_path(method.output_type, path)
-        except schema.SchemaError as error:
-            report("unknown-grpc-field", span, error.message, help=error.help)
-    if node.until is not None and not method.server_streaming:
-        text = f"`until` ends a stream, but `{name}` returns one message"
-        report("bad-grpc-value", node.until.span, text, help="remove `until`")
-    return embed(method, proto)
 
 
 def _response_paths(line: n.Node, scope: Scope) -> Iterator[tuple[FieldPath, Span]]:

@@ -123,7 +123,7 @@ def suggest_recording(
     """Name the command that updates a learned plan, if that may no longer fit its application."""
     summaries = (ScenarioSummary.find(reports / each.folder) for each in outcomes if not each.ok)
     if any(each and _may_be_outdated(each, root) for each in summaries):
-        from planc.optional.init.init_command import init_command
+        from planc.project.init_command import init_command
 
         advice = (
             "if the application's requests or tables have changed, record again to update the plan:"
@@ -135,7 +135,7 @@ def suggest_recording(
 
 def _may_be_outdated(summary: ScenarioSummary, root: Path) -> bool:
     """Such a plan cannot read a query, or fails before its first fault."""
-    from planc.optional.init.init_command import LEARNED_TITLE
+    from planc.project.init_command import LEARNED_TITLE
 
     has_checksums = (root / f"{summary.source}.sum").exists()
     if summary.exits or not (has_checksums or summary.plan_title == LEARNED_TITLE):

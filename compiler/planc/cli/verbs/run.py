@@ -58,6 +58,7 @@ from planc.execution.runner.stale_junit_cleanup import remove_stale_junit
 from planc.exit_status import CLEAN, FINDINGS, INCONCLUSIVE, SKIPPED
 from planc.project.project import Compiled, Project, key_of
 from planc.project.requirements_catalogue import read_catalogue
+from planc_host import optional_parts
 from planc_host.platform_support import with_backend
 from planc_host.report_dir_lock import ReportDir
 from planc_runtime.results.quality_gate_results import GateResults, GateVerdict
@@ -117,9 +118,7 @@ def _run(options: argparse.Namespace, own: list[str], extra: list[str]) -> int:
         options.on = default_backends(compiled, options.on)[0]
         reject_conflicts(options)
     if options.hold:
-        from planc.optional.live.up_session import require_backend
-
-        require_backend(options.on)
+        optional_parts.require_live_backend(options.on)
     check_phases(options.phases or (), compiled, project)
     selection = _select(options, project, compiled)
     gates, catalogue = _gates(options, project), read_catalogue(project)
@@ -127,10 +126,7 @@ def _run(options: argparse.Namespace, own: list[str], extra: list[str]) -> int:
     if options.pdb and selection.compiled.plans and _terminal(options) is None:
         raise UsageError("there is no terminal for a debugger", "leave out `--pdb`")
     if target is not None and options.dry_run:
-        from planc.optional.cli.output.kubernetes_dry_run import show_dry_run
-
-        usage = kubernetes_options.usage_of(options, target, project, selection)
-        return show_dry_run(project, target, usage)
+        return int(optional_parts.kubernetes_dry_run(options, target, project, selection))
     with lock_or_side_dir(reports) as directory, contextlib.ExitStack() as stack:
         options.report_dir = directory
         run = _Run(options, extra, project, compiled, selection, directory, _sources(project))
@@ -288,9 +284,8 @@ class _Run:
         if options.plant:
             verdicts.show_missed(options.plant.replace(",", "` or `"), result.outcomes)
         if options.shrink:
-            from planc.optional.hunt.failed_run_shrinking import shrink_failures
-
-            for line in shrink_failures(self.project, result.outcomes, self.request(), command):
+            request = self.request()
+            for line in optional_parts.shrink(self.project, result.outcomes, request, command):
                 print(line, flush=True)
         show_gates(rich_console(width=text_width()), gates)
         status = exit_status(config, gates.gates, inputs, status)
@@ -387,9 +382,9 @@ class _Run:
 
     def _execute(self, request: RunRequest) -> RunResult:
         if self.options.dask:
-            from planc.optional.dask.dask_executor import DaskExecutor
-
-            return self._display(DaskExecutor(self.project, self.options.dask), request)
+            return self._display(
+                optional_parts.dask_executor(self.project, self.options.dask), request
+            )
         if self.options.k:
             from planc.execution.runner.scenario_listing import index_of
 
@@ -398,10 +393,7 @@ class _Run:
         local = Executor(TEST, request.root, terminal=terminal, meanwhile=preload)
         executor: RunsJobs = local
         if self.options.hold:
-            from planc.optional.cli.cluster_console import ClusterConsole
-            from planc.optional.live.holder import Holder
-
-            executor = Holder(local, partial(ClusterConsole().attend_failure, request.root))
+            executor = optional_parts.holding_executor(local, request.root)
         if phases := self.options.phases:
             return run_phases(request, phases, partial(self._display, executor), print_line)
         return self._display(executor, request)

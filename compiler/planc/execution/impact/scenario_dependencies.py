@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import posixpath
 import re
 from collections.abc import Iterable, Iterator, Sequence
@@ -25,6 +24,7 @@ from planc.tools.diff.referenced_code_discovery import (
 )
 from planc.tools.diff.revision_snapshot import Revision
 from planc.tools.diff.stack_files import InputFilter
+from planc_host import optional_parts
 
 _SHELL = re.compile(r"(^|[\s/])(ba|da|z)?sh\s|\.sh\b|\bmake\b")
 
@@ -70,7 +70,7 @@ def find_dependencies(
     def filters(source: CodeReference) -> InputFilter:
         return InputFilter(str(tree.root), source.name, source.role, source.dockerfile)
 
-    outside = cache(partial(_outside_inputs, tree.root))
+    outside = cache(partial(optional_parts.outside_inputs, tree.root))
     found = {}
     for plan in revision.snapshot.plans.values():
         for scenario in plan.scenarios:
@@ -88,20 +88,6 @@ def find_dependencies(
                 outside_inputs=tuple(e for stack in stacks.items() for e in outside(*stack)),
             )
     return found
-
-
-def _outside_inputs(
-    root: Path, files: Sequence[str], services: Sequence[str]
-) -> list[tuple[str, Path]]:
-    """Return what a stack reads outside the project, such as the build context `../api`."""
-    from planc_formats.optional.compose.host_access import KINDS
-    from planc_formats.optional.compose.inputs import service_inputs
-    from planc_formats.optional.compose.loader import Selection, load_stack
-
-    stack = load_stack(str(root), files, Selection(only=services), allowed=KINDS)
-    inputs = (e for service in stack.services.values() for e in service_inputs(stack, service))
-    paths = ((each.role, Path(os.path.normpath(each.path))) for each in inputs)
-    return [(role, path) for role, path in paths if not path.is_relative_to(root)]
 
 
 def _dependencies_of(

@@ -10,8 +10,10 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 from planc.cli.console import print_line
+from planc.execution.runner.executor import Executor
 from planc.execution.runner.report_dir import display_path
 from planc.optional.live.held_cluster import HeldCluster
+from planc.optional.live.holder import Holder
 from planc.optional.live.input_lines import InputLines
 from planc.optional.live.statement_compiler import CompileError, PlanSnapshot
 from planc_formats.optional.compose.ports import WELL_KNOWN_NAMES
@@ -132,3 +134,8 @@ def _print_log(cluster: HeldCluster, node: HeldNode, lines: Iterable[str]) -> No
 def _print(text: str) -> None:
     """A log must not control the terminal."""
     print_line(_CONTROL.sub("", text))
+
+
+def holding_executor(executor: Executor, root: Path) -> Holder:
+    """Return the executor of `planc run --hold`, which opens a console after a failure."""
+    return Holder(executor, partial(ClusterConsole().attend_failure, root))

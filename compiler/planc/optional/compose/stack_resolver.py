@@ -11,9 +11,11 @@ from collections.abc import Iterator
 from functools import partial
 
 from planc import model as m
+from planc.analysis.extension_resolver import node_names, reference_to
 from planc.analysis.name_resolution import NameResolver
-from planc.analysis.stack_loader import UsedStack, report_different_options
 from planc.analysis.symbol_tables import FileSymbols, Symbol
+from planc.analysis.used_stack import report_different_options
+from planc.optional.compose.stack_loader import LoadedStack
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc_formats.optional.compose.inputs import service_inputs
@@ -29,7 +31,7 @@ _CONDITIONS = {
 }
 
 
-def declare_stack(names: NameResolver, file: FileSymbols, used: UsedStack) -> None:
+def declare_stack(names: NameResolver, file: FileSymbols, used: LoadedStack) -> None:
     """Make the groups of a stack visible in a file."""
     node, problems = used.node, names.problems
     if used.stack is None:
@@ -62,13 +64,9 @@ def declare_stack(names: NameResolver, file: FileSymbols, used: UsedStack) -> No
             )
 
 
-def node_names(label: str, count: int) -> tuple[str, ...]:
-    return (label,) if count == 1 else tuple(f"{label}{index + 1}" for index in range(count))
-
-
 class _StackDeclarer:
     def __init__(
-        self, names: NameResolver, file: FileSymbols, used: UsedStack, stack: Stack
+        self, names: NameResolver, file: FileSymbols, used: LoadedStack, stack: Stack
     ) -> None:
         self.names = names
         self.file = file
@@ -191,9 +189,3 @@ class _StackDeclarer:
             if (inner := self.used.relative(path)) is not None:
                 span = self.used.span(source.at(key).location)
                 yield m.ComposeInput(span=span, role=role, path=inner, dockerfile=dockerfile)
-
-
-def reference_to(symbol: Symbol, span: Span) -> m.Reference:
-    """Return a reference without resolving the declaration, which may refer back."""
-    kind: m.ReferenceKind = "service" if symbol.kind == "service" else "cluster"
-    return m.Reference(span=span, type=kind, name=symbol.name, means=kind, key=symbol.key)

@@ -13,11 +13,12 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from planc_formats.optional.compose.host_access import KINDS, bound_directory
+from planc_formats.optional.compose.host_access import bound_directory
 from planc_formats.optional.compose.inputs import Input, service_inputs
 from planc_formats.optional.compose.loader import Selection, load_stack
 from planc_formats.optional.compose.stack import Stack
 from planc_host.python_syntax import syntax_tree
+from planc_vocabulary.compose_files import HOST_ACCESSES
 
 CONTEXT, MOUNT = "build context", "mount"
 
@@ -53,7 +54,9 @@ def read_inputs(root: Path, modules: Iterable[Path]) -> PlanInputs:
     for files, services in stacks.items():
         # The runner reports the errors of the stack, and refuses what planc.yaml does not allow.
         selection = Selection(only=services)
-        stack = load_stack(str(root), files, selection, environment=os.environ, allowed=KINDS)
+        stack = load_stack(
+            str(root), files, selection, environment=os.environ, allowed=HOST_ACCESSES
+        )
         found.files += _of_stack(stack)
         found.texts += [*stack.texts.values(), *stack.variables, *stack.variables.values()]
         found.texts += (value for each in stack.env_files.values() for value in each.values())

@@ -36,10 +36,11 @@ from planc.pipeline.lint_driver import EditedInputs
 from planc.source import SourceFile
 from planc.syntax.printer.generated_nodes import Unprintable
 from planc.tools.format import NotFormatted
-from planc_formats.optional.compose.host_access import KINDS, allowed_access, refused_accesses
+from planc_formats.optional.compose.host_access import allowed_access, refused_accesses
 from planc_formats.optional.compose.loader import Selection, load_stack, read_file
 from planc_formats.optional.compose.stack import Stack, plan_name
 from planc_host.system_calls.paths import relative_path
+from planc_vocabulary.compose_files import HOST_ACCESSES
 
 _Result = TypeVar("_Result")
 _PLAN = "stack.plan"
@@ -119,7 +120,7 @@ def stack_project(root: Path, compose_file: str, *more: str) -> StackProject:
     config, files = project_settings(root, "docker")
     project = StackProject(config, f"{config.plans}/{_PLAN}")
     project.named = named = [compose_file, *more]
-    stack = load_stack(str(root), named, allowed=KINDS)
+    stack = load_stack(str(root), named, allowed=HOST_ACCESSES)
     project.compose_files = [relative_path(each, root) for each in stack.files]
     project.left_out = {} if stack.errors else _left_out(root, stack)
     if project.left_out:
@@ -150,7 +151,7 @@ def _set_plan_from_files(root: Path, project: StackProject, stack: Stack) -> Non
 
 def _remainder(root: Path, project: StackProject, whole: Stack) -> Stack:
     selection = Selection(without=list(map(plan_name, project.left_out)))
-    stack = load_stack(str(root), project.named, selection, allowed=KINDS)
+    stack = load_stack(str(root), project.named, selection, allowed=HOST_ACCESSES)
     stack.routes, stack.proxies = whole.routes, whole.proxies
     return stack
 

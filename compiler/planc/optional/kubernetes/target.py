@@ -10,6 +10,7 @@ from typing import Any
 
 from planc.execution.runner.purposes import Settings
 from planc.execution.runner.request import RunRequest
+from planc_runtime.optional.remote.protocol import PROJECT, REPORTS, WORK
 
 BACKEND = "kubernetes"
 _INHERITED = ("PYTHONHASHSEED", "PYTHONUNBUFFERED", "PYTEST_DISABLE_PLUGIN_AUTOLOAD")
@@ -33,9 +34,6 @@ class Target:
     """The options that set these fields, for the command that replays a scenario."""
 
     def folders(self, request: RunRequest) -> tuple[PurePosixPath, PurePosixPath]:
-        # Imported late, because every `planc run` imports this module, and few need asyncio.
-        from planc_runtime.optional.remote.protocol import PROJECT, REPORTS, WORK
-
         return WORK / PROJECT, WORK / REPORTS
 
     def environment(self, request: RunRequest) -> dict[str, str]:

@@ -33,8 +33,8 @@ from planc.pipeline.plan_discovery import find_plans
 from planc.source import SourceFile, load
 from planc.source.load import from_text
 from planc.syntax import nodes as n
-from planc_formats.optional.compose import is_compose_file
 from planc_host import bundled_libraries
+from planc_vocabulary.compose_files import is_compose_file
 
 
 @dataclass(frozen=True, slots=True)

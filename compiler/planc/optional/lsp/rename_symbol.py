@@ -13,8 +13,8 @@ from planc.optional.lsp.document import Document
 from planc.optional.lsp.navigation import symbol_at
 from planc.optional.lsp.project_index import Project, ResolvedSymbol, Site
 from planc.syntax import nodes as n
-from planc_formats.optional.compose import is_compose_file
 from planc_host import bundled_libraries
+from planc_vocabulary.compose_files import is_compose_file
 from planc_vocabulary.operation_verbs import VERBS
 from planc_vocabulary.parameter_roles import implied_role
 

@@ -5,16 +5,16 @@ from __future__ import annotations
 from pathlib import Path
 
 from planc.analysis.diagnostic_sink import DiagnosticSink
-from planc.analysis.stack_loader import UsedStack, load_used_stack
 from planc.cache import Inputs
+from planc.optional.compose.stack_loader import LoadedStack, load_used_stack
 from planc.syntax import nodes as n
 
 
-def read_stack(root: str, user: str, node: n.UseStack) -> UsedStack:
+def read_stack(root: str, user: str, node: n.UseStack) -> LoadedStack:
     return load_used_stack(Path(root), user, node, Inputs(root).data, DiagnosticSink())
 
 
-def outline(used: UsedStack) -> str:
+def outline(used: LoadedStack) -> str:
     """Return one cluster for each service, in the line where the first file defines it."""
     from planc_formats.optional.compose.stack import plan_name
 

@@ -18,7 +18,7 @@ from planc.vocabulary.keywords import (
     START_CONDITIONS,
 )
 from planc.vocabulary.plugins import plugin_names
-from planc_formats.optional.compose import is_compose_file
+from planc_vocabulary.compose_files import is_compose_file
 from planc_vocabulary.protocols import GROUP
 from planc_vocabulary.tls_file_names import CLIENT_CERTIFICATES, VERSIONS
 

@@ -10,9 +10,7 @@ from planc.source.load import decode
 from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc.syntax.traversal import walk
-from planc_formats.optional.compose.host_access import KINDS
-from planc_formats.optional.compose.inputs import service_inputs
-from planc_formats.optional.compose.loader import Selection, load_stack
+from planc_host import optional_parts
 from planc_host.system_calls.paths import leaves_folder, relative_path
 
 Fetch = Callable[[str], bytes | None]
@@ -31,9 +29,7 @@ def stack_inputs(folder: Path, plans: Mapping[str, bytes], fetch: Fetch) -> set[
 
     found: set[str | None] = set()
     for files, profiles in dict.fromkeys(_uses(folder, plans, read)):
-        stack = load_stack(str(folder), files, Selection(profiles), allowed=KINDS, read=read)
-        for service in stack.services.values():
-            found.update(inside(each.path) for each in service_inputs(stack, service))
+        found.update(map(inside, optional_parts.stack_inputs(folder, files, profiles, read)))
     found.update(inside(str(folder / each)) for each in _input_paths(plans))
     return set(filter(None, found))
 

@@ -10,10 +10,3 @@ To apply another Compose key, add it to `compose/settings.py`, lower it in `comp
 and add it to the generator in `tests/runtime/compose`, which compares the reader with
 `docker-compose config`.
 """
-
-import re
-
-
-def is_compose_file(path: str) -> bool:
-    """Return whether a name ends like `a.yaml`, `a.yml` or `a.yml.dist`."""
-    return bool(re.search(r"\.ya?ml(\.(?!plan$)\w+)?$", path, re.IGNORECASE))

@@ -18,10 +18,8 @@ from planc_formats.optional.compose.settings import not_applied
 from planc_formats.optional.compose.stack import Stack, StackService, plan_name
 from planc_formats.optional.compose.validation import references
 from planc_formats.optional.compose.yaml_tree import Node
+from planc_vocabulary.compose_files import HOST_ACCESSES
 
-KINDS = (
-    "devices", "engine-socket", "external-volumes", "host-namespaces", "host-network", "privileged",
-)  # fmt: skip
 _SOCKET_NAMES = ("docker.sock", "docker.sock.raw", "podman.sock", "containerd.sock", "crio.sock")
 _SOCKETS = tuple(
     f"{run}/{socket}"
@@ -36,7 +34,7 @@ def allowed_access(config: bytes | None) -> list[str]:
         allowed = yaml.safe_load(config or b"")["compose"]["allow"]
     except (yaml.YAMLError, TypeError, KeyError):
         return []
-    return [kind for kind in KINDS if isinstance(allowed, list) and kind in allowed]
+    return [kind for kind in HOST_ACCESSES if isinstance(allowed, list) and kind in allowed]
 
 
 def check_host_access(

@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
+from planc_host import optional_parts
 from planc_host.system_calls.processes import FORKS_ANY_WORK
 from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.engine.calls.target_node_resolver import wait_for_nodes
@@ -241,11 +242,10 @@ class LoadRunner:
             and not self.controls.applies_defect
             and not self.oplog.is_watched
         ):
-            from planc_runtime.engine.loads.process_pool import drive_in_processes
-
-            return await drive_in_processes(
+            merged: LoadStats = await optional_parts.drive_in_processes(
                 worker, parts, seconds, until, self.context, self.oplog, self.overload
             )
+            return merged
         async with worker.connected() as connections:
             await worker.wait_for_start()
             with worker.reporting():

@@ -5,7 +5,7 @@ from __future__ import annotations
 from importlib.metadata import EntryPoint, entry_points
 
 from planc_host.platform_support import remedy, unsupported_reason
-from planc_runtime.backends.catalog import BUILT_IN, GROUP, built_in_class
+from planc_runtime.backends.catalog import BUILT_IN, GROUP
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import Backend
 
@@ -15,7 +15,7 @@ def find_backend(name: str) -> Backend:
     if reason := unsupported_reason(name):
         raise CannotRun(reason, help=remedy(name))
     if name in BUILT_IN:
-        backend: Backend = built_in_class(name)()
+        backend: Backend = BUILT_IN[name]()
         return backend
     points = {point.name: point for point in entry_points(group=GROUP)}
     if name not in points:

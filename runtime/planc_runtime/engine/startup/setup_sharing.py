@@ -7,6 +7,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
 
+from planc_host.optional_parts import loss_in_restart
 from planc_runtime.engine.calls.executor import CallExecutor
 from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -20,8 +21,6 @@ from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import StepFailed
 from planc_runtime.interfaces.setups import SetupStep, SharedSetup, SharesSetups
 from planc_runtime.plan.location import SourceLocation
-
-_LOSS_IN_RESTART = "planc_runtime.optional.databases.server_memory:loss_in_restart"
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,7 +88,7 @@ class SetupSharing:
     async def _loss_in_restart(self, host: str) -> str:
         arguments = (self.topology.node_on(host),)
         try:
-            return str(await self.user_code.call(_LOSS_IN_RESTART, arguments, host=OBSERVER))
+            return str(await self.user_code.call(loss_in_restart.target, arguments, host=OBSERVER))
         except StepFailed:
             return "does not say what it keeps in its memory"
 

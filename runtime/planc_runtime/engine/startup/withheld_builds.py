@@ -6,8 +6,9 @@ import os
 from collections.abc import Iterable, Iterator
 from contextlib import ExitStack, closing, contextmanager, nullcontext
 from pathlib import Path
-from typing import TYPE_CHECKING, NamedTuple, TypeVar
+from typing import NamedTuple, Protocol, TypeVar
 
+from planc_host import optional_parts
 from planc_host.bundled_libraries import BUNDLED_FOLDER
 from planc_host.output_folders import BUILD_OUTPUTS, repository_of
 from planc_host.platform_support import LINUX, host_system
@@ -19,15 +20,17 @@ from planc_runtime.plan.library_loader import declared
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_vocabulary.scenario_facts import Feature
 
-if TYPE_CHECKING:
-    from planc_runtime.optional.linux.netns.file_view.withheld import WithheldChanges
-
 _OF_RELEASE_8 = ""
 """The name of the one store that all builds shared in release 0.8.0."""
 
 _DELETE_OUTPUTS = "delete the outputs of your own build once, so that planc may write them"
 
 T = TypeVar("T")
+
+
+class _Store(Protocol):
+    def has_expired(self) -> bool: ...
+    def files(self) -> dict[str, str | None]: ...
 
 
 class Stores(NamedTuple):
@@ -80,11 +83,9 @@ def forbidding_old_files(name: str | None, config: ScenarioConfig) -> Iterator[N
     if not (old_files := _old_files(name, root)):
         yield
         return
-    from planc_runtime.optional.linux.syscalls.opened_files import OpenedFiles
-
     with ExitStack() as stack:
         try:
-            files = stack.enter_context(closing(OpenedFiles()))
+            files = stack.enter_context(closing(optional_parts.opened_files()))
             for path in old_files:
                 files.watch(path)
         except OSError as error:
@@ -118,8 +119,6 @@ def _old_files(name: str | None, root: Path) -> dict[str, str]:
     """Return each outdated file of the repository, by each path that has its old content."""
     if not (withheld := withheld_files(name, root)):
         return {}
-    from planc_runtime.optional.linux.netns.file_view.withheld import compiled_forms
-
     repository = repository_of(root.resolve())
     return {
         form: path
@@ -127,7 +126,7 @@ def _old_files(name: str | None, root: Path) -> dict[str, str]:
         if Path(path).is_relative_to(repository)
         and os.path.isfile(path)
         and not os.path.islink(path)
-        for form in (path, *compiled_forms(path))
+        for form in (path, *optional_parts.compiled_forms(path))
     }
 
 
@@ -148,9 +147,8 @@ def require_no_leftovers(config: ScenarioConfig) -> None:
             )
 
 
-def _store(name: str | None, root: Path) -> WithheldChanges | None:
+def _store(name: str | None, root: Path) -> _Store | None:
     if name is None or host_system() != LINUX:
         return None
-    from planc_runtime.optional.linux.netns.file_view.withheld import WithheldChanges
-
-    return WithheldChanges(str(root.resolve()), name)
+    store: _Store = optional_parts.withheld_changes(str(root.resolve()), name)
+    return store

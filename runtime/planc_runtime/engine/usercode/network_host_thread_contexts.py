@@ -5,7 +5,6 @@ host.
 from __future__ import annotations
 
 import contextvars
-import socket
 from collections.abc import Callable
 from concurrent.futures import Executor, ThreadPoolExecutor
 
@@ -30,24 +29,7 @@ class HostContext:
 
 
 class HostContexts:
-    """Factory of host contexts. Without a descriptor for the test network, all share one host."""
-
-    def __init__(self, own: str, descriptor: int | None) -> None:
-        self._own_host = own
-        self._netns = None
-        if descriptor is not None:
-            # Only Linux has test networks, and only there do their modules load.
-            from planc_runtime.optional.linux.netns import rpc_client, socket_factory
-
-            self._netns = rpc_client.NetnsClient(socket.socket(fileno=descriptor))
-            socket_factory.SocketPatch().__enter__()
+    """Factory of host contexts. Without a test network, all share one host."""
 
     def of(self, host: str) -> HostContext:
-        if self._netns is None or host in ("", self._own_host):
-            return HostContext(host)
-        from planc_runtime.optional.linux.netns import socket_factory
-
-        factory = socket_factory.NetnsSocketFactory(self._netns, host)
-        host_context = HostContext(host, factory.redirect_thread)
-        host_context.context.run(socket_factory.use_factory, factory)
-        return host_context
+        return HostContext(host)

@@ -19,6 +19,8 @@ from pathlib import Path
 from random import Random
 from typing import Any, NamedTuple
 
+from planc_host import optional_parts
+from planc_host.process_variables import GUARD_VARIABLE
 from planc_runtime.clients.errors import NotSent
 from planc_runtime.clients.python import PythonTransport
 from planc_runtime.clients.spec import ClientSpec, Endpoint, OperationSpec
@@ -30,7 +32,6 @@ from planc_runtime.engine.usercode.object_store import ObjectStore
 from planc_runtime.errors import CannotRun, NotInstalled, PlancError, UserCodeFailed
 from planc_runtime.history.history import History
 from planc_runtime.history.verdict import Verdict
-from planc_runtime.optional.backends.external.audit_filter import guard_worker
 
 _MAX_THREADS = 256
 """The maximum number of concurrent blocking calls, including those that never return."""
@@ -234,7 +235,8 @@ async def _serve(connection: socket.socket, hosts: HostContexts) -> None:
 
 
 def main() -> None:
-    guard_worker()
+    if guard := os.environ.get(GUARD_VARIABLE):
+        optional_parts.guard_worker(guard)
     folder, _, name = sys.argv[1].rpartition("/")
     original_cwd = os.getcwd()
     # A socket address is limited to 107 bytes, so connect by a relative name.
@@ -243,9 +245,7 @@ def main() -> None:
     connection.connect(name)
     os.chdir(original_cwd)
     _, descriptors, _, _ = socket.recv_fds(connection, 1, 1)
-    asyncio.run(
-        _serve(
-            connection,
-            HostContexts(name.removesuffix(".sock"), descriptors[0] if descriptors else None),
-        )
-    )
+    hosts = HostContexts()
+    if descriptors:
+        hosts = optional_parts.namespace_hosts(name.removesuffix(".sock"), descriptors[0])
+    asyncio.run(_serve(connection, hosts))

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING
 
+from planc_host import optional_parts
 from planc_runtime.engine.inputs.workload_values import WorkloadValues
 from planc_runtime.engine.recovery.commands import CommandRecovery
 from planc_runtime.engine.recovery.exemptions import Exemptions
@@ -41,7 +42,7 @@ from planc_runtime.plan.variables import CHOICES
 from planc_vocabulary.simulator_versions import CONFIRMS, READS_AFRESH
 
 if TYPE_CHECKING:
-    from planc_runtime.optional.suites.runner import SuiteRunner
+    from planc_runtime.interfaces.suites import RunsSuite
     from planc_runtime.plan.entities import Suite
 
 
@@ -180,11 +181,8 @@ def _injectors(
     )
 
 
-async def _open_suite(run: RunState, requests: Requests, suite: Suite) -> SuiteRunner:
-    # Imported late, because few scenarios run a test suite.
-    from planc_runtime.optional.suites.factory import open_suite
-
-    return await open_suite(
+async def _open_suite(run: RunState, requests: Requests, suite: Suite) -> RunsSuite:
+    runner: RunsSuite = await optional_parts.open_suite(
         suite,
         run.config,
         run.topology,
@@ -194,3 +192,4 @@ async def _open_suite(run: RunState, requests: Requests, suite: Suite) -> SuiteR
         run.overload,
         requests.controls,
     )
+    return runner

@@ -18,10 +18,8 @@ from pathlib import Path, PurePosixPath
 from typing import Any
 
 BASE_VARIABLE = "PLANC_RUNNER_BASE"
-NAME_VARIABLE = "PLANC_RUNNER_NAME"
-"""Set in every runner container."""
 VARIABLE = "PLANC_RUNNER_CONTEXT"
-"""Set in those that have the engine's socket."""
+"""Set in the runner containers that have the engine's socket."""
 RUNNER_LABEL, OWNED_LABEL = "planc.runner", "planc.of-runner"
 """The labels of a runner and of what it has created. The value of both is the runner's name."""
 SOCKET = "/var/run/docker.sock"

@@ -14,6 +14,7 @@ import sys
 from pathlib import Path
 from typing import Any
 
+from planc_host.process_variables import RUNNER_NAME_VARIABLE
 from planc_runtime.errors import CannotRun, PlancError
 from planc_runtime.optional.container_engine import runner_context
 from planc_runtime.optional.container_engine.address import VARIABLE, Address
@@ -55,7 +56,7 @@ async def _standard_streams() -> tuple[asyncio.StreamReader, asyncio.StreamWrite
 
 async def main(name: str, socket: str) -> None:
     reader, writer = await _standard_streams()
-    os.environ[runner_context.NAME_VARIABLE] = name
+    os.environ[RUNNER_NAME_VARIABLE] = name
     api = _join_engine(name, socket) if socket else None
     if socket and api is None:
         writer.write(protocol.encode("ready", wrong_socket=True))

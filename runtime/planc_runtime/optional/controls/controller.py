@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from planc_runtime.atomic_files import write_whole
 from planc_runtime.clients.spec import ClientSpec
@@ -18,8 +18,14 @@ from planc_runtime.faults.active_fault_registry import ActiveFault
 from planc_runtime.history.windows import Window
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.optional.controls.conditional_controls import (
+    provoked_conditions,
+    with_conditions,
+)
 from planc_runtime.optional.controls.controls_for_conditions import CallLog, LoggedCall
+from planc_runtime.optional.controls.controls_for_properties import Derivation, property_of
 from planc_runtime.optional.controls.defects.base import Defect, Effect
+from planc_runtime.optional.controls.defects.registry import DEFECTS
 from planc_runtime.optional.controls.interception import (
     ORIGIN,
     InterceptedConnection,
@@ -27,6 +33,7 @@ from planc_runtime.optional.controls.interception import (
     Request,
     intercepted_http,
 )
+from planc_runtime.optional.controls.result_records import Check, control_record, survey_record
 from planc_runtime.optional.controls.run_interface import Run
 from planc_runtime.plan.cross_service import Agrees
 from planc_runtime.plan.entities import Client
@@ -36,9 +43,6 @@ from planc_runtime.plan.location import SourceLocation
 from planc_vocabulary.controls.argument_parser import RECORD, parse_control
 from planc_vocabulary.controls.controls_by_property import PROPERTY_CONTROLS
 
-if TYPE_CHECKING:
-    from planc_runtime.optional.controls.result_records import Check
-
 
 class Controller(ControlHooks):
     """The hooks of one scenario run. Without a control, they only survey the run."""
@@ -47,8 +51,6 @@ class Controller(ControlHooks):
         self._run = run
         self._defect: Defect | None = None
         if control is not None:
-            from planc_runtime.optional.controls.defects.registry import DEFECTS
-
             settings = parse_control(control)
             self._defect = DEFECTS[settings.name](settings, run)
         self._survey = survey
@@ -171,8 +173,6 @@ class Controller(ControlHooks):
         """A checker can take very long on the history of a defect that does not concern it."""
         if not self._survey or self._defect is None:
             return False
-        from planc_runtime.optional.controls.controls_for_properties import property_of
-
         name = property_of(expectation)
         return name is not None and self._defect.settings.name not in PROPERTY_CONTROLS.get(
             name, ()
@@ -191,9 +191,6 @@ class Controller(ControlHooks):
             self._record(self._run.line(location).number, expectation, window)
 
     def _record(self, line: int, expectation: Any, window: Window | None) -> None:
-        from planc_runtime.optional.controls.controls_for_properties import Derivation
-        from planc_runtime.optional.controls.result_records import Check
-
         run, defect = self._run, self._defect
         measured = next((each.data.get("value") for each in run.summary.expectations[-1:]), None)
         requirements = Derivation(run, self._log, line, measured).of(expectation, window)
@@ -206,14 +203,7 @@ class Controller(ControlHooks):
 
     async def finish(self) -> None:
         summary, defect = self._run.summary, self._defect
-        from planc_runtime.optional.controls.result_records import control_record, survey_record
-
         if defect is None:
-            from planc_runtime.optional.controls.conditional_controls import (
-                provoked_conditions,
-                with_conditions,
-            )
-
             provoked = provoked_conditions(self._run)
             checks = [
                 replace(each, requirements=with_conditions(each.requirements, provoked))

@@ -20,7 +20,7 @@ from planc.cli.console import rich_console
 from planc.cli.output import transcript, verdicts
 from planc.cli.output.progress import LineDisplay, LiveDisplay
 from planc.execution.runner.result import RunProgress
-from planc.optional.init.init_command import LEARNED_TITLE
+from planc.project.init_command import LEARNED_TITLE
 from planc_runtime.results.progress_messages import (
     CheckFailed,
     ScenarioResult,

@@ -12,7 +12,6 @@ from planc.errors import UsageError
 from planc.exit_status import CANNOT_RUN, CLEAN, FINDINGS
 from planc.optional.cli.init.learned_plan import suggest_runs
 from planc.optional.cli.init.plan_writer import PlanWriter, announce
-from planc.optional.init.init_command import init_command
 from planc.optional.init.printable_text import printable
 from planc.optional.init.recording.sources import has_person, source_of
 from planc.optional.init.service.proposal import Proposal, unused_options
@@ -22,6 +21,7 @@ from planc.optional.init.service.wiring import suggested
 from planc.optional.init.starting.stack_session import NotObserved
 from planc.optional.init.story.story_session import StorySession
 from planc.project.host_capabilities import HostCapabilities
+from planc.project.init_command import init_command
 
 _SANDBOX = "sandbox"
 

@@ -19,7 +19,6 @@ from planc.optional.cli.init import command_route
 from planc.optional.cli.init.learned_plan import IF_EXISTS, conclude, describe, save, suggest_runs
 from planc.optional.cli.init.new_files import refuse_to_overwrite
 from planc.optional.cli.init.plan_writer import PlanWriter, announce
-from planc.optional.init.init_command import init_command
 from planc.optional.init.project_files import StackProject, stack_project
 from planc.optional.init.recording.entrances import entrances
 from planc.optional.init.recording.sources import Source, source_of
@@ -31,6 +30,7 @@ from planc.optional.init.starting.stack_facts import long_running
 from planc.optional.init.starting.stack_session import NotObserved, StackSessions, naming_drivers
 from planc.optional.init.story.story_session import StorySession
 from planc.project.host_capabilities import HostCapabilities, missing_on_engine
+from planc.project.init_command import init_command
 
 
 def init_stack(folder: Path, compose_files: Sequence[str], again: str, given: Namespace) -> int:
@@ -144,7 +144,7 @@ def _docker(root: Path, given: Namespace) -> tuple[engine_options.Place, list[st
     """Return where containers run, or else the reason why they cannot, with the fix."""
     try:
         place = engine_options.place_of(given, ["docker"])
-        here = None if place.engine else HostCapabilities(root).here("docker", ["restart"])
+        here = None if place.is_in_container else HostCapabilities(root).here("docker", ["restart"])
     except UsageError as error:
         return engine_options.Place(), [f"{error.message}; {error.help}"]
     if here and "restart" in here.missing:

@@ -12,7 +12,8 @@ from collections.abc import Sequence
 from planc.cli import engine_options
 from planc.cli.arguments import Parser
 from planc.exit_status import FINDINGS
-from planc.project.host_capabilities import MODULE, PORTABLE_MODULE, doctor_command
+from planc.project.host_capabilities import doctor_command
+from planc_host.optional_parts import DOCTOR, PORTABLE_DOCTOR
 from planc_host.platform_support import runs_natively
 
 
@@ -32,6 +33,6 @@ def main(arguments: Sequence[str]) -> int:
     )
     engine_options.add_option(parser)
     options = parser.read(arguments)
-    module = MODULE if runs_natively("local") else PORTABLE_MODULE
+    module = DOCTOR if runs_natively("local") else PORTABLE_DOCTOR
     command = doctor_command(module, options.format, options.allow_remote_engine)
     return subprocess.run(command, check=False).returncode

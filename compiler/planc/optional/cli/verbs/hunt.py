@@ -61,7 +61,9 @@ def main(arguments: Sequence[str]) -> int:
         seconds=options.seconds,
         schedules=options.runs,
         # The load of this host says nothing about that of an engine.
-        workers=1 if target else options.n or (1 if place.engine and options.on != "sim" else None),
+        workers=1
+        if target
+        else options.n or (1 if place.is_in_container and options.on != "sim" else None),
         allow_hosts=tuple(options.allow_hosts),
         dask_address=options.dask,
         planted_bug=options.plant,

@@ -250,8 +250,8 @@ def _init_own_system(folder: Path, again: str, given: Namespace) -> int | None:
 
 
 def _advise_on_own_system(folder: Path) -> None:
-    from planc.optional.init.init_command import init_command
     from planc.optional.init.starting.compose_files import candidates
+    from planc.project.init_command import init_command
 
     for inner in [each for each in sorted(folder.glob("[!.]*")) if candidates(each)][:3]:
         command = init_command(inner)

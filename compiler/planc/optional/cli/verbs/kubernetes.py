@@ -13,6 +13,7 @@ from planc.cli.arguments import Parser, one_of
 from planc.cli.console import print_line
 from planc.errors import UsageError
 from planc.exit_status import CLEAN
+from planc.optional.cli.kubernetes_target import require_extra
 
 ACTIONS = {
     "image": ("image", "output", "packages", "requirements", "program", "minimal"),
@@ -85,7 +86,7 @@ def _require(options: argparse.Namespace, *names: str) -> None:
 
 def _image(options: argparse.Namespace) -> int:
     _require(options, "image")
-    kubernetes_options.require_extra()
+    require_extra()
     from planc.optional.runner_image.builder import build_image
     from planc.optional.runner_image.packages import read_requirements
 
@@ -129,7 +130,7 @@ def _role(options: argparse.Namespace) -> int:
 
 def _clean(options: argparse.Namespace) -> int:
     _require(options, "context", "namespace")
-    kubernetes_options.require_extra()
+    require_extra()
     import asyncio
 
     from planc.execution.runner.report_dir import as_usage_error

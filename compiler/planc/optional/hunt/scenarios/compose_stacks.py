@@ -6,12 +6,12 @@ from collections.abc import Iterable, Iterator
 from dataclasses import replace
 
 from planc.analysis.project_loader import SourceTree
-from planc.analysis.stack_loader import UsedStack
+from planc.analysis.used_stack import UsedStack
 from planc.optional.hunt.scenarios.base_scenario import LibraryUse
 from planc.optional.hunt.scenarios.fault_model import FaultModel
 from planc.syntax.printer import literal
 from planc_formats.optional.compose.service_links import service_links
-from planc_formats.optional.compose.stack import plan_name
+from planc_formats.optional.compose.stack import Stack, plan_name
 
 
 def stack_use(used: UsedStack) -> LibraryUse:
@@ -33,7 +33,7 @@ def with_compose_links(models: Iterable[FaultModel], file: SourceTree) -> Iterat
         plan_name(name): tuple(map(plan_name, others))
         for each in file.reach()
         for used in each.stacks
-        if used.stack is not None
+        if isinstance(used.stack, Stack)
         for name, others in service_links(used.stack).items()
     }
     for model in models:

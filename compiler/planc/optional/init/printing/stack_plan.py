@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from planc.optional.init.init_command import LEARNED_TITLE
 from planc.optional.init.learning.stack_facts import StackFacts
 from planc.optional.init.printable_text import printable
 from planc.optional.init.printing.assumed_printer import add_assumed_api
@@ -16,6 +15,7 @@ from planc.optional.init.printing.verdict_gaps import verdict_gaps
 from planc.optional.init.recording.exchanges import GRPC
 from planc.optional.init.starting.stack_facts import long_running
 from planc.optional.init.starting.stack_names import StackNames
+from planc.project.init_command import LEARNED_TITLE
 from planc.syntax.printer import comment, literal
 from planc.tools.format import format_source
 from planc_formats.optional.compose.stack import Stack

@@ -9,9 +9,8 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from planc.errors import UsageError
-from planc.optional.init.init_command import init_command
+from planc.project.init_command import init_command
 from planc.syntax.printer import literal
-from planc_formats.optional.compose import is_compose_file
 from planc_formats.optional.compose.file_selection import (
     DEFAULT_FILES,
     OVERRIDE_FILES,
@@ -21,6 +20,7 @@ from planc_formats.optional.compose.file_selection import (
 from planc_formats.optional.compose.loader import read_file
 from planc_formats.optional.compose.stack import plan_name
 from planc_host.system_calls.paths import relative_path
+from planc_vocabulary.compose_files import is_compose_file
 
 _SERVICES = re.compile(rb"^(\xef\xbb\xbf)?services:", re.MULTILINE)
 _PROGRAM = re.compile(rb"\b(image|build):")

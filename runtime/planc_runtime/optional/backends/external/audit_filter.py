@@ -15,11 +15,10 @@ import sys
 from pathlib import Path
 from typing import Any
 
+from planc_host.process_variables import GUARD_VARIABLE
 from planc_runtime.optional.backends.external.allowed_hosts import AllowedHosts, plain_ip
 from planc_vocabulary.server_addresses import Address, parse_address
 
-_VARIABLE = "PLANC_GUARD"
-"""Tells a worker the allowed hosts, and the file in which it records refusals."""
 _EVENTS = frozenset({"socket.connect", "socket.sendto", "socket.sendmsg"})
 
 
@@ -53,14 +52,13 @@ class AuditFilter:
 
 def worker_environment(allowed: tuple[str, ...], record: Path) -> dict[str, str]:
     """Return the variables that make `guard_worker` filter a process."""
-    return {_VARIABLE: json.dumps([allowed, str(record)])}
+    return {GUARD_VARIABLE: json.dumps([allowed, str(record)])}
 
 
-def guard_worker() -> None:
-    """Filter this process, if the world that started it has asked for that."""
-    if setting := os.environ.get(_VARIABLE):
-        allowed, record = json.loads(setting)
-        AuditFilter(Path(record)).hosts = AllowedHosts(allowed)
+def guard_worker(setting: str) -> None:
+    """Filter this process as the world that started it has asked."""
+    allowed, record = json.loads(setting)
+    AuditFilter(Path(record)).hosts = AllowedHosts(allowed)
 
 
 def refused_in_workers(record: Path) -> list[Address]:

@@ -19,6 +19,7 @@ import time
 from collections.abc import Callable
 from typing import NamedTuple, NoReturn
 
+from planc_host.system_calls.parent_death import die_with_parent
 from planc_runtime.backend_support.disk_errors import DiskErrors
 from planc_runtime.optional.linux.host_faults import cpu_throttle, rlimits, wall_clock
 from planc_runtime.optional.linux.host_faults.fsync_faults import SyncHandler
@@ -122,7 +123,7 @@ class _Child:
 
 def _run_child(connection: socket.socket) -> NoReturn:
     try:
-        libc.die_with_parent()
+        die_with_parent()
         # Create it before the first message, after which the parent may lower the descriptor limit.
         file = libc.memory_file("trial")
         try:

@@ -16,6 +16,7 @@ from contextlib import ExitStack
 from pathlib import Path
 from typing import NoReturn
 
+from planc_host.system_calls.parent_death import die_with_parent
 from planc_runtime.interfaces.sandboxes import SandboxHolder
 from planc_runtime.optional.linux.netns import namespaces
 from planc_runtime.optional.linux.netns.file_view.changes import Change
@@ -50,7 +51,7 @@ def enter(holder: int) -> None:
     if child := os.fork():
         os.closerange(3, last_descriptor + 1)
         os._exit(libc.shell_status(os.waitpid(child, 0)[1]))
-    libc.die_with_parent()
+    die_with_parent()
     namespaces.private_mounts()
 
 

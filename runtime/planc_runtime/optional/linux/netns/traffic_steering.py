@@ -22,6 +22,7 @@ import sys
 from collections.abc import Iterable
 from typing import Any
 
+from planc_host.system_calls.parent_death import die_with_parent
 from planc_runtime.optional.linux.netns import namespaces, nftables
 from planc_runtime.optional.linux.netns.bridge import BRIDGE, INTERFACE, Bridge, Host, Pair
 from planc_runtime.optional.linux.netns.ethernet_frames import STEERED
@@ -235,7 +236,7 @@ def _set_segmentation(host: Host, allowed: bool) -> None:
 def _run_switch(channel: socket.socket, supervisor: int) -> None:
     status = 1
     try:
-        libc.die_with_parent()
+        die_with_parent()
         if os.getppid() != supervisor:
             os._exit(0)
         libc.close_all_but(channel.fileno())

@@ -11,7 +11,6 @@ import socket
 import struct
 from collections.abc import Callable
 
-_PR_SET_PDEATHSIG = 1
 _PR_SET_NAME = 15
 _PR_SET_CHILD_SUBREAPER = 36
 _PTRACE_TRACEME, _PTRACE_DETACH, _PTRACE_SEIZE = 0, 17, 0x4206
@@ -58,11 +57,6 @@ def checked(result: int, *subject: str) -> int:
 def become_subreaper() -> None:
     """Make this process adopt its orphaned descendants instead of init."""
     _prctl(_PR_SET_CHILD_SUBREAPER, 1)
-
-
-def die_with_parent(number: int = signal.SIGKILL) -> None:
-    """Request a signal when the parent thread exits. The setting survives exec but not fork."""
-    _prctl(_PR_SET_PDEATHSIG, number)
 
 
 def trace_me() -> None:

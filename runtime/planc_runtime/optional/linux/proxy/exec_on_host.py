@@ -16,6 +16,7 @@ import socket
 import sys
 from typing import NoReturn
 
+from planc_host.system_calls.parent_death import die_with_parent
 from planc_runtime.optional.linux.process import libc
 from planc_runtime.optional.linux.proxy.route_resolver import RouteResolver
 from planc_runtime.optional.linux.proxy.syscall_redirector import Redirector
@@ -60,7 +61,7 @@ def _handle_calls(pid: int, broker: SyscallBroker, resolver: RouteResolver) -> N
 
 
 def _exec_child(program: list[str], report: socket.socket) -> NoReturn:
-    libc.die_with_parent()
+    die_with_parent()
     try:
         send_descriptor(report, seccomp.listen(syscall_sets.CONNECTIONS))
         os.execvp(program[0], program)

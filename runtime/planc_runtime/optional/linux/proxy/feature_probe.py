@@ -9,7 +9,7 @@ import os
 import signal
 import socket
 
-from planc_runtime.optional.linux.process import libc
+from planc_host.system_calls.parent_death import die_with_parent
 from planc_runtime.optional.linux.proxy import sockaddr
 from planc_runtime.optional.linux.proxy.syscall_redirector import read_address, rewrite
 from planc_runtime.optional.linux.syscalls import seccomp, syscall_sets
@@ -72,7 +72,7 @@ def _redirect(broker: SyscallBroker, destination: tuple[str, int]) -> None:
 
 def _run_child(report: socket.socket) -> None:
     try:
-        libc.die_with_parent()
+        die_with_parent()
         try:
             send_descriptor(report, seccomp.listen(syscall_sets.CONNECTIONS))
         except OSError as error:

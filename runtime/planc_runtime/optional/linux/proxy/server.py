@@ -16,6 +16,7 @@ import socket
 import sys
 from typing import Any
 
+from planc_host.system_calls.parent_death import die_with_parent
 from planc_runtime.optional.linux.process import libc
 from planc_runtime.optional.linux.proxy import partition_table
 from planc_runtime.optional.linux.proxy.connection_relay import Relay
@@ -198,6 +199,6 @@ def main() -> None:
         signal.signal(number, signal.SIG_IGN)
     for handle in (control, inherited):
         os.set_inheritable(handle, False)
-    libc.die_with_parent()
+    die_with_parent()
     libc.set_process_name("planc proxy")
     asyncio.run(_run(socket.socket(fileno=control), sys.argv[3]))

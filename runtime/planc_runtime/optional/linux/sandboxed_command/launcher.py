@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import NoReturn
 
 from planc_host.output_folders import BUILD_OUTPUTS, BUILD_RECORDS
+from planc_host.system_calls.parent_death import die_with_parent
 from planc_runtime.atomic_files import discard
 from planc_runtime.errors import CannotRun
 from planc_runtime.optional.linux.detection import network_mode
@@ -62,7 +63,7 @@ def _detach() -> None:
     os.setsid()
     libc.become_subreaper()
     signal.signal(signal.SIGTERM, lambda number, _: sys.exit(128 + number))
-    libc.die_with_parent(signal.SIGTERM)
+    die_with_parent(signal.SIGTERM)
     if os.getppid() != parent:
         sys.exit(1)
 
@@ -140,7 +141,7 @@ def _run(request: SandboxRequest, holder: int, gateway: Gateway) -> int:
 
 def _execute(request: SandboxRequest, holder: int, network: int) -> NoReturn:
     try:
-        libc.die_with_parent()
+        die_with_parent()
         restore_signals()
         project = os.getcwd()
         namespaces.enter(network, namespaces.NEWNET)

@@ -14,6 +14,7 @@ import socket
 from collections.abc import Callable
 from typing import NamedTuple, NoReturn
 
+from planc_host.system_calls.parent_death import die_with_parent
 from planc_runtime.optional.linux.process import libc
 from planc_runtime.optional.linux.syscalls import seccomp
 from planc_runtime.optional.linux.syscalls.fd_passing import send_descriptor, send_unfiltered
@@ -123,7 +124,7 @@ def _detach_after(held: Callable[[int], None], pid: int) -> None:
 def _exec_child(program: Program, node_supervisor: int, report: socket.socket) -> NoReturn:
     step = "prepare the process"
     try:
-        libc.die_with_parent()
+        die_with_parent()
         if os.getppid() != node_supervisor:
             os._exit(1)
         os.setsid()

@@ -3,47 +3,27 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING
 
 from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.file_path_resolver import PathError, resolve
+from planc.analysis.used_stack import ReadData, UsedStack
 from planc.config import CONFIGS
-from planc.diagnostics import Diagnostic, Severity
+from planc.diagnostics import Severity
 from planc.source.span import Span
 from planc.syntax import nodes as n
-from planc_formats.optional.compose import is_compose_file
+from planc_formats.optional.compose.host_access import allowed_access
+from planc_formats.optional.compose.loader import DEFAULT_FILES, Selection, load_stack
+from planc_formats.optional.compose.problems import Location
+from planc_formats.optional.compose.stack import Stack, plan_name
 from planc_host.system_calls.paths import leaves_folder, relative_path
-
-if TYPE_CHECKING:
-    from planc_formats.optional.compose.problems import Location
-    from planc_formats.optional.compose.stack import Stack
-
-ReadData = Callable[[str], bytes | None]
-"""Returns the content of a file, given by its path relative to the project root."""
+from planc_vocabulary.compose_files import is_compose_file
 
 
 @dataclass(eq=False)
-class UsedStack:
-    """A stack as one `use` statement selects it."""
-
-    node: n.UseStack
-    root: str
-    files: tuple[str, ...] = ()
+class LoadedStack(UsedStack):
     stack: Stack | None = None
-    """None if it has errors."""
-    sources: set[str] = field(default_factory=set)
-    """The Compose files that were read."""
-    tried: set[str] = field(default_factory=set)
-    """All files that were looked for."""
-    diagnostics: list[Diagnostic] = field(default_factory=list)
-
-    @property
-    def options(self) -> tuple[frozenset[str] | tuple[str, ...], ...]:
-        names = (self.node.profiles, self.node.without)
-        return (self.files[1:], *(frozenset(each.id for each in group) for group in names))
 
     def relative(self, path: str) -> str | None:
         """Return a path relative to the project root, or None if it is outside."""
@@ -59,12 +39,9 @@ class UsedStack:
 
 def load_used_stack(
     root: Path, user: str, node: n.UseStack, read: ReadData, problems: DiagnosticSink
-) -> UsedStack:
+) -> LoadedStack:
     """Read a stack without the process environment, so that compiling is reproducible."""
-    from planc_formats.optional.compose.host_access import allowed_access
-    from planc_formats.optional.compose.loader import Selection, load_stack
-
-    used = UsedStack(node, os.path.abspath(root))
+    used = LoadedStack(node, os.path.abspath(root))
     if not is_compose_file("".join(map(str, node.path.parts[-1:]))):
         message = "only a Compose file takes `with`, `profiles` and `without`"
         problems.report("compose-reference", node.span, message, help="remove the options")
@@ -101,10 +78,8 @@ def load_used_stack(
 
 
 def _resolve(
-    root: Path, user: str, text: n.Text, used: UsedStack, problems: DiagnosticSink
+    root: Path, user: str, text: n.Text, used: LoadedStack, problems: DiagnosticSink
 ) -> str | None:
-    from planc_formats.optional.compose.loader import DEFAULT_FILES
-
     if any(not isinstance(part, str) for part in text.parts):
         message = "a path cannot contain interpolations"
         problems.report("interpolation-not-allowed", text.span, message)
@@ -121,8 +96,6 @@ def _resolve(
 
 
 def _check_selection(node: n.UseStack, stack: Stack, problems: DiagnosticSink) -> None:
-    from planc_formats.optional.compose.stack import plan_name
-
     services = [plan_name(name) for name in (*stack.services, *stack.inactive)]
     profiles = {each for own in stack.inactive.values() for each in own}
     profiles.update(
@@ -139,13 +112,3 @@ def _check_selection(node: n.UseStack, stack: Stack, problems: DiagnosticSink) -
     if services and not stack.services and not stack.errors:
         help = f"add `profiles {min(profiles)}`" if profiles else "leave fewer services out"
         problems.report("compose-reference", node.span, "no service of the stack starts", help=help)
-
-
-def report_different_options(problems: DiagnosticSink, span: Span, first: UsedStack) -> None:
-    problems.report(
-        "duplicate-use",
-        span,
-        f"`{first.files[0]}` is already used with other files, profiles or services",
-        first=first.node.span,
-        help="write `with`, `profiles` and `without` once, in the library that the others use",
-    )
