@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 from planc_runtime.backends.sim import failed_task_detection
 from planc_runtime.backends.sim.budget_meter import STRIDE, BudgetMeter
 from planc_runtime.backends.sim.callbacks import Callback
+from planc_runtime.backends.sim.current_process import PROCESS
 from planc_runtime.backends.sim.deterministic_task_hashes import restart_numbering
 from planc_runtime.backends.sim.failed_task_detection import FailedTasks
 from planc_runtime.backends.sim.halt_errors import (
@@ -31,7 +32,7 @@ from planc_runtime.backends.sim.loop_networking import NetworkingMixin
 from planc_runtime.backends.sim.loop_scheduling import SchedulingMixin
 from planc_runtime.backends.sim.loop_tasks import TaskMixin
 from planc_runtime.backends.sim.module_isolation import ModuleSwitch
-from planc_runtime.backends.sim.process import PROCESS, Process
+from planc_runtime.backends.sim.process import Process
 from planc_runtime.errors import NotSupported, OverBudget, PlancError
 from planc_vocabulary.run_budget import RunBudget
 

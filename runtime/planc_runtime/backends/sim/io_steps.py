@@ -9,7 +9,8 @@ import functools
 from collections.abc import Callable
 from typing import ParamSpec, TypeVar
 
-from planc_runtime.backends.sim.process import PROCESS, Process
+from planc_runtime.backends.sim.current_process import PROCESS
+from planc_runtime.backends.sim.process import Process
 from planc_runtime.interfaces.io_steps import Unseen
 from planc_vocabulary.io_steps import Verb
 

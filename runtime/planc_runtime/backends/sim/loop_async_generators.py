@@ -6,7 +6,8 @@ import asyncio
 import weakref
 from typing import TYPE_CHECKING, Any
 
-from planc_runtime.backends.sim.process import PROCESS, Process
+from planc_runtime.backends.sim.current_process import PROCESS
+from planc_runtime.backends.sim.process import Process
 
 if TYPE_CHECKING:
 

@@ -12,8 +12,9 @@ from contextvars import copy_context
 from typing import TYPE_CHECKING, Any
 
 from planc_host.platform_support import ON_LOCAL
+from planc_runtime.backends.sim.current_process import PROCESS
 from planc_runtime.backends.sim.halt_errors import ProcessGone
-from planc_runtime.backends.sim.process import PROCESS, Process
+from planc_runtime.backends.sim.process import Process
 from planc_runtime.backends.sim.unsupported import unsupported_method
 
 if TYPE_CHECKING:

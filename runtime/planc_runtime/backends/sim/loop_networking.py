@@ -13,8 +13,9 @@ from typing import TYPE_CHECKING, Any
 from weakref import WeakKeyDictionary
 
 from planc_runtime.backends.sim import dns, native_sockets
+from planc_runtime.backends.sim.current_process import PROCESS
 from planc_runtime.backends.sim.ports import Reuse
-from planc_runtime.backends.sim.process import PROCESS, Process
+from planc_runtime.backends.sim.process import Process
 from planc_runtime.backends.sim.raw_tcp import RawStream
 from planc_runtime.backends.sim.readiness import HELP
 from planc_runtime.backends.sim.socket_table import SocketTable

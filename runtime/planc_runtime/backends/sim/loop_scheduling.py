@@ -14,8 +14,9 @@ from heapq import heapify, heappush
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.backends.sim.callbacks import Callback
+from planc_runtime.backends.sim.current_process import PROCESS
 from planc_runtime.backends.sim.host import Host
-from planc_runtime.backends.sim.process import PROCESS, Process
+from planc_runtime.backends.sim.process import Process
 
 if TYPE_CHECKING:
 

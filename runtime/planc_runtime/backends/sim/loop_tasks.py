@@ -11,12 +11,13 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, TypeVar
 from weakref import WeakKeyDictionary
 
+from planc_runtime.backends.sim.current_process import PROCESS
 from planc_runtime.backends.sim.deterministic_task_hashes import (
     SimFuture,
     SimTask,
     new_task,
 )
-from planc_runtime.backends.sim.process import PROCESS, Process
+from planc_runtime.backends.sim.process import Process
 
 if TYPE_CHECKING:
 

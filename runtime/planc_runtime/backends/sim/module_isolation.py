@@ -26,6 +26,7 @@ from typing import Any
 
 from planc_runtime.backends.sim import ordered_sets
 from planc_runtime.backends.sim.code_cache import CODE_CACHE
+from planc_runtime.backends.sim.current_process import current
 from planc_runtime.backends.sim.package_sharing_policy import (
     ALWAYS_SHARED,
     PLANC,
@@ -34,7 +35,6 @@ from planc_runtime.backends.sim.package_sharing_policy import (
     is_fork_safe,
     is_installed,
 )
-from planc_runtime.backends.sim.process import current
 
 _SHARED = (
     "planc: parts of the installed package {} are written in C, so on sim all nodes share it and "

@@ -16,14 +16,15 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 from planc_runtime.backends.sim import native_sockets
 from planc_runtime.backends.sim.callbacks import Callback
+from planc_runtime.backends.sim.current_process import PROCESS
+from planc_runtime.backends.sim.readiness import Readiness
+from planc_runtime.backends.sim.threads import ThreadScheduler
 
 if TYPE_CHECKING:
     from planc_runtime.backends.sim.event_loop import SimLoop
     from planc_runtime.backends.sim.host import Host
     from planc_runtime.backends.sim.module_isolation import PrivateState
     from planc_runtime.backends.sim.node_steps import NodeSteps
-    from planc_runtime.backends.sim.readiness import Readiness
-    from planc_runtime.backends.sim.threads import ThreadScheduler
 
 
 class Resource(Protocol):
@@ -92,8 +93,6 @@ class Process:
     def threads(self) -> ThreadScheduler:
         """The process's simulated threads. They are created lazily, because most have none."""
         if self._threads is None:
-            from planc_runtime.backends.sim.threads import ThreadScheduler
-
             self._threads = ThreadScheduler(self, self._seed)
         return self._threads
 
@@ -105,8 +104,6 @@ class Process:
     def readiness(self) -> Readiness:
         """Its waits for descriptors. They are created lazily, because asyncio needs none."""
         if self._readiness is None:
-            from planc_runtime.backends.sim.readiness import Readiness
-
             self._readiness = Readiness(self)
         return self._readiness
 
@@ -248,11 +245,3 @@ class Process:
             if self.cost:
                 self.host.counts["stopped"] += 1
                 self.occupy(self.cost)
-
-
-PROCESS: contextvars.ContextVar[Process | None] = contextvars.ContextVar("process", default=None)
-
-
-def current() -> Process | None:
-    """Return the process whose code is running, or None outside a simulation."""
-    return PROCESS.get()

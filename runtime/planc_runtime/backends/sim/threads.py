@@ -20,13 +20,17 @@ import threading
 from collections import deque
 from collections.abc import Callable
 from types import FrameType
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from planc_runtime.backends.sim import blocking_retry_loops
 from planc_runtime.backends.sim.callbacks import Callback
+from planc_runtime.backends.sim.current_process import PROCESS
 from planc_runtime.backends.sim.event_loop_waits import EventLoopWait
 from planc_runtime.backends.sim.halt_errors import ProcessGone, program_line
-from planc_runtime.backends.sim.process import PROCESS, Process
+
+if TYPE_CHECKING:
+    from planc_runtime.backends.sim.process import Process
+
 
 POOL = 8
 """Size of a node's default executor, which is Python's default on a host with four CPUs."""

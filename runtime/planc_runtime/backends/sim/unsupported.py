@@ -6,10 +6,13 @@ would in production, and the verdict must reflect that.
 
 from __future__ import annotations
 
-from typing import Any, NoReturn
+from typing import TYPE_CHECKING, Any, NoReturn
 
-from planc_runtime.backends.sim.process import PROCESS, Process
+from planc_runtime.backends.sim.current_process import PROCESS
 from planc_runtime.errors import NotSupported
+
+if TYPE_CHECKING:
+    from planc_runtime.backends.sim.process import Process
 
 
 def raise_unsupported(process: Process | None, what: str, help: str) -> NoReturn:

@@ -23,10 +23,11 @@ from typing import Any
 from planc_host.system_calls.processes import spare_signal
 from planc_host.system_calls.resources import resident_mebibytes
 from planc_runtime.backends.sim.budget_meter import COMPUTATION_SHARE
+from planc_runtime.backends.sim.current_process import PROCESS
 from planc_runtime.backends.sim.event_loop import SimLoop
 from planc_runtime.backends.sim.halt_errors import ProcessGone, Stalled, busy_line
 from planc_runtime.backends.sim.native_sockets import real_sockets, refusal
-from planc_runtime.backends.sim.process import PROCESS, Process
+from planc_runtime.backends.sim.process import Process
 from planc_runtime.errors import PlancError
 
 CALLBACK_TIMEOUT = 20.0

@@ -6,7 +6,7 @@ from functools import cached_property, partial
 
 from planc_runtime.backend_support.io_steps.attempt import MAX_CONTENT
 from planc_runtime.backend_support.io_steps.conversation import Conversation
-from planc_runtime.backends.sim.process import PROCESS
+from planc_runtime.backends.sim.current_process import PROCESS
 from planc_runtime.backends.sim.tcp_transport import StreamTransport
 
 

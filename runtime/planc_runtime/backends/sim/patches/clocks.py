@@ -10,8 +10,9 @@ from typing import Any
 
 from planc_runtime.backends.sim import blocking_retry_loops
 from planc_runtime.backends.sim.clock import EPOCH
+from planc_runtime.backends.sim.current_process import PROCESS
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
-from planc_runtime.backends.sim.process import PROCESS, Process
+from planc_runtime.backends.sim.process import Process
 
 _NANO = 1_000_000_000
 

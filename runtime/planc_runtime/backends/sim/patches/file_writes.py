@@ -16,6 +16,7 @@ from typing import Any
 
 from planc_host.system_calls.descriptors import SYNC_COMMANDS
 from planc_runtime.backends.sim import file_calls
+from planc_runtime.backends.sim.current_process import PROCESS
 from planc_runtime.backends.sim.file_descriptors import (
     Descriptor,
     descriptor_of,
@@ -25,7 +26,7 @@ from planc_runtime.backends.sim.file_descriptors import (
 from planc_runtime.backends.sim.io_steps import file_step
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
 from planc_runtime.backends.sim.patches.path_operations import absolute_path
-from planc_runtime.backends.sim.process import PROCESS, Process
+from planc_runtime.backends.sim.process import Process
 from planc_runtime.backends.sim.real_filesystem import real
 from planc_vocabulary.io_steps import Verb
 

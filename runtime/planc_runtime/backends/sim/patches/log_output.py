@@ -10,9 +10,9 @@ import logging
 import sys
 from typing import Any
 
+from planc_runtime.backends.sim.current_process import PROCESS
 from planc_runtime.backends.sim.node_process_lifecycle import Incarnation
 from planc_runtime.backends.sim.patches.patcher import Patches
-from planc_runtime.backends.sim.process import PROCESS
 
 
 class NodeStream:

@@ -14,6 +14,7 @@ from collections.abc import Callable
 from typing import Any
 
 from planc_runtime.backends.sim import file_calls
+from planc_runtime.backends.sim.current_process import PROCESS
 from planc_runtime.backends.sim.file_descriptors import (
     WRITING_FLAGS,
     WRITING_MODES,
@@ -26,7 +27,7 @@ from planc_runtime.backends.sim.file_descriptors import (
 )
 from planc_runtime.backends.sim.io_steps import FileCall, file_step
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
-from planc_runtime.backends.sim.process import PROCESS, Process
+from planc_runtime.backends.sim.process import Process
 from planc_runtime.backends.sim.real_filesystem import (
     REAL_OPEN,
     key_of,

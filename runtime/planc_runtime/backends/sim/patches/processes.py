@@ -13,9 +13,10 @@ import sys
 from typing import Any
 
 from planc_host.platform_support import ON_LOCAL
+from planc_runtime.backends.sim.current_process import PROCESS
 from planc_runtime.backends.sim.halt_errors import ProcessGone
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
-from planc_runtime.backends.sim.process import PROCESS, Process
+from planc_runtime.backends.sim.process import Process
 from planc_runtime.backends.sim.unsupported import unsupported_function
 
 _CHILDREN = f"run the plan with {ON_LOCAL}, where nodes are real processes"

@@ -7,8 +7,9 @@ import random
 import uuid
 from typing import Any
 
+from planc_runtime.backends.sim.current_process import PROCESS
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
-from planc_runtime.backends.sim.process import PROCESS, Process
+from planc_runtime.backends.sim.process import Process
 
 _MODULE_FUNCTIONS = [
     name

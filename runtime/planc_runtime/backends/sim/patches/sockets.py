@@ -16,8 +16,9 @@ from typing import Any
 from planc_host.platform_support import MACOS, host_system
 from planc_host.system_calls.error_texts import error_number
 from planc_runtime.backends.sim import dns, socket_calls
+from planc_runtime.backends.sim.current_process import PROCESS
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
-from planc_runtime.backends.sim.process import PROCESS, Process
+from planc_runtime.backends.sim.process import Process
 from planc_runtime.backends.sim.raw_tcp import RawStream
 from planc_runtime.backends.sim.readiness import HELP, Watch
 from planc_runtime.backends.sim.real_filesystem import status

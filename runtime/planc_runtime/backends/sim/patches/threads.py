@@ -8,8 +8,9 @@ import queue
 import threading
 from typing import Any
 
+from planc_runtime.backends.sim.current_process import PROCESS
 from planc_runtime.backends.sim.patches.patcher import Patches, per_process
-from planc_runtime.backends.sim.process import PROCESS, Process
+from planc_runtime.backends.sim.process import Process
 from planc_runtime.backends.sim.threads import MAIN, Lock, SimThread
 
 
