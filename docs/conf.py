@@ -58,7 +58,8 @@ CONTRIBUTORS = ("internals/README",)
 _FOLDER = Path(__file__).parent
 _TITLED = re.compile(r'^```(\w+) title="([^"]+)"$', re.MULTILINE)
 # Links to files of the repository that are not pages. They have no target on the site.
-_OUTSIDE = re.compile(r"\[([^\]]+)\]\((?:\.\./)+(?:plans|tests|grammar|generated)[^)]*\)")
+_TOP_LEVEL = "compiler|generated|grammar|plans|runtime|tests|CONTRIBUTING"
+_OUTSIDE = re.compile(rf"\[([^\]]+)\]\((?:\.\./)+(?:{_TOP_LEVEL})[^)]*\)")
 _PAGE = re.compile(r"\]\(([\w/-]+)\.md\)")
 
 

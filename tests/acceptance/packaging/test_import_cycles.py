@@ -1,6 +1,7 @@
 """No import cycle spans packages. Imports in functions and under TYPE_CHECKING count too."""
 
 from collections import defaultdict
+from graphlib import TopologicalSorter
 
 import grimp
 from scipy.sparse import dok_array
@@ -24,3 +25,14 @@ def test_every_import_cycle_is_inside_one_package():
     for module, component in zip(index, components, strict=True):
         packages[component].add(module if module in parents else module.rpartition(".")[0])
     assert [sorted(each) for each in packages.values() if len(each) > 1] == []
+
+
+def test_only_type_annotations_form_cycles_in_the_simulator():
+    graph = grimp.build_graph("planc_runtime", exclude_type_checking_imports=True, cache_dir=None)
+    modules = graph.find_descendants("planc_runtime.backends.sim")
+
+    layers = TopologicalSorter(
+        {each: graph.find_modules_directly_imported_by(each) for each in modules}
+    )
+
+    layers.prepare()  # Its CycleError names the modules.

@@ -70,6 +70,7 @@ def test_the_demo_imports_and_calls_only_what_it_needs(tmp_path: Path) -> None:
     assert {each: n for each, n in counts.items() if n > MOST_OWN_MODULES[each]} == {}
     assert {each: n for each, n in calls.items() if not 0 < n <= MOST_OWN_CALLS[each]} == {}
     assert UNUSED & {*modules["command"], *modules["session"]} == set()
+    assert [name for names in modules.values() for name in names if ".optional." in name] == []
     assert {"dataclasses", "pydantic"} & {*modules["before the session"]} == set()
     assert {"jinja2", "rich"} & {*modules["session"]} == set()
     # The folders above a project, such as the user's home, may be large.

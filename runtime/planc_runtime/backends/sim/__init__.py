@@ -8,6 +8,9 @@ holds the address, clocks, ports and disk, which outlive its processes. `network
 and the packets in flight. `patches` and `sqlite` give each process its own time, randomness,
 threads, files, sockets and output. `watchdog`, `budget_meter` and `unsupported` end a scenario
 whose node hangs or uses an unsupported feature.
+
+The modules form layers: `callbacks` and `current_process`, then threads, `process`, the sockets,
+`event_loop`, the nodes and `backend`. A module names a higher one only in type annotations.
 """
 
 from planc_runtime.backends.sim.backend import SimBackend

@@ -7,7 +7,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
 
-from planc_host.optional_parts import loss_in_restart
+from planc_host import optional_parts
 from planc_runtime.engine.calls.executor import CallExecutor
 from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -88,7 +88,8 @@ class SetupSharing:
     async def _loss_in_restart(self, host: str) -> str:
         arguments = (self.topology.node_on(host),)
         try:
-            return str(await self.user_code.call(loss_in_restart.target, arguments, host=OBSERVER))
+            check = optional_parts.loss_in_restart.target
+            return str(await self.user_code.call(check, arguments, host=OBSERVER))
         except StepFailed:
             return "does not say what it keeps in its memory"
 
