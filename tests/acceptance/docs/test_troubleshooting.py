@@ -14,9 +14,14 @@ PACKAGES = [
         ROOT / "runtime" / "planc_runtime" / name
         for name in ("engine", "faults", "checkers", "detection_power", "history", "plan")
     ),
+    *(
+        ROOT / "runtime" / "planc_runtime" / "optional" / name
+        for name in ("compose", "hold", "overlaps", "points", "suites")
+    ),
     ROOT / "compiler" / "planc" / "execution" / "gates",
 ]
 FILES = [
+    ROOT / "runtime" / "planc_runtime" / "optional" / "process_pool.py",
     ROOT / "runtime" / "planc_runtime" / "errors.py",
     ROOT / "runtime" / "planc_runtime" / "optional" / "backends" / "kubernetes" / "release_node.py",
     ROOT / "runtime" / "planc_runtime" / "backends" / "sim" / "halt_errors.py",

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-import planc.cli as cli
+from planc.optional import cli
 
 pytestmark = pytest.mark.process
 

@@ -20,6 +20,7 @@ MAY_LIST = (
     "runtime/planc_runtime/backends/",
     "runtime/planc_runtime/faults/host_faults.py",
     "runtime/planc_runtime/faults/pod_faults.py",
+    "runtime/planc_runtime/optional/backends/",
     "runtime/planc_runtime/optional/kubernetes/",
     "runtime/planc_runtime/optional/linux/",
     "runtime/planc_runtime/testing/conformance/",

@@ -58,7 +58,7 @@ def test_a_tolerated_kind_excuses_only_its_own_reasons(
 
 def test_only_the_rule_assigns_a_verdict() -> None:
     root = Path(planc_runtime.__file__).parent
-    packages = ("engine", "pytest_plugin", "results")
+    packages = ("engine", "optional", "pytest_plugin", "results")
     sources = {e: e.read_text("utf-8") for name in packages for e in (root / name).rglob("*.py")}
     assigning = [
         path.name

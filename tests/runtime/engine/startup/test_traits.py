@@ -19,6 +19,10 @@ from planc_runtime.engine import options, replay_command
 from planc_runtime.interfaces.backend import Traits
 
 ENGINE = Path(planc_runtime.__file__).parent / "engine"
+ENGINE_PARTS = [
+    ENGINE.with_name("optional") / name
+    for name in ("compose", "hold", "overlaps", "points", "suites")
+]
 
 
 class Inheriting(SimBackend):
@@ -49,7 +53,8 @@ def test_a_plug_in_is_treated_as_it_declares(plugins: None, name: str, version: 
 def test_the_engine_compares_no_name_of_a_backend_or_library() -> None:
     found = [
         f"{path.name}:{node.lineno}"
-        for path in ENGINE.rglob("*.py")
+        for folder in (ENGINE, *ENGINE_PARTS)
+        for path in folder.rglob("*.py")
         for test in ast.walk(ast.parse(path.read_text()))
         if isinstance(test, ast.Compare)
         or "startswith" in ast.dump(getattr(test, "func", ast.Pass()))
