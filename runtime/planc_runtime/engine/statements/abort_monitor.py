@@ -108,7 +108,7 @@ class AbortMonitor:
         if sample.condition_error:
             invalid = StepFailed(sample.condition_error)
             invalid.location = watch.location
-            self._abort(invalid)
+            self.abort(invalid)
         if sample.holds is None:
             watch.unknown = evidence(sample)
             return
