@@ -58,10 +58,10 @@ inputs:
     description: The name of that artifact.
     default: planc-reports
   python-version:
-    description: The Python to install planc into; empty means the runner's own.
-    default: '3.11'
+    description: A Python to put first on the PATH, and to install planc into. By default, `python` stays the job's own.
+    default: ''
   install:
-    description: The argument of pip install. The default is the version of planc that contains this action.
+    description: The argument of pip install. The default is the version of planc that contains this action, with the drivers for SQL.
     default: ''
 
 outputs:
@@ -85,11 +85,26 @@ outputs:
 runs:
   using: composite
   steps:
-    - name: Set up Python
+    # The job has installed the project into its Python, so the project's commands must still find that one.
+    - id: python
+      name: Look for a suitable Python
+      if: ${{ inputs.python-version == '' }}
+      shell: bash
+      run: |
+        if python -I - 2>/dev/null <<'END'
+        import os, pip, sys, sysconfig
+        is_managed = os.path.exists(os.path.join(sysconfig.get_path("stdlib"), "EXTERNALLY-MANAGED"))
+        sys.exit(sys.version_info < (3, 11) or (is_managed and sys.prefix == sys.base_prefix))
+        END
+        then echo "suitable=true"; else echo "suitable=false"; fi >>"$GITHUB_OUTPUT"
+
+    - id: setup
+      name: Set up Python
       uses: actions/setup-python@v6
-      if: ${{ inputs.python-version != '' }}
+      if: ${{ steps.python.outputs.suitable != 'true' }}
       with:
-        python-version: ${{ inputs.python-version }}
+        python-version: ${{ inputs.python-version || '3.11' }}
+        update-environment: ${{ inputs.python-version != '' }}
 
     - id: install
       name: Install planc
@@ -97,7 +112,16 @@ runs:
       env:
         INSTALL: ${{ inputs.install }}
         ACTION: ${{ github.action_path }}
-      run: python -m pip install --quiet --disable-pip-version-check "${INSTALL:-$ACTION}"
+        SUITABLE: ${{ steps.python.outputs.suitable }}
+        PYTHON: ${{ steps.setup.outputs.python-path }}
+      run: |
+        "${PYTHON:-python}" -m pip install --quiet --disable-pip-version-check "${INSTALL:-${ACTION}[sql]}"
+        if [ "$SUITABLE" = false ]; then
+          scripts="$("$PYTHON" -I -c 'import sysconfig; print(sysconfig.get_path("scripts"))')"
+          mkdir -p "$RUNNER_TEMP/planc-bin"
+          ln -sf "$scripts/planc" "$RUNNER_TEMP/planc-bin/"
+          echo "$RUNNER_TEMP/planc-bin" >>"$GITHUB_PATH"
+        fi
 
     - id: check
       name: Check the plans

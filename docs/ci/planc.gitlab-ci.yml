@@ -18,7 +18,7 @@ workflow:
     - when: always
 
 variables:
-  PLANC_INSTALL: ./vendor/planc   # the argument of pip install: a copy of planc's source, a wheel or a URL
+  PLANC_INSTALL: ./vendor/planc[sql]   # the argument of pip install: a copy of planc's source, a wheel or a URL
   PLANC_PATHS: ''             # plans or folders of plans; empty means the project's
   PLANC_ON: ''                # the backend; empty means the one of planc.yaml
   PLANC_FAIL_ON: ''           # verdicts of the comparison that fail the job, for instance unproven

@@ -26,7 +26,11 @@ jobs:
         with:
           fetch-depth: 0              # planc diff needs the merge base
 
-      # TODO: install the programs that your plans start. `planc check --on local` names the missing ones.
+      - uses: actions/setup-python@v6
+        with:
+          python-version: '3.12'      # your project's version; the action installs planc beside your packages
+
+      # TODO: install your project, and the programs that its plans start. `planc check --on local` names the missing ones.
 
       - id: planc
         uses: OWNER/planc@main        # replace with your copy of planc: OWNER/REPO@REF, or ./vendor/planc
@@ -46,7 +50,18 @@ jobs:
           GH_TOKEN: ${{ github.token }}
           COMMENT: ${{ steps.planc.outputs.comment }}
           NUMBER: ${{ github.event.number }}
-        run: gh pr comment "$NUMBER" --edit-last --create-if-none --body-file "$COMMENT"
+          MARK: '<!-- planc: ${{ github.workflow }} -->'
+        run: |
+          # All workflows comment as one account, so a mark identifies planc's comment.
+          body="$RUNNER_TEMP/planc-marked.md" issues="repos/$GITHUB_REPOSITORY/issues"
+          { printf '%s\n\n' "$MARK"; cat "$COMMENT"; } >"$body"
+          own='.[] | select(.user.type == "Bot" and (.body | startswith(env.MARK))) | .id'
+          ids="$(gh api --paginate "$issues/$NUMBER/comments" --jq "$own")"
+          if [ -n "$ids" ]; then
+            gh api --silent -X PATCH "$issues/comments/$(tail -n 1 <<<"$ids")" -F "body=@$body"
+          else
+            gh api --silent -X POST "$issues/$NUMBER/comments" -F "body=@$body"
+          fi
 
       # If your private repository has code scanning, remove the last condition.
       - if: ${{ !cancelled() && steps.planc.outputs.sarif != '' && !github.event.repository.private }}

@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+import json
+import os
 import re
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -12,7 +15,7 @@ import yaml
 from tests.support.schemas import require_sarif
 
 from .conftest import ROOT, commit, git
-from .workflow import ACTION, Action
+from .workflow import ACTION, Action, Step
 
 pytestmark = [pytest.mark.system, pytest.mark.deterministic]
 
@@ -195,3 +198,52 @@ def test_namespaces_are_allowed_only_on_a_disposable_runner(
     step = Action(tmp_path, tmp_path, environment=variables).run("network")
     request = "asked -n sysctl -w kernel.apparmor_restrict_unprivileged_userns=0"
     assert (step.status, request in step.out, "::warning" in step.out) == (0, asks, warns)
+
+
+@pytest.mark.parametrize("is_suitable", [True, False])
+def test_planc_gets_the_sql_drivers_and_leaves_the_python_of_the_job(
+    action: Action, tmp_path: Path, is_suitable: bool
+) -> None:
+    python, added = tmp_path / "python", tmp_path / "path"
+    python.write_text('#!/bin/sh\nif [ "$1" = -m ]; then echo "$*"; else echo /scripts; fi\n')
+    python.chmod(0o755)
+    added.touch()
+    action.environment = {"GITHUB_PATH": str(added)}
+    assert action.run("python").outputs["suitable"] in ("true", "false")
+    action.steps["python"].outputs["suitable"] = str(is_suitable).lower()
+    action.steps["setup"] = Step(0, "", {"python-path": str(python)})
+
+    assert action.run("install").out.split()[-1] == f"{ROOT}[sql]"
+    programs = [name for folder in added.read_text().splitlines() for name in os.listdir(folder)]
+    assert programs == ([] if is_suitable else ["planc"])
+
+
+@pytest.mark.skipif(not shutil.which("jq"), reason="needs jq")
+@pytest.mark.parametrize(
+    ("author", "change"),
+    [("Bot", "PATCH repos/us/shop/issues/comments/1 "), ("User", "POST repos/us/shop/issues/7/")],
+)
+def test_the_workflow_edits_only_its_own_comment(tmp_path: Path, author: str, change: str) -> None:
+    workflow = yaml.safe_load((ROOT / "docs/ci/plans.github-workflow.yml").read_text())
+    [step] = [each for each in workflow["jobs"]["plans"]["steps"] if "MARK" in each.get("env", {})]
+    mark = step["env"]["MARK"]
+    existing = [
+        {"id": 1, "user": {"type": author}, "body": f"{mark}\nold"},
+        {"id": 2, "user": {"type": "Bot"}, "body": "The preview is deployed."},
+    ]
+    (tmp_path / "new.md").write_text("new")
+    variables = {
+        "PATH": f"{Path(__file__).with_name('runners')}{os.pathsep}{os.environ['PATH']}",
+        "GITHUB_REPOSITORY": "us/shop",
+        "NUMBER": "7",
+        "MARK": mark,
+        "COMMENT": "new.md",
+        "EXISTING": json.dumps(existing),
+        "RUNNER_TEMP": ".",
+        "KEEP": ".",
+    }
+
+    subprocess.run(["bash", "-ec", step["run"]], cwd=tmp_path, env=variables, check=True)
+
+    assert change in (tmp_path / "gh.txt").read_text()
+    assert (tmp_path / "comment.md").read_text() == f"{mark}\n\nnew"

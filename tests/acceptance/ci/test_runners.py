@@ -148,7 +148,7 @@ def test_a_pull_request_that_may_be_merged(
     job = act(repository, tmp_path, source, programs)
     assert job.status == 0, job.log
     assert "different" in job.comment
-    assert "--edit-last" in (job.kept / "gh.txt").read_text()
+    assert "POST repos/us/shop/issues/7/comments" in (job.kept / "gh.txt").read_text()
     for name in ("check", "lint"):
         text = (job.kept / f"sarif/{name}.sarif").read_text()
         assert require_sarif(text)["runs"][0]["results"] == []

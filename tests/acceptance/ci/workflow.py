@@ -85,7 +85,7 @@ class Action:
         if expression.startswith("inputs."):
             name = expression.removeprefix("inputs.")
             return self.inputs.get(name, ACTION["inputs"][name]["default"])
-        if match := re.fullmatch(r"steps\.(\w+)\.outputs\.(\w+)", expression):
+        if match := re.fullmatch(r"steps\.(\w+)\.outputs\.([\w-]+)", expression):
             # As on GitHub, the outputs of a step that did not run are empty.
             step = self.steps.get(match[1])
             return step.outputs.get(match[2], "") if step else ""
