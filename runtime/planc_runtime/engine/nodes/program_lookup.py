@@ -134,6 +134,25 @@ def program_of(service: Service, name: str, root: Path) -> str:
     return name
 
 
+def hidden_programs(service: Service, root: Path) -> Iterator[str]:
+    """Describe each program that comes from a wheel, although the host's package has it too."""
+    for need in _flatten(service.needs):
+        if not (isinstance(need, BinaryNeed) and need.wheel and need.package):
+            continue
+        other = program_lookup.for_project(need.name, root)
+        # A wheel may put its own program on the PATH, or a script that starts it.
+        if other is None or not program_lookup.is_elf(other):
+            continue
+        found = program_lookup.in_wheel(need.name, need.wheel, root)
+        if found is not None and not other.samefile(found[0]):
+            setting = f'needs binary {need.name} from package "{need.package}"'
+            yield (
+                f"{need.name} comes from the wheel {need.wheel} {found[1]}; to run {other} "
+                "instead, uninstall that wheel or, for a cluster of one service, "
+                f"write `extend CLUSTER {{ {setting} }}`"
+            )
+
+
 def program_folders(service: Service, root: Path) -> tuple[Path, ...]:
     """Return the folders of a service's programs that the PATH would not find."""
     from planc_host.project_environment import search_path

@@ -9,6 +9,7 @@ from functools import partial
 from itertools import islice
 from pathlib import Path
 
+from planc_host.bundled_libraries import BUNDLED_FOLDER
 from planc_host.output_folders import (
     is_cache_folder,
     is_in_scenario_folder,
@@ -16,7 +17,7 @@ from planc_host.output_folders import (
 )
 from planc_runtime.code_coverage.source_tree import SourceTree
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.nodes.program_lookup import runs_from_image
+from planc_runtime.engine.nodes.program_lookup import hidden_programs, runs_from_image
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.command_files import class_locations, named_files, working_folder
@@ -50,7 +51,14 @@ def add_remarks(
     if not config.options.verdict_only:
         found += _stray_data(nodes, tree, started)
     summary.remarks[:0] = dict.fromkeys(found)
-    summary.remarks += of_setups
+    summary.remarks += [*of_setups, *dict.fromkeys(_programs_of_wheels(nodes, config.root))]
+
+
+def _programs_of_wheels(nodes: Sequence[ClusterNode], root: Path) -> Iterator[str]:
+    for node in nodes:
+        for remark in hidden_programs(node.service, root):
+            # Only a bundled library chooses a wheel that the user's own plans do not name.
+            yield remark if node.service.folder == BUNDLED_FOLDER else Routine(remark)
 
 
 def _copied_setups(nodes: Sequence[ClusterNode], verdict: ScenarioVerdict) -> Iterator[str]:

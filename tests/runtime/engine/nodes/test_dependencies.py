@@ -11,7 +11,7 @@ import pytest
 import planc_runtime.api as planc
 from planc_host.program_lookup import install_wheels
 from planc_runtime.backend_support.launch import binary_lookup
-from planc_runtime.engine.nodes.program_lookup import check_needs, program_of
+from planc_runtime.engine.nodes.program_lookup import check_needs, hidden_programs, program_of
 from planc_runtime.errors import NotInstalled
 
 SYSTEMS = "plans/record/systems"
@@ -105,3 +105,22 @@ def test_all_that_is_missing_is_named_at_once_with_one_command(root: Path) -> No
 def test_an_install_script_that_is_not_executable_is_not_suggested(root: Path) -> None:
     (root / SYSTEMS / "install").write_text("how to install it")
     assert "installs it" not in missing(root, path="versions/server-1")
+
+
+def test_a_wheel_that_hides_the_program_of_the_host_is_named(
+    root: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    of_host, both = root / "usr/bin/server", service(wheel="server-bin", package="server")
+    assert list(hidden_programs(both, root)) == []
+
+    of_wheel = program(root / "wheel/server")
+    monkeypatch.setattr("planc_host.program_lookup.in_wheel", lambda *_: (of_wheel, "6.2"))
+    assert list(hidden_programs(both, root)) == [
+        f"server comes from the wheel server-bin 6.2; to run {of_host} instead, "
+        "uninstall that wheel or, for a cluster of one service, "
+        'write `extend CLUSTER { needs binary server from package "server" }`'
+    ]
+
+    of_host.unlink()
+    of_host.symlink_to(of_wheel)
+    assert list(hidden_programs(both, root)) == []
