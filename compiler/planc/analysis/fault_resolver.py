@@ -13,7 +13,7 @@ from planc.analysis.statement_placement_rules import StatementContext
 from planc.analysis.trigger_resolver import trigger
 from planc.analysis.type_compatibility import fits
 from planc.analysis.upgrade_resolver import upgrade
-from planc.diagnostics import did_you_mean
+from planc.diagnostics import Diagnostic, did_you_mean, nearest
 from planc.model.blocks import outside_timelines
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk
@@ -278,6 +278,9 @@ class FaultResolver:
 
     def use(self, node: n.FaultCall, scope: Scope, context: StatementContext) -> m.FaultUse | None:
         """Resolve the invocation of a declared fault."""
+        if mistake := _mistaken_keyword(node, scope):
+            self.problems.add([mistake])
+            return None
         symbol = self.resolver.names.symbol(node.name, scope, "fault")
         if symbol is not None and len(node.arguments) > 1 and _may_have_sides(symbol.node):
             scope = scope.with_sides()
@@ -357,6 +360,20 @@ class FaultResolver:
             if not fits(given.type, want):
                 what = f"the parameter `{name}` of `{model.name}`"
                 self.resolver.mismatch(written, given.type, want, what)
+
+
+def _mistaken_keyword(node: n.FaultCall, scope: Scope) -> Diagnostic | None:
+    """Explain a word alone on its line that resembles no declared block, such as `hael`."""
+    word, file = node.name, scope.file
+    if not isinstance(word, n.Name) or word.span != node.span or file.incomplete:
+        return None
+    if file.find(word.id) or nearest(word.id, file.of_kind("fault")):
+        return None
+    # Imported late, because a correct plan needs no tables of errors.
+    from planc.syntax.expected_tokens import line_keywords
+    from planc.syntax.unknown_keyword_errors import wrong_first_word
+
+    return wrong_first_word("scenario", word.span, word.id, sorted(line_keywords("scenario")))
 
 
 def _hook_name(node: n.Fault) -> str:

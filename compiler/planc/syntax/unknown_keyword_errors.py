@@ -14,13 +14,15 @@ from planc.syntax.expected_tokens import blocks_allowing, keywords
 def unknown_word(here: ErrorContext) -> Diagnostic | None:
     """Explain a line whose first word cannot start a line in its block."""
     if here.kind == "NAME" and _begins_line(here, here.start):
-        return _wrong_first_word(here, here.place, here.lexer.value, here.expected)
+        return wrong_first_word(
+            here.facts.inside, here.place, here.lexer.value, keywords(here.expected)
+        )
     before = here.word_before
     word = here.source.text[before.start : before.end]
     if word.isidentifier() and here.parser.states[1:] and _is_first(here, before.start):
         alternatives = here.parser.expected(before_last=True) - {"BROKEN"}
         if "NAME" in alternatives and len(keywords(alternatives)) > 3:
-            return _wrong_first_word(here, before, word, alternatives)
+            return wrong_first_word(here.facts.inside, before, word, keywords(alternatives))
     return None
 
 
@@ -37,11 +39,10 @@ def _is_first(here: ErrorContext, start: int) -> bool:
     return not line or line.endswith("{") or bool(re.match(r"(?:at|weight)\s+\S+$", line))
 
 
-def _wrong_first_word(
-    context: ErrorContext, span: Span, word: str, kinds: frozenset[str]
+def wrong_first_word(
+    inside: str, span: Span, word: str, valid_keywords: list[str]
 ) -> Diagnostic | None:
-    valid_keywords = keywords(kinds)
-    inside = context.facts.inside
+    """Explain a word that is none of the keywords with which a line of a block can start."""
     here = f"in a `{inside}` block" if inside else "at the top level of a file"
     if word in valid_keywords:
         return None
