@@ -54,9 +54,7 @@ EXTENSIONS = (
     ),
     _extension("TLS", "services", "tls"),
     _extension("fault models", "services", "down tolerates"),
-    _extension(
-        "cluster settings", "clusters", "addresses after alias loss retransmit set spare zone"
-    ),
+    _extension("cluster settings", "clusters", "addresses after alias loss retransmit spare zone"),
     _extension("mocks", "clusters", "mock text"),
     _extension(
         "Kubernetes clusters",
@@ -72,7 +70,7 @@ EXTENSIONS = (
         "control flow",
         "statements",
         """abort always exec fails find http invariant largest mark never one out pick repeat stays
-        times weight""",
+        set times weight""",
     ),
     _extension("generated values", "statements", "like unlike values"),
     _extension("upgrades", "statements", "back roll upgrade"),

@@ -35,7 +35,7 @@ def taken_parameters(
 
 
 def check_early_value(names: NameResolver, name: str, value: m.Expression) -> None:
-    """Warn about a value of a file or a table that reads the system before any node runs."""
+    """Warn about a file's `let` that reads the system, although no node runs at its line."""
     if reads_system(value, surely=True) and not is_choice(value):
         message = f"`{name}` depends on the running system, so it is read again at each use"
         help = "write the expression where it is used, or take its value with `let` in the scenario"

@@ -48,7 +48,6 @@ class NameResolver:
                 name=node.id,
                 means=local.means,
                 is_http_status=local.is_http_status,
-                reads_system=local.reads_system,
             )
         if owners := scope.owners(node.id):
             return self.node(node, owners, scope)

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from dataclasses import replace
 
 from planc import model as m
 from planc.analysis import constant_folding
-from planc.analysis.changing_values import check_early_value
 from planc.analysis.cluster_resolver import cluster
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.known_bug_resolver import reason_of
@@ -18,7 +17,6 @@ from planc.analysis.settings_reader import SettingsBlock
 from planc.analysis.statement_placement_rules import SCENARIO
 from planc.analysis.statement_resolver import StatementResolver, element_type
 from planc.analysis.symbol_tables import FileSymbols, Symbol
-from planc.model.changes import reads_system
 from planc.syntax import nodes as n
 from planc.vocabulary import BACKENDS
 from planc.vocabulary.backends.plugins import plugin_backends
@@ -140,14 +138,11 @@ class _ScenarioResolver:
             found.append(m.Loop(span=loop.span, name=loop.name.id, values=values))
         return tuple(found)
 
-    def local(self, means: Means, name: n.Name, kind: str, items: Sequence[m.Expression]) -> Local:
-        for item in items:
-            check_early_value(self.resolver.names, name.id, item)
-        is_live = any(reads_system(item, surely=True) for item in items)
+    def local(self, means: Means, name: n.Name, kind: str, items: Iterable[m.Expression]) -> Local:
         known = [
             number for item in items if (number := constant_folding.number_of(item)) is not None
         ]
-        return Local(means, kind, name.span, values=tuple(known), reads_system=is_live)
+        return Local(means, kind, name.span, values=tuple(known))
 
     def cases(self) -> m.Cases | None:
         table = self.body.only(n.Cases)

@@ -48,8 +48,6 @@ class Local:
     """Whether it is a range, which has the type of its ends."""
     is_mutable: bool = False
     """Whether some `set` may change it."""
-    reads_system: bool = False
-    """Whether it is a column with a cell that reads the running system."""
 
 
 @dataclass(slots=True)

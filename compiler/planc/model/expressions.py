@@ -55,7 +55,7 @@ class Reference(TypedExpression):
     """The value of a `let` that is known at compile time."""
     known: bool = False
     reads_system: bool = False
-    """Whether it is a file's `let` or a cell of a table that may read the running system."""
+    """Whether it is a file's `let` that reads the running system."""
     has_choice: bool = False
     """Whether it is a file's `let` with a chosen node or a unique value."""
     is_http_status: bool = False

@@ -33,12 +33,11 @@ from planc_runtime.plan.entities import (
     Suite,
     Workload,
 )
-from planc_runtime.plan.expr import Expr, NamedValue
+from planc_runtime.plan.expr import Expr, NamedValue, let
 from planc_runtime.plan.lifecycle_settings import Dependency
 from planc_runtime.plan.location import SourceLocation, caller_location
 from planc_runtime.plan.overlaps import BlockEntry
 from planc_runtime.plan.scenario_requirements import declare_requirements, needs_of
-from planc_runtime.plan.variables import column
 from planc_vocabulary.module_header import generated_from
 from planc_vocabulary.scenario_facts import Facts, Feature, facts_in
 
@@ -499,7 +498,7 @@ def _parametrized(
 
 def bound(declaration: ScenarioDeclaration, parameters: Mapping[str, Any]) -> dict[str, Any]:
     """Return the arguments of the body: one test's parameters as named values, and its fixtures."""
-    named = {name: e if names_of_clusters(e) else column(name, e) for name, e in parameters.items()}
+    named = {name: e if names_of_clusters(e) else let(name, e) for name, e in parameters.items()}
     return {**named, **declaration.fixtures}
 
 

@@ -12,10 +12,8 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from planc_runtime.plan.actions import Action, Sequence_, Step
-from planc_runtime.plan.compound_expr import Call
-from planc_runtime.plan.expr import ErrorExpr, Expr, Field, NamedValue, describe, subexpressions
+from planc_runtime.plan.expr import ErrorExpr, Expr, Field, NamedValue, describe
 from planc_runtime.plan.location import SourceLocation, caller_location
-from planc_runtime.plan.node_targets import AnyOf, Leader, RandomQuorum
 from planc_runtime.plan.scope import Missing, Scope
 from planc_runtime.plan.status_reads import parts_of
 
@@ -66,7 +64,7 @@ class Argument(NamedValue):
 
 
 class Choice(NamedValue):
-    """A name of a file or a table for chosen nodes or for a unique value."""
+    """A name of a file for chosen nodes or for a unique value."""
 
     __slots__ = ()
 
@@ -180,13 +178,3 @@ def choice(name: str, value: Any) -> Expr:
 def once(named: Expr) -> Expr:
     """Use a name that depends on a `choice` in a statement."""
     return Once(named, named.describe())
-
-
-def column(name: str, cell: Any) -> Expr:
-    """Name a cell of a table. Like a `let` of the file, it makes a choice only once."""
-    parts = list(subexpressions(cell))
-    is_unique = any(isinstance(each, Call) and each.name == "unique_number" for each in parts)
-    if is_unique or isinstance(cell, Leader | AnyOf | RandomQuorum):
-        return Once(Choice(cell, name), name)
-    has_choice = any(isinstance(each, Choice) for each in parts)
-    return (Once if has_choice else NamedValue)(cell, name)
