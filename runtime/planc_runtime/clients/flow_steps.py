@@ -210,7 +210,7 @@ class FlowRun:
                 case UntilStep():
                     return self._next_round(step)
         except _UNREADABLE as problem:
-            return self._unreadable(problem, step.text)
+            return _with_extra(self._unreadable(problem, step.text), {WITNESS: str(problem)})
 
     def _next_value(self, step: ForStep) -> int:
         # The progress is kept under a name that no plan can write, so that a checkpoint has it.

@@ -18,7 +18,9 @@ FLOW_PROCESS = "flow_process"
 INTERNAL = "internal"
 """True for a request of a flow that the checkers see as one operation, such as `as write`."""
 EXPECT, WITNESS = "expect", "witness"
-"""The condition of the `expect` that stopped a flow, and the values that made it false."""
+"""The condition of the `expect` that stopped a flow, and the values that made it false. A step
+that could not compute its value has only a witness.
+"""
 STOPPED_AT = "stopped_at"
 """The position of the step at which a flow stopped, counted from 0."""
 PASSED = "passed"

@@ -125,14 +125,27 @@ class Flow:
 
     def sources(self, values: Iterable[Any]) -> set[str]:
         """Return the parameters and the names of calls from which some values are computed."""
+        computed = {each.name for each in self.steps if isinstance(each, FlowLet | FlowFor)}
+        of_calls = {each.name for each in self.steps if isinstance(each, FlowCall)}
+        return self._names_behind(values).difference(computed - of_calls)
+
+    def deciding_steps(self, check: FlowExpect) -> set[int]:
+        """Return the positions of an `expect`, its blocks, and the `let` steps that these read."""
+        position = self.steps.index(check)
+        heads = self.heads_around(position)
+        guards = (step.value for at in heads if isinstance(step := self.steps[at], FlowHead))
+        names = self._names_behind([check.condition, *guards])
+        lets = (at for at, e in enumerate(self.steps) if isinstance(e, FlowLet) and e.name in names)
+        return {position, *heads, *(at for at in lets if position in self.reachable(at))}
+
+    def _names_behind(self, values: Iterable[Any]) -> set[str]:
         computed = [each for each in self.steps if isinstance(each, FlowLet | FlowFor)]
         used, pending = set[str](), list(values)
         while pending:
             names = {e.name for e in subexpressions(pending.pop()) if isinstance(e, Var)} - used
             used |= names
             pending += [each.value for each in computed if each.name in names]
-        of_calls = {each.name for each in self.steps if isinstance(each, FlowCall)}
-        return used.difference(each.name for each in computed if each.name not in of_calls)
+        return used
 
 
 def flow(*steps: FlowStatement) -> Flow:

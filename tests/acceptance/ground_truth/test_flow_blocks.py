@@ -46,6 +46,11 @@ EMPTY_LOOP = """let found = call page(v)
 IDLE = FIRST + "repeat until found.next == none within 50ms { let copy = found }"
 ENDED_NAME = """when v != none { let code = 0 }
     call page(v) until code == 200 within 1s"""
+NAMED = """call place(v)
+    wait 1s
+    let found = call page(v) until code == 200 within 2s
+    let line = found.lines[0]
+    expect line == 1"""
 CALL = "call api.buy(7)\n expect ready(store)"
 RUN = "run traffic for 1s"
 CRASH = "run traffic for 3s { at 1050ms crash n1 for 500ms }"
@@ -60,6 +65,8 @@ CASES = {
     "a round is resumed": (ROUNDS, "healthy", CRASH, "passed", "true each time"),
     "a round has lost its order": (ROUNDS, "forgets", CRASH, "failed", "whose work was accepted"),
     "a skipped write is no work": (NO_WORK, "forgets", CRASH, "passed", "stopped before it"),
+    "a name for a lost value": (NAMED, "forgets", CRASH, "failed", "false in"),
+    "a name for a kept value": (NAMED, "healthy", CRASH, "passed", "true in"),
     "nested loops count": (COUNTS, "healthy", RUN, "passed", "true in 10 completed"),
     "a round without a request": (IDLE, "healthy", CALL, "failed", "did not hold within 0.05 s"),
     "a name ends with its block": (ENDED_NAME, "healthy", CALL, "passed", ""),

@@ -91,7 +91,9 @@ def flow_verdict(
     flow = workload.client.operations[name].action
     assert isinstance(flow, Flow)
     position = flow.steps.index(check)
-    if wrong := [o for o in flows if EXPECT in o.extra and o.extra[STOPPED_AT] == position]:
+    # A missing value fails an `expect`, so it must also fail it if an earlier step names the value.
+    deciding = flow.deciding_steps(check)
+    if wrong := [o for o in flows if WITNESS in o.extra and o.extra[STOPPED_AT] in deciding]:
         first = wrong[0]
         measured = (
             f"false in {len(wrong):,} of {plural(len(flows), f'`{name}` flow')}; "
