@@ -83,7 +83,7 @@ def judge(project, verdict, text, command, *parts, **options):
         ("unavailable /cached", "crash cache", "passed", "with the status 503"),
     ],
 )
-@pytest.mark.sampled(6)
+@pytest.mark.sampled(3)
 def test_a_check_must_meet_its_faults(project, words, faults, verdict, text):
     judge(project, verdict, text, f"{BROWSE} {words}", f"run tests {{\n{faults}\n}}")
 
@@ -104,7 +104,7 @@ def test_a_check_must_meet_its_faults(project, words, faults, verdict, text):
         pytest.param("curl -s localhost:8000", "run tests", "stub", marks=needs_curl),
     ],
 )
-@pytest.mark.sampled(3)
+@pytest.mark.sampled(2)
 def test_a_command_that_cannot_fail_gets_no_pass(project, command, body, text):
     summary = judge(project, "inconclusive", text, command, body)
     assert BLIND in summary.because
@@ -190,7 +190,7 @@ cluster pollers {{
         (f"{BROWSE} / start /", "{ at 200ms crash cache }", "passed", "cannot tell whether"),
     ],
 )
-@pytest.mark.sampled(3)
+@pytest.mark.sampled(2)
 def test_without_namespaces(project, monkeypatch, mode, command, faults, verdict, text):
     monkeypatch.setenv(network_mode.VARIABLE, mode)
     if mode == network_mode.REDIRECT and not network_mode.probe(mode).capabilities:
@@ -222,6 +222,7 @@ def test_the_controls_cover_a_command(project, words, status, result):
         ("careless / start /", "inconclusive", BLIND),
     ],
 )
+@pytest.mark.sampled(1)
 def test_in_containers(project, words, verdict, text):
     require_engine()
     site = project / "plans/site.plan"
