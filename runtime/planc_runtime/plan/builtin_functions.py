@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.interfaces.unit_formatting import show_literal
-from planc_runtime.plan.comparisons import NodeTexts
+from planc_runtime.plan.comparisons import InvalidComparison, NodeTexts, equal
 from planc_runtime.plan.compound_expr import Call, Items, Text
 from planc_runtime.plan.expr import (
     Expr,
@@ -46,7 +46,11 @@ def _text_per_node(read: Callable[[NodeView], str], target: Any) -> Any:
 
 def _same(values: Iterable[Any]) -> bool:
     found = list(values)
-    return all(value == found[0] for value in found)
+    try:
+        return all(equal(value, found[0]) for value in found[1:])
+    except InvalidComparison:
+        # Replicas whose values have different types do disagree.
+        return False
 
 
 def _distinct(values: Iterable[Any]) -> list[Any]:

@@ -104,6 +104,10 @@ def test_a_list_is_no_condition_except_where_a_response_is_classified() -> None:
         assert is_true(condition, Scope())
 
 
+def test_true_is_not_the_same_as_one() -> None:
+    assert result(functions.same(1, True)) is False
+
+
 def test_an_empty_page_adds_no_ids_but_has_no_field() -> None:
     ids = let("page", {"items": []})["items"]["id"]
     assert result(Binary("+", (1,), ids) == [1]) is True

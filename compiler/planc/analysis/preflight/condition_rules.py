@@ -25,7 +25,7 @@ _FAMILIES = (
 )  # fmt: skip
 """The kinds that can be compared with each other."""
 _MAY_CHANGE = (Kind.UNKNOWN, Kind.LIST, Kind.RECORD, *NODE_SETS)
-"""The kinds that may be or hold a node or a mock, whose fields are read anew each time."""
+"""The kinds that may be or hold a node or a mock, whose fields are read again each time."""
 _OUTCOMES = ("ok", "fail", "unknown")
 _COUNTS = ("count", "len")
 _NEVER_NONE = (*_COUNTS, "str", "text", "captures", "files", "leaders", "followers", "running")

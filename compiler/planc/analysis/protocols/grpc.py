@@ -13,6 +13,7 @@ from collections.abc import Iterator
 from planc import model as m
 from planc.analysis.call_resolver import CallResolver, with_words
 from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.hidden_field_checks import FieldScope
 from planc.analysis.operator_type_rules import condition
 from planc.analysis.protocols.base import ParameterPositions, RequestContext, parameters_in
 from planc.analysis.scope import Scope
@@ -45,7 +46,7 @@ def may_stream(request: m.ProtocolRequest) -> bool:
     return bool(optional_parts.is_grpc_stream(str(schema.value)))
 
 
-def response_scope(scope: Scope) -> Scope:
+def response_scope(scope: Scope) -> FieldScope:
     return with_words(scope, PROTOCOLS["grpc"].answer, PROTOCOLS["grpc"].text_fields)
 
 
