@@ -17,6 +17,7 @@ from planc.analysis.scenario_workers import ScenarioWorkers
 from planc.analysis.settings_reader import SettingsBlock
 from planc.analysis.symbol_tables import FileSymbols
 from planc.diagnostics import Severity
+from planc.model.blocks import inlined
 from planc.syntax import nodes as n
 from planc.vocabulary import BACKENDS, FAULTS
 from planc_vocabulary.measures import MEASURES
@@ -289,7 +290,7 @@ class _ScenarioChecker:
         timeout = self.scenario.timeout
         lengths = [
             constant_folding.number_of(each.duration) or 0.0
-            for each in self.scenario.body
+            for each in inlined(self.scenario.body, self.resolver.names.model)
             if isinstance(each, m.Run | m.Over | m.Wait)
         ]
         if timeout is not None and sum(lengths) >= timeout > 0:

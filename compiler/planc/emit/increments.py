@@ -32,7 +32,9 @@ class Increments:
             elif names.find(each.key) is None:
                 lines += self._module.declaration(each).lines
         writer = ScenarioBodyWriter(names, names, self._module.marks)
-        writer.statements(body, 0)
+        # A line that is typed later may `set` any variable.
+        settable = (e.changed(is_mutable=True) if isinstance(e, m.Bind) else e for e in body)
+        writer.statements(tuple(settable), 0)
         text = "\n".join([*lines, *writer.lines, ""])
         require_allowed(text, bound={"s", *names.taken})
         return text

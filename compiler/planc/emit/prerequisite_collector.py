@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from planc import model as m
+from planc.model.blocks import inlined
 from planc.model.scenario_facts import workloads_of
 
 
@@ -67,7 +68,8 @@ def later_builds(plan: m.Plan, scenario: m.Scenario) -> list[m.Service]:
 def needed_variables(plan: m.Plan, scenario: m.Scenario) -> tuple[str, ...]:
     """Return the `env.NAME` that the clients of a scenario read, unless a condition guards them."""
     found: set[str] = set()
-    for part in _unconditional((scenario, _implied_steps(plan, scenario))):
+    steps = tuple(inlined(scenario.body, plan.find))
+    for part in _unconditional((scenario, steps, _implied_steps(plan, scenario))):
         if isinstance(part, m.ClientCall):
             found |= _variables(plan, part.client, [part.operation])
         elif isinstance(part, m.Run):

@@ -84,7 +84,7 @@ class Names:
 
     def reserve(self, bind: m.Bind) -> str:
         """Return the Python name of a `let`, which its block needs before the line has run."""
-        return self.allocate(f"let at {bind.span.start}", identifier(bind.name))
+        return self.allocate(f"let {bind.name} at {bind.span.start}", identifier(bind.name))
 
     def reveal(self, binds: Iterable[m.Bind]) -> None:
         """Make the following lines use the reserved names of some `let`s."""

@@ -43,7 +43,7 @@ def lint(
     allows = Suppressions.of(files)
     found = [
         each
-        for each in Diagnostics(_findings(rules, plans, files))
+        for each in Diagnostics(_findings(rules, plans, files, allows))
         if each.span.path in own and not allows.accept(each)
     ]
     found += _check_suppressions(
@@ -56,19 +56,25 @@ def lint(
     return Diagnostics(found)
 
 
-def _findings(rules: list[Rule], plans: list[Subject], files: list[File]) -> Iterator[Diagnostic]:
+def _findings(
+    rules: list[Rule], plans: list[Subject], files: list[File], allows: Suppressions
+) -> Iterator[Diagnostic]:
     for rule in rules:
         subjects: list[Subject] | list[File] = plans if rule.scope == "plan" else files
         if rule.scope == "allow":
             continue
         for subject in subjects:
-            yield from _findings_of(rule, subject)
+            yield from _findings_of(rule, subject, allows)
 
 
-def _findings_of(rule: Rule, subject: Subject | File) -> list[Diagnostic]:
+def _findings_of(rule: Rule, subject: Subject | File, allows: Suppressions) -> list[Diagnostic]:
     """Run a rule. If a plug-in's rule raises an exception, name the rule in the error."""
     try:
-        return [rule.diagnostic(finding) for finding in rule.check(subject)]
+        findings = list(rule.check(subject))
+        for each in findings:
+            if each.is_compiler_warning:
+                allows.accept(rule.diagnostic(each))
+        return [rule.diagnostic(each) for each in findings if not each.is_compiler_warning]
     except Exception as error:
         if rule.origin == "planc":
             raise

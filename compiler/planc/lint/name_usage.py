@@ -9,11 +9,11 @@ from planc.source import Span
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk
 
-_BINDERS = (n.Let, n.For, n.ForEach, n.Cluster)
+_BINDERS = (n.Let, n.Assign, n.For, n.ForEach, n.Cluster)
 
 
 def used_names(nodes: Iterable[n.Node]) -> set[str]:
-    """Return the names that are used in these subtrees, excluding declarations.
+    """Return the names that these subtrees read, which excludes declarations and `set`.
 
     A dotted name also counts as a use of its first part.
     """

@@ -34,6 +34,8 @@ class Finding:
     related: tuple[Related, ...] = ()
     fix: tuple[Edit, ...] = ()
     """Edits that remove the finding. Those of a plug-in must keep the plan's meaning."""
+    is_compiler_warning: bool = False
+    """Whether `planc check` reports it too. It is then not shown, but keeps an `allow` in use."""
 
 
 Check = Callable[[Any], Iterable[Finding]]

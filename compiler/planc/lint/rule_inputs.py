@@ -78,6 +78,15 @@ class Subject:
         return found
 
     @cached_property
+    def bodies(self) -> tuple[tuple[m.Statement, ...], ...]:
+        """The statements of each scenario, and of each `steps` and `fault` of the plan's file."""
+        named = (each for each in self.plan.declarations if isinstance(each, m.FaultDeclaration))
+        return (
+            *(each.body for each in self.plan.scenarios),
+            *(each.body for each in named if self.own(each)),
+        )
+
+    @cached_property
     def timelines(self) -> tuple[StaticTimeline, ...]:
         """The static timeline of each scenario."""
         return tuple(

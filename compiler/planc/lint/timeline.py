@@ -8,13 +8,14 @@ randomness or on the run (`pick`, `repeat every`, `when`, random times) has no t
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 from typing import Any
 
 from planc import model as m
 from planc.lint.static_values import Declarations, number
+from planc.model.blocks import substitute_parameters
 from planc.vocabulary import FAULTS
 from planc_vocabulary.faults import HEALING_FAULTS
 
@@ -149,7 +150,8 @@ class StaticTimeline:
     @cached_property
     def calls_user_code(self) -> bool:
         """Whether the scenario calls user code, whose effects are unknown."""
-        return any(isinstance(each, m.PythonCall) for each in m.walk(self.scenario))
+        parts = m.walk((self.scenario, *(call for _, call in self.calls)))
+        return any(isinstance(each, m.PythonCall) for each in parts)
 
     def clusters(self) -> list[m.Cluster]:
         keys = [*self.scenario.clusters, *(own.key for own in self.scenario.own_clusters)]
@@ -204,12 +206,12 @@ class _TimelineBuilder:
         timeline = self.timeline
         match part:
             case m.Run() | m.Over():
-                self.run(part)
+                self.run(part, at.place)
                 return replace(at, block=self.block(None), now=0.0)
             case m.FaultInjection():
                 self.timed_fault(part, at)
             case m.FaultUse():
-                self.use(part, at)
+                return self.use(part, at)
             case m.Expect() | m.Eventually() | m.Always() | m.Never() | m.Stays() | m.WaitUntil():
                 timeline.checks.append(TimedCheck(part, at.block, self.order, at.certain))
                 self.add_calls(part)
@@ -218,6 +220,12 @@ class _TimelineBuilder:
                     isinstance(part, m.Expect) and isinstance(part.expectation, m.CrossServiceCheck)
                 )
                 return replace(at, now=None) if waits else at
+            case m.RepeatUntil():
+                self.steps(part.body, replace(at, now=None, certain=False))
+                # Its condition is checked last, so it observes the faults of its rounds.
+                timeline.checks.append(TimedCheck(part, at.block, self.order, at.certain))
+                self.add_calls(part.condition)
+                return replace(at, now=None)
             case m.Bind(call=call) if call is not None:
                 self.add_calls(part)
             case m.Invoke() | m.ExploreTogether():
@@ -253,7 +261,7 @@ class _TimelineBuilder:
             case _:
                 self.timeline.steps.append((self.order, at.block, part))
 
-    def add_calls(self, part: m.Statement) -> None:
+    def add_calls(self, part: m.Part) -> None:
         kinds = (m.ClientCall, m.HttpCall, m.ExecCall, m.PythonCall)
         self.timeline.calls += [
             (self.order, each) for each in m.walk(part) if isinstance(each, kinds)
@@ -275,7 +283,7 @@ class _TimelineBuilder:
             )
         )
 
-    def use(self, part: m.FaultUse, at: _Position) -> None:
+    def use(self, part: m.FaultUse, at: _Position) -> _Position:
         """Expand a declared fault with its arguments."""
         declared = self.timeline.known.get(part.key)
         if (
@@ -283,15 +291,17 @@ class _TimelineBuilder:
             or part.key in self.open
             or (self.open and self.order > _MOST_STEPS)
         ):
-            return
+            return at
         given = dict(zip(part.parameters, part.arguments, strict=False))
         self.open.append(part.key)
-        self.steps(substitute_parameters(declared.body, given), replace(at, place=at.place or part))
+        body = substitute_parameters(declared.body, given)
+        end = self.steps(body, replace(at, place=at.place or part))
         self.open.pop()
+        return at if end.block is at.block else replace(end, place=at.place)
 
     # --- workloads --------------------------------------------------------------------------------
 
-    def run(self, part: m.Run | m.Over) -> None:
+    def run(self, part: m.Run | m.Over, place: m.Item | None) -> None:
         block = self.block(part)
         for reference in part.workloads if isinstance(part, m.Run) else ():
             workload = self.timeline.known.get(reference.key)
@@ -301,7 +311,7 @@ class _TimelineBuilder:
         if block.length is None and block.loads and not block.has_suite:
             lengths = [load.length for load in block.loads]
             block.length = None if None in lengths else max(each or 0.0 for each in lengths)
-        self.steps(part.body, _Position(block))
+        self.steps(part.body, _Position(block, place=place))
         if block.has_suite:
             self.timeline.checks.append(TimedCheck(part, block, self.order))
 
@@ -338,17 +348,3 @@ def _due(ramp: m.Rate | None, rate: float | None, seconds: float | None) -> floa
         return None
     inside = min(seconds, over)
     return start * inside + (rate - start) * inside**2 / (2 * over) + rate * max(0, seconds - over)
-
-
-def substitute_parameters(part: Any, given: Mapping[str, m.Expression]) -> Any:
-    """Substitute arguments for the parameters of a declared fault."""
-    if isinstance(part, m.Reference) and part.means == "parameter" and part.name in given:
-        return given[part.name]
-    if isinstance(part, tuple):
-        return tuple(substitute_parameters(each, given) for each in part)
-    if isinstance(part, m.Item):
-        values = {
-            k: substitute_parameters(v, given) for k, v in part.__dict__.items() if k != "span"
-        }
-        return part.changed(**values)
-    return part

@@ -2,9 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from itertools import islice
+from typing import Any
 
 from planc import model as m
+
+_MOST_INLINED = 2_000
+"""Blocks that use each other can stand for exponentially many statements."""
 
 
 def outside_timelines(body: Iterable[m.Statement]) -> Iterator[m.Statement]:
@@ -48,3 +53,40 @@ def definitions(body: Iterable[m.Statement]) -> Iterator[m.Bind]:
             yield from definitions(statement.body)
         elif isinstance(statement, m.Bind) and not statement.is_update:
             yield statement
+
+
+def inlined(body: Iterable[m.Statement], find: Callable[[str], object]) -> Iterator[m.Statement]:
+    """Yield statements, with those of `steps` in place of each use that has a `run` or an `at`.
+
+    `find` returns the declaration of a key. The result may be cut short, so it is for estimates.
+    """
+
+    def expanded(statements: Iterable[m.Statement]) -> Iterator[m.Statement]:
+        for each in statements:
+            declared = find(each.key) if isinstance(each, m.FaultUse) and each.place else None
+            if isinstance(each, m.FaultUse) and isinstance(declared, m.FaultDeclaration):
+                yield from islice(expanded(statements_of(each, declared)), _MOST_INLINED)
+            else:
+                yield each
+
+    return expanded(body)
+
+
+def statements_of(use: m.FaultUse, declared: m.FaultDeclaration) -> tuple[m.Statement, ...]:
+    """Return the statements of a named block, with the arguments in place of its parameters."""
+    given = dict(zip(use.parameters, use.arguments, strict=False))
+    return tuple(substitute_parameters(declared.body, given))
+
+
+def substitute_parameters(part: Any, given: Mapping[str, m.Expression]) -> Any:
+    """Substitute arguments for the parameters of a declared fault."""
+    if isinstance(part, m.Reference) and part.means == "parameter" and part.name in given:
+        return given[part.name]
+    if isinstance(part, tuple):
+        return tuple(substitute_parameters(each, given) for each in part)
+    if isinstance(part, m.Item):
+        values = {
+            k: substitute_parameters(v, given) for k, v in part.__dict__.items() if k != "span"
+        }
+        return part.changed(**values)
+    return part

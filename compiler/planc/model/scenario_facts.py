@@ -75,7 +75,8 @@ def workloads_of(plan: m.Plan, run: m.Run) -> list[m.Workload]:
 
 def suites_of(plan: m.Plan, part: m.Part) -> list[m.Suite]:
     """Return the test commands that a scenario or a statement runs."""
-    keys = (each.key for run in m.walk(part) if isinstance(run, m.Run) for each in run.workloads)
+    runs = (each for each in m.walk_scenario(plan, part) if isinstance(each, m.Run))
+    keys = (each.key for run in runs for each in run.workloads)
     return [each for each in map(plan.find, dict.fromkeys(keys)) if isinstance(each, m.Suite)]
 
 

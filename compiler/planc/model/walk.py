@@ -24,8 +24,8 @@ def walk(part: Any) -> Iterator[Part]:
             pending.extend(reversed(current))
 
 
-def walk_scenario(plan: Plan, scenario: Scenario | FaultUse) -> Iterator[Part]:
-    """Yield every node of a scenario and of the declared faults that it invokes."""
+def walk_scenario(plan: Plan, scenario: Part) -> Iterator[Part]:
+    """Yield every node of a scenario or a statement, and of the named blocks that it uses."""
     seen: set[str] = set()
     pending: list[Part] = [scenario]
     while pending:

@@ -8,6 +8,7 @@ from itertools import product
 from typing import Any
 
 from planc import model as m
+from planc.model.blocks import inlined
 from planc.model.project_programs import may_run_project_files
 from planc.model.scenario_facts import known_bug_of
 from planc.source.span import Span
@@ -83,7 +84,7 @@ def _scenario(plan: m.Plan, scenario: m.Scenario, test: str) -> dict[str, Any]:
         "abilities": list(scenario.capabilities),
         "needs": _needs(plan, scenario),
         "timeout": scenario.timeout,
-        "seconds": _seconds(scenario),
+        "seconds": _seconds(plan, scenario),
         "seed": scenario.seed if scenario.seed is not None else plan.seed,
         "only_on": list(scenario.only_on),
         "skip_on": dict(scenario.skip_on),
@@ -98,17 +99,18 @@ def _explored(plan: m.Plan, scenario: m.Scenario) -> dict[str, list[list[str]]]:
     """Return an entry with the calls of each `explore together`, if the scenario has one."""
     blocks = [
         [f"{plan.declaration(each.client.key).name}.{each.operation}" for each in block.calls]
-        for block in m.walk(scenario)
+        for block in m.walk_scenario(plan, scenario)
         if isinstance(block, m.ExploreTogether)
     ]
     return {"explored": blocks} if blocks else {}
 
 
-def _seconds(scenario: m.Scenario) -> float:
+def _seconds(plan: m.Plan, scenario: m.Scenario) -> float:
     """Add up the constant durations of the blocks and waits at the top of a scenario."""
-    timed = (e for e in scenario.body if isinstance(e, m.Run | m.Over | m.Wait | m.Stays))
+    body = list(inlined(scenario.body, plan.find))
+    timed = (e for e in body if isinstance(e, m.Run | m.Over | m.Wait | m.Stays))
     values = (_display(each.duration) for each in timed if each.duration is not None)
-    trials = sum(each.limit for each in scenario.body if isinstance(each, m.ExploreTogether))
+    trials = sum(each.limit for each in body if isinstance(each, m.ExploreTogether))
     return float(trials + sum(each for each in values if isinstance(each, int | float)))
 
 

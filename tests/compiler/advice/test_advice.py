@@ -196,3 +196,24 @@ def test_the_deadline_ends_the_advice_but_not_the_fixes(
 
     assert [bool(each.fix) for each in diagnose(text, tmp_path)] == [False, False]
     assert "partiton" not in fixed_texts(str(tmp_path), ["late.plan"])["late.plan"]
+
+
+@pytest.mark.parametrize(
+    ("guess", "right"),
+    [
+        ("x = x + 1", "set x = x + 1"),
+        ("x += 2", "set x = x + 2"),
+        ("x *= 2 + 3", "set x = x * (2 + 3)"),
+        ("x++", "set x = x + 1"),
+        ("while x < 3 { set x = 3 }", "repeat until not (x < 3) within 10s { set x = 3 }"),
+        ("while x != 3 { set x = 3 }", "repeat until x == 3 within 10s { set x = 3 }"),
+        ("repeat until x > 2 { set x = 3 }", "repeat until x > 2 within 10s { set x = 3 }"),
+        ("for i from 1 to 3 { set x = i }", "for i in 1..3 { set x = i }"),
+        ("for i in range(3) { set x = i }", "for i in 0..3 - 1 { set x = i }"),
+    ],
+)
+def test_a_guessed_update_or_loop(guess: str, right: str, tmp_path: Path) -> None:
+    [found] = diagnose(scenario("let x = 0", guess), tmp_path)
+
+    assert apply(scenario("let x = 0", guess), found.fix) == scenario("let x = 0", right)
+    assert not found.is_certain

@@ -56,7 +56,10 @@ def test_up_survives_typos_and_the_end_of_its_input_and_leaves_nothing(project):
         expect(up, r"^api \| .*/marked")
         assert "/marked" in (project / log).read_text()
         expect(up, "no name `apj`", after="crash apj")
-        expect(up, "^ok: crash", after="crash api")
+        typed = ("let x = 0", "set x = x + 1", "set x = x + 1", "together { let y = x }")
+        for line in (*typed, "for i in 1..2 { set y = y + i }", "expect y == 5", "let v = api"):
+            assert expect(up, "^(ok|error|failed)", after=line)[0] == "ok"
+        expect(up, "^ok: crash", after="crash v")
         with pytest.raises(ConnectionRefusedError):
             socket.create_connection(("127.0.0.1", port))
         up.stdin.write("repeat 1 times {\n heal\n}")

@@ -6,10 +6,24 @@ from planc.errors import UsageError
 from planc.optional.live.statement_compiler import CompileError, PlanSnapshot
 
 LIBRARY = """library "two clusters"
-service web { command "true" }
+service web {
+  command "true"
+  ports http 80
+}
 cluster front { nodes 1 of web }
 cluster back { nodes 1 of web }
 fault outage { crash front }
+steps guard { abort when count(running(front)) == 0 }
+steps guarded { guard() }
+steps watched { always count(running(front)) == 1 }
+client shop over http on port http {
+  buy() POST "/orders"
+}
+steps races {
+  explore together {
+    call shop.buy() on front.n1
+  }
+}
 """
 
 
@@ -25,6 +39,9 @@ def snapshot(tmp_path):
         ("crsh n1", "crash"),
         ("crash n7", "n7"),
         ("crash back", "`back` was not started"),
+        ("over 2s { at 1s abort when count(running(front)) == 0 }", "`abort when` is not allowed"),
+        ("guarded()", "`abort when` is not allowed"),
+        ("for i in 1..2 { races() }", "`explore together` is not allowed"),
         ("timeout 5s", "already up"),
         ('}\nscenario "other" {\nheal', "already up"),
         ("together {", "error"),
@@ -48,3 +65,7 @@ def test_an_unknown_cluster_gets_a_suggestion(snapshot):
     with pytest.raises(UsageError) as raised:
         snapshot.starting(["frnt"])
     assert raised.value.help == "did you mean `front`?"
+
+
+def test_an_invariant_in_steps_is_noticed(snapshot):
+    assert snapshot.starting([]).compile("watched()").has_invariant

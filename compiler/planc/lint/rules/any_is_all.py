@@ -35,8 +35,8 @@ from planc.lint.static_values import nodes_of, number
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
-    for scenario in plan.plan.scenarios:
-        for part in m.walk(scenario.body):
+    for body in plan.bodies:
+        for part in m.walk(body):
             if not isinstance(part, m.Apply) or part.function != "any_of":
                 continue
             requested, population = part.arguments

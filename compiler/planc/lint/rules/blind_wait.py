@@ -34,8 +34,8 @@ _BODIES = ("body", "otherwise")
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
-    for scenario in plan.plan.scenarios:
-        for body in _bodies(scenario):
+    for outer in plan.bodies:
+        for body in _bodies(outer):
             for wait, then in pairwise(body):
                 if isinstance(wait, m.Wait) and _checks_nodes(then):
                     yield Finding(
@@ -46,8 +46,9 @@ def check(plan: Subject) -> Iterator[Finding]:
                     )
 
 
-def _bodies(part: m.Item) -> Iterator[Sequence[m.Statement]]:
-    for each in m.walk(part):
+def _bodies(outer: tuple[m.Statement, ...]) -> Iterator[Sequence[m.Statement]]:
+    yield outer
+    for each in m.walk(outer):
         for name in _BODIES:
             body = each.__dict__.get(name)
             if isinstance(body, tuple):

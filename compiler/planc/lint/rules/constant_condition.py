@@ -34,8 +34,8 @@ _COMPARISONS = ("==", "!=", "<", "<=", ">", ">=")
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
-    for scenario in plan.plan.scenarios:
-        for part in m.walk(scenario.body):
+    for body in plan.bodies:
+        for part in m.walk(body):
             condition = _condition(part)
             message = "" if condition is None else _constant_reason(condition)
             if isinstance(part, m.ExpectLevelsOff) and constant_folding.known(part.value):
@@ -59,7 +59,10 @@ def _condition(part: object) -> m.Expression | None:
         ):
             return condition.has if isinstance(condition, m.CallOutcome) else condition
         case (
-            m.WaitUntil(condition=condition) | m.When(condition=condition) | m.Run(until=condition)
+            m.WaitUntil(condition=condition)
+            | m.RepeatUntil(condition=condition)
+            | m.When(condition=condition)
+            | m.Run(until=condition)
         ):
             return condition.has if isinstance(condition, m.CallOutcome) else condition
     return None

@@ -43,8 +43,8 @@ from planc.lint.static_values import min_selected
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
-    for scenario in plan.plan.scenarios:
-        for part in m.walk(scenario.body):
+    for body in plan.bodies:
+        for part in m.walk(body):
             if not isinstance(part, m.Apply) or part.function != "minority":
                 continue
             if min_selected(part, plan.declarations) == 0:

@@ -2,12 +2,14 @@
 
 A scenario's `let` with the name of a cluster, or a fault parameter named `n1`, hides the usual
 meaning of that name. The plan runs, but its reader must know the scoping rules to understand it.
+`planc check` itself warns about a variable that hides another value, so this rule leaves that out.
 """
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from dataclasses import replace
 
 from planc.diagnostics import Related
 from planc.lint.rule import Finding, rule
@@ -55,9 +57,12 @@ def check(plan: Subject) -> Iterator[Finding]:
     declared = _declared(plan)
     # A scenario's cluster replaces the plan's cluster, also for workloads, so it shadows nothing.
     without_clusters = _declared(plan, clusters=False)
+    nodes = (node for file in plan.files.values() for node in file.tree.declarations)
+    lets = {node.name.span for node in nodes if isinstance(node, n.Let)}
+    values = {name for name, span in declared.items() if span in lets}
     for node in plan.file.tree.declarations:
         if isinstance(node, n.Scenario | n.FaultDeclaration):
-            yield from _check_scope(node, declared, without_clusters)
+            yield from _check_scope(node, declared, without_clusters, values)
 
 
 def _declared(plan: Subject, *, clusters: bool = True) -> dict[str, Span]:
@@ -84,15 +89,18 @@ def _check_scope(
     node: n.Scenario | n.FaultDeclaration,
     declared: dict[str, Span],
     without_clusters: dict[str, Span],
+    file_values: set[str],
 ) -> Iterator[Finding]:
     outer: dict[str, Span] = {}
     own = [each.name for each in node.body if isinstance(each, n.Cluster)]
     for name in [*_parameter_names(node), *own]:
         yield from _check_binding(name, without_clusters if name in own else declared, {})
         outer.setdefault(name.id, name.span)
+    values = file_values | {name.id for name in _parameter_names(node)}
     for part in walk(node.body):
         if isinstance(part, n.Let | n.For):
-            yield from _check_binding(part.name, declared, outer)
+            for finding in _check_binding(part.name, declared, outer):
+                yield replace(finding, is_compiler_warning=part.name.id in values)
 
 
 def _parameter_names(node: n.Scenario | n.FaultDeclaration) -> list[n.Name]:

@@ -13,6 +13,7 @@ from planc import model as m
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import Subject
 from planc.lint.static_values import number
+from planc.model.blocks import inlined
 from planc.source import Span
 from planc.syntax import nodes as n
 
@@ -41,8 +42,9 @@ from planc.syntax import nodes as n
 )
 def check(plan: Subject) -> Iterator[Finding]:
     for scenario in plan.plan.scenarios:
-        length = sum(map(_length, scenario.body))
-        deadline = max((_deadline(part) for part in scenario.body), default=0.0)
+        body = list(inlined(scenario.body, plan.plan.find))
+        length = sum(map(_length, body))
+        deadline = max((_deadline(part) for part in body), default=0.0)
         if scenario.timeout is not None and deadline and length + deadline > scenario.timeout:
             yield Finding(
                 _line(plan, scenario),
@@ -63,13 +65,19 @@ def _length(part: m.Statement) -> float:
             return number(invariant.within) or 0.0
         case m.RepeatTimes(times=times, body=body):
             return (number(times) or 0.0) * sum(map(_length, body))
+        case m.For(values=m.Interval(low=low, high=high), body=body, largest=False):
+            first, last = number(low), number(high)
+            if first is not None and last is not None:
+                return (last - first + 1) * sum(map(_length, body))
     return 0.0
 
 
 def _deadline(part: m.Statement) -> float:
     """Return the longest time that a statement waits for a condition."""
     match part:
-        case m.Eventually(within=within) | m.WaitUntil(within=within):
+        case (
+            m.Eventually(within=within) | m.WaitUntil(within=within) | m.RepeatUntil(within=within)
+        ):
             return number(within) or 0.0
         case m.Run(until=until, duration=within) if until is not None:
             return number(within) or 0.0

@@ -12,7 +12,9 @@ from planc.lint.name_usage import used_names
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import File
 from planc.syntax import nodes as n
-from planc.syntax.traversal import walk
+from planc.syntax.traversal import substitute, walk
+
+_CALLS = (n.ClientCall, n.HttpCall, n.ExecCall, n.PythonCall)
 
 
 @rule(
@@ -40,10 +42,17 @@ def check(file: File) -> Iterator[Finding]:
                 if name.id not in read:
                     yield _finding(name, "the parameter")
         if isinstance(node, n.Scenario | n.FaultDeclaration):
-            read = used_names([node])
+            read = used_names([substitute(node, _without_own_reads)])
             for part in walk(node.body):
                 if isinstance(part, n.Let) and part.name.id not in read:
                     yield _finding(part.name, "the value")
+
+
+def _without_own_reads(node: n.Node) -> n.Node | None:
+    """`set total = total + 1` makes no use of the total, but a call with it does."""
+    if not isinstance(node, n.Assign) or isinstance(node.value, _CALLS):
+        return None
+    return substitute(node, lambda each: n.NoneLiteral(each.span) if each == node.name else None)
 
 
 def _finding(name: n.Name, noun: str) -> Finding:

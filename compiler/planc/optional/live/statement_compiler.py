@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple, get_args
@@ -15,19 +15,24 @@ from planc.diagnostics.render import render
 from planc.emit.increments import Increments
 from planc.emit.python_names import name_all
 from planc.errors import UsageError, suggestion
+from planc.model.blocks import inlined
 from planc.pipeline.build import Build
 from planc.pipeline.lint_driver import EditedInputs
 from planc.pipeline.project_diagnostics import code_of
 from planc.source import SourceFile, Span
 from planc.source.load import decode
 from planc.syntax import nodes as n
-from planc.syntax.traversal import walk
 
 _TYPED = "<statement>"
+_NOT_WHEN_HELD: dict[type[m.Part], str] = {
+    m.Abort: "abort when",
+    # Its restores would undo what the user or their tests write meanwhile.
+    m.ExploreTogether: "explore together",
+}
 _CHANGES = (m.FaultInjection, m.FaultUse, m.Heal)
 _CHECKS = (
     *get_args(m.Call),
-    *(m.Run, m.WaitUntil, m.Eventually, m.Stays, m.Explore, m.Play, m.Expect),
+    *(m.Run, m.WaitUntil, m.RepeatUntil, m.Eventually, m.Stays, m.Explore, m.Play, m.Expect),
 )
 
 
@@ -120,27 +125,28 @@ class StatementCompiler:
         build, plan = self._analyse(before, text)
         scenario, started = plan.scenarios[0], self.plan.scenarios[0]
         body = tuple(each for each in scenario.body if each.span.start >= len(before))
+        typed = _Typed(self._path, self._end_of_plan, len(before), text)
+        _raise_errors(build, list(_harmful(plan, body)), typed)
         for key in (*scenario.clusters, *scenario.mocks):
             if key not in (*started.clusters, *started.mocks):
                 message = f"`{plan.declaration(key).name}` was not started"
                 help = "name only the clusters that are up, and the mocks that they use"
                 error = Diagnostic(code_of("which-cluster"), message, body[0].span, help=help)
-                _raise_errors(
-                    build, [error], _Typed(self._path, self._end_of_plan, len(before), text)
-                )
+                _raise_errors(build, [error], typed)
         declared = {each.key: each for each in (*plan.declarations, *scenario.own_clusters)}
         needed = dependencies_of(m.references(body), build.analyzer.registry)
         if stop := _as_stop(body[0]) if is_block and len(body) == 1 else None:
             body = (stop,)
         code = self._increments.emit([declared[e.key] for e in needed if e.key in declared], body)
-        parts = list(m.walk(body))
+        parts = m.walk(tuple(inlined(body, plan.find)))
+        reached = (part for each in body for part in m.walk_scenario(plan, each))
         are_checks = [isinstance(e, _CHECKS) for e in parts if isinstance(e, (*_CHANGES, *_CHECKS))]
         return Compiled(
             code,
             self._increments.clusters,
             checks_first=any(are_checks[:1]),
             checks=any(are_checks),
-            has_invariant=any(isinstance(each, m.Always | m.Never) for each in parts),
+            has_invariant=any(isinstance(each, m.Always | m.Never) for each in reached),
             is_restart=stop is not None,
         )
 
@@ -171,13 +177,19 @@ def _as_stop(statement: m.Statement) -> m.Statement | None:
     return None
 
 
+def _harmful(plan: m.Plan, body: tuple[m.Statement, ...]) -> Iterator[Diagnostic]:
+    """Refuse the statements that need a cluster to themselves, in whichever block they are."""
+    for statement in body:
+        for part in m.walk_scenario(plan, statement):
+            if keyword := _NOT_WHEN_HELD.get(type(part)):
+                message = f"`{keyword}` is not allowed on a cluster that is already up"
+                help = "use it in a scenario of the plan"
+                yield Diagnostic(code_of("misplaced-step"), message, statement.span, help=help)
+
+
 def _misplaced(tree: n.File, start: int) -> list[Diagnostic]:
     scenario = next(each for each in tree.declarations if isinstance(each, n.Scenario))
-    settings: list[n.Node] = [
-        e for e in scenario.body if not isinstance(e, n.Statement) or isinstance(e, n.Abort)
-    ]
-    # Its restores would undo what the user or their tests write meanwhile.
-    settings += (each for each in walk(scenario) if isinstance(each, n.ExploreTogether))
+    settings = [each for each in scenario.body if not isinstance(each, n.Statement)]
     message = "this line is not allowed on a cluster that is already up"
     return [
         Diagnostic(code_of("misplaced-step"), message, each.span, help="write it in the plan")

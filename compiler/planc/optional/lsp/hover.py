@@ -81,20 +81,20 @@ def _local(
     line = positioned.chunk.source.line(positioned.chunk.source.line_and_column(start)[0]).strip()
     parts = [f"{resolved.kind} `{resolved.name}`", fenced(line)]
     if resolved.kind == "variable" and (
-        value := _describe_binding(project, document, positioned, resolved.name)
+        value := _describe_binding(project, document, positioned, start)
     ):
         parts.append(value)
     return "\n\n".join(parts)
 
 
 def _describe_binding(
-    project: Project, document: Document, positioned: PositionedChunk, name: str
+    project: Project, document: Document, positioned: PositionedChunk, start: int
 ) -> str:
     """Describe the value of a scenario's `let`, if it is known at compile time."""
     found = Values(project, document).scenario(positioned)
     for each in m.walk(found[0]) if found else ():
-        if isinstance(each, m.Bind) and each.name == name and each.value is not None:
-            return _describe_value(each.value)
+        if isinstance(each, m.Bind) and each.span.start <= start < each.span.end:
+            return "" if each.value is None or each.is_mutable else _describe_value(each.value)
     return ""
 
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from planc import model as m
+from planc.model.blocks import inlined, outside_timelines
 from planc.optional.lsp.constant_evaluation import Values
 from planc.optional.lsp.document import Document, PositionedChunk
 from planc.optional.lsp.project_index import Project
@@ -42,7 +43,7 @@ def _scenario_hints(values: Values, positioned: PositionedChunk) -> Iterator[Hin
         return
     scenario, timeline = found
     source = positioned.chunk.source
-    markers = _uncertainty_markers(scenario)
+    markers = _uncertainty_markers(values, scenario)
     lines: dict[int, list[Bar]] = {}
     for bar in timeline.bars:
         if 0 < bar.line <= len(source.line_starts) and _is_timed(bar):
@@ -70,16 +71,22 @@ def _code_end(positioned: PositionedChunk, line: int) -> int:
     return len(text[:comment].rstrip())
 
 
-def _uncertainty_markers(scenario: m.Scenario) -> list[tuple[int, str]]:
+def _uncertainty_markers(values: Values, scenario: m.Scenario) -> list[tuple[int, str]]:
     """Return the lines after which times are upper bounds (`≤`) or incomplete (`+`)."""
     found = []
-    for each in scenario.body:
-        may_end_early = isinstance(each, m.Run) and each.until is not None
-        if isinstance(each, m.WaitUntil | m.Eventually | m.ExploreTogether) or may_end_early:
-            found.append((each.span.end_line, "≤"))
-        elif _has_unknown_duration(each):
-            found.append((each.span.end_line, "+"))
+    for statement in scenario.body:
+        for each in outside_timelines(inlined((statement,), values.analyzer.resolver.names.model)):
+            if _may_end_early(each):
+                found.append((statement.span.end_line, "≤"))
+            elif _has_unknown_duration(each):
+                found.append((statement.span.end_line, "+"))
     return found
+
+
+def _may_end_early(statement: m.Statement) -> bool:
+    if isinstance(statement, m.Run):
+        return statement.until is not None
+    return isinstance(statement, m.WaitUntil | m.RepeatUntil | m.Eventually | m.ExploreTogether)
 
 
 def _has_unknown_duration(statement: m.Statement) -> bool:

@@ -19,6 +19,10 @@ STATEMENTS: dict[str, tuple[str, str]] = {
     "over": ("over D { }", "over {10s} {{\n  at {1s} {}\n}}"),
     "at": ("at D STATEMENT", "at {5s} {}"),
     "repeat": ("repeat every D { }", "repeat every {5s} {{\n  {}\n}}"),
+    "repeat until": (
+        "repeat until CONDITION within D { }",
+        "repeat until {condition} within {10s} {{\n  {}\n}}",
+    ),
     "pick": ("pick one { }", "pick one {{\n  weight {3} {crash n1}\n  weight {1} {}\n}}"),
     "for": ("for NAME in LIST { }", "for {n} in {nodes(store)} {{\n  {}\n}}"),
     "when": ("when CONDITION { }", "when {condition} {{\n  {}\n}}"),
@@ -31,6 +35,7 @@ STATEMENTS: dict[str, tuple[str, str]] = {
     "stays": ("stays for D CONDITION", "stays for {2s} {condition}"),
     "mark": ("mark TEXT", 'mark "{name}"'),
     "let": ("let NAME = VALUE", "let {name} = {value}"),
+    "set": ("set NAME = VALUE", "set {name} = {value}"),
     "call": ("call CLIENT.OPERATION()", "call {client}.{operation}({})"),
     "http": ('http GET "URL"', 'http {GET} "{http://}"'),
     "exec": ('exec "COMMAND" on T', 'exec "{command}" on {n1}'),

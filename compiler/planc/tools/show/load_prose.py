@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from planc import model as m
 from planc.analysis.constant_folding import number_of
+from planc.model.blocks import inlined
 from planc.model.scenario_facts import facts_of, workloads_of
 from planc.tools.show.text_formatting import join_words, share
 from planc.vocabulary.functions import FUNCTIONS
@@ -36,12 +37,14 @@ def explain_load(plan: m.Plan, scenario: m.Scenario) -> Iterator[str]:
 
 
 def _loads(plan: m.Plan, scenario: m.Scenario) -> Iterator[str]:
-    for run in (each for each in m.walk(scenario.body) if isinstance(each, m.Run)):
-        is_nested = not any(run is each for each in scenario.body)
-        when = ", each time that its block runs" if is_nested else ""
-        for load in workloads_of(plan, run):
-            where = f"`{load.name}` in line {run.span.line}{when}"
-            yield f"- {where}: {_amount(run, load)} ({_mix(plan, load)})"
+    for statement in inlined(scenario.body, plan.find):
+        runs = (each for each in m.walk_scenario(plan, statement) if isinstance(each, m.Run))
+        for run in runs:
+            when = "" if run is statement else ", each time that its block runs"
+            file = "" if run.span.path == plan.path else f" of {run.span.path}"
+            for load in workloads_of(plan, run):
+                where = f"`{load.name}` in line {run.span.line}{file}{when}"
+                yield f"- {where}: {_amount(run, load)} ({_mix(plan, load)})"
 
 
 def _amount(run: m.Run, load: m.Workload) -> str:

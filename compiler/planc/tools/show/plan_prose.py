@@ -37,7 +37,7 @@ class _PlanDescriber(StatementDescriber):
                 "",
             ]
         if faults := self.faults():
-            parts += ["The plan declares these faults:", "", *faults, ""]
+            parts += ["The plan declares these faults and steps:", "", *faults, ""]
         for each in scenarios:
             parts += [f"## {each.name}", "", self.scenario(each), "", *explain_load(plan, each), ""]
         return "\n".join(parts)

@@ -92,6 +92,10 @@ class StatementDescriber:
     def times(self, part: m.RepeatTimes) -> str:
         return f"{self.text(part.times)} times, {self.block(part.body)}"
 
+    def rounds(self, part: m.RepeatUntil) -> str:
+        goal = f"until {self.code(part.condition)}, which must hold within {self.text(part.within)}"
+        return f"{goal}, repeatedly {self.block(part.body)}"
+
     def every(self, part: m.RepeatEvery) -> str:
         return f"every {self.text(part.every)} {self.block(part.body)}"
 
@@ -113,6 +117,9 @@ class StatementDescriber:
         if part.largest:
             values, body_text = self.text(part.values), self.block(part.body)
             return f"find the largest `{part.name}` of {values} for which this holds: {body_text}"
+        if isinstance(part.values, m.Interval):
+            ends = f"from {self.text(part.values.low)} to {self.text(part.values.high)}"
+            return f"for each `{part.name}` {ends}, {self.block(part.body)}"
         return f"for each `{part.name}` of {self.text(part.values)} {self.block(part.body)}"
 
     def when(self, part: m.When) -> str:
@@ -137,13 +144,16 @@ class StatementDescriber:
     def fault(self, part: m.FaultUse) -> str:
         arguments = join_words([self.text(each) for each in part.arguments])
         name = part.name.replace("_", " ")
+        if part.place == "scenario":
+            return f"do *{name}* with {arguments}" if arguments else f"do *{name}*"
         return f"inject *{name}* on {arguments}" if arguments else f"inject *{name}*"
 
     def bind(self, part: m.Bind) -> str:
+        start = f"set `{part.name}` to" if part.is_update else f"let `{part.name}` be"
         if part.call is not None:
-            return f"let `{part.name}` be the result of {self.call(part.call)}"
+            return f"{start} the result of {self.call(part.call)}"
         value = self.text(part.value) if part.value else ""
-        return f"let `{part.name}` be {value}"
+        return f"{start} {value}"
 
     def invoke(self, part: m.Invoke) -> str:
         verb = {"exec": "run", "http": "make"}.get(part.call.kind, "call")
@@ -311,6 +321,7 @@ _DESCRIBERS: dict[type[m.Statement], Callable[[StatementDescriber, Any], str]] =
     m.Over: StatementDescriber.over,
     m.At: StatementDescriber.at,
     m.RepeatTimes: StatementDescriber.times,
+    m.RepeatUntil: StatementDescriber.rounds,
     m.RepeatEvery: StatementDescriber.every,
     m.Pick: StatementDescriber.pick,
     m.For: StatementDescriber.loop,

@@ -12,6 +12,7 @@ from dataclasses import dataclass, field, replace
 from typing import Literal
 
 from planc import model as m
+from planc.model.blocks import inlined, places_of, statements_of
 from planc.model.scenario_facts import known_bug_of
 from planc.tools.show.text_formatting import SourceText, seconds
 from planc.vocabulary import FAULTS
@@ -67,8 +68,10 @@ class _TimelineBuilder:
         self.plan = plan
         self.source_text = source_text
         self.result = result
-        self.open: list[tuple[str, m.Item, float]] = []
+        self.open: list[Bar] = []
         """Invariants that hold until the end of the scenario."""
+        self.origin = 0.0
+        """The start of the current `run` or `over`, from which `at` counts."""
 
     # --- values ---------------------------------------------------------------------------------
 
@@ -117,6 +120,8 @@ class _TimelineBuilder:
                 return self.run(part, now)
             case m.FaultInjection():
                 return self.fault_statement(part, now, until)
+            case m.FaultUse() if part.place:
+                return self.shared_steps(part, now, until)
             case m.FaultUse():
                 return self.fault(part, now, until)
             case m.Wait(duration=duration):
@@ -153,14 +158,23 @@ class _TimelineBuilder:
     def composed(self, part: m.Statement, now: float, until: float | None) -> float:
         match part:
             case m.At(when=when, body=body):
-                self.steps(body, now + (self.number(when) or 0.0), until)
+                offset = self.number(when)
+                self.result.certain &= offset is not None
+                self.steps(body, self.origin + (offset or 0.0), until)
                 return now
-            case m.RepeatTimes(times=times, body=body):
-                first = self.steps(body, now, until)
-                count = self.number(times)
-                if count and first > now:
-                    return self.add("step", part, now, now + (first - now) * count)
-                return first
+            case m.RepeatTimes(times=times):
+                return self.rounds(part, self.number(times), now, until)
+            case m.For(values=m.Interval(low=low, high=high), largest=False):
+                first, last = self.number(low), self.number(high)
+                count = None if first is None or last is None else last - first + 1
+                return self.rounds(part, count, now, until)
+            case m.RepeatUntil(within=within, body=body):
+                length = self.number(within)
+                end = self.add("check", part, now, None if length is None else now + length)
+                return max(end, self.steps(body, now, until))
+            case m.Pick(choices=choices) if places_of((part,)):
+                self.moment("step", part, now)
+                return max(self.steps(each.body, now, until) for each in choices)
             case m.RepeatEvery():
                 return self.add("fault", part, now, until, self.repeated(part))
             case m.Pick():
@@ -173,11 +187,30 @@ class _TimelineBuilder:
                 return max(self.steps(body, now, until), self.steps(otherwise, now, until))
         return now
 
+    def rounds(
+        self, part: m.RepeatTimes | m.For, count: float | None, now: float, until: float | None
+    ) -> float:
+        """Add the first round of a loop, and one bar for all of them."""
+        first = self.steps(part.body, now, until)
+        if count and first > now:
+            return self.add("step", part, now, now + (first - now) * count)
+        return first
+
+    def shared_steps(self, part: m.FaultUse, now: float, until: float | None) -> float:
+        """Add the statements of `steps` with a `run` or an `at`, on the line of their use."""
+        bars = self.result.bars
+        drawn, watched = len(bars), len(self.open)
+        end = self.steps(inlined((part,), self.plan.find), now, until)
+        bars[drawn:] = (replace(each, line=part.span.line) for each in bars[drawn:])
+        self.open[watched:] = (replace(each, line=part.span.line) for each in self.open[watched:])
+        return end
+
     # --- load -----------------------------------------------------------------------------------
 
     def run(self, part: m.Run | m.Over, now: float) -> float:
         length = self.number(part.duration)
         end = now + length if length is not None else None
+        self.origin = now
         names = [each.name for each in part.workloads] if isinstance(part, m.Run) else []
         until = self.end_of_statements(part, now) if end is None else end
         for name, reference in zip(names, part.workloads if names else (), strict=True):  # type: ignore[union-attr]
@@ -193,6 +226,7 @@ class _TimelineBuilder:
         """Estimate the end of a block whose duration is unknown."""
         scratch = Timeline("", 0)
         inner = _TimelineBuilder(self.plan, self.source_text, scratch)
+        inner.origin = now
         for each in part.body if part.duration is None else ():
             inner.step(each, now, now + UNKNOWN)
         return max([now + UNKNOWN, *(bar.end for bar in scratch.bars)])
@@ -237,7 +271,8 @@ class _TimelineBuilder:
             return self.add("fault", part, now, None)
         scratch = Timeline("", 0)
         inner = _TimelineBuilder(self.plan, self.source_text, scratch)
-        end = max(inner.steps(declared.body, now, until), now)
+        end = max(inner.steps(statements_of(part, declared), now, until), now)
+        self.open += (replace(each, line=part.span.line) for each in inner.open)
         end = max([end, *(bar.end for bar in scratch.bars)])
         # A loop over faults injects each of them through its variable.
         written, bracket, arguments = self.source_text.of(part.span).partition("(")
@@ -266,12 +301,13 @@ class _TimelineBuilder:
         if until is not None:
             self.add("check", part, now, until)
         else:
-            self.open.append(("check", part, now))
+            label = self.source_text.of(part.span)
+            self.open.append(Bar("check", label, now, now, line=part.span.line))
 
     def finish(self, end: float) -> None:
         """Add the bars of the invariants that hold until the end of the scenario."""
-        for _, part, start in self.open:
-            self.add("check", part, start, max(end, start + UNKNOWN))
+        for bar in self.open:
+            self.result.bars.append(replace(bar, end=max(end, bar.start + UNKNOWN)))
 
 
 def span_text(start: float, end: float) -> str:

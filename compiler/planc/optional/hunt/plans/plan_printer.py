@@ -25,6 +25,7 @@ from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc.syntax.printer import SyntaxPrinter, comment, literal
+from planc.syntax.variables import definitions
 from planc.tools.format import format_source
 from planc.vocabulary.incident_steps import REJOIN
 from planc_host import bundled_libraries
@@ -139,7 +140,7 @@ class _PlanPrinter:
             yield from [n.Together(GENERATED, checks)] if is_concurrent and some[1:] else some
 
     def _earlier_rounds(self, checks: Sequence[Step]) -> Iterator[str]:
-        has_variable = any(isinstance(each, n.Let) for each in checks)
+        has_variable = any(any(definitions(each)) for each in checks)
         for each in self._trial.earlier:
             lines = [*self._round(each), *(line for step in checks for line in self._step(step))]
             # Only a block lets the next round define the same variables again.
@@ -230,8 +231,12 @@ class _PlanPrinter:
 
 
 def _joined(statement: str) -> str:
-    """Put a statement on one line, unless a line break may end a comment or be in a string."""
-    return statement if re.search('#|"""', statement) else re.sub(r"\s*\n\s*", " ", statement)
+    """Put a statement on one line, unless a line break may be in a comment, string or block."""
+    return (
+        statement
+        if re.search(r'#|"""|^(for|when)\b', statement)
+        else re.sub(r"\s*\n\s*", " ", statement)
+    )
 
 
 def _tags_of_faults(trial: Trial) -> Iterator[str]:

@@ -20,6 +20,7 @@ from planc.optional.hunt.plans.plan_namespace import PlanNamespace
 from planc.optional.hunt.plans.plan_printer import FINDING_TITLE_PREFIX
 from planc.optional.hunt.plans.syntax_node_helpers import (
     GENERATED,
+    WATCHES,
     declared_name,
     has_upgrade,
     is_fault,
@@ -34,7 +35,11 @@ from planc.optional.hunt.scenarios.base_scenario import (
     Load,
     Step,
 )
-from planc.optional.hunt.scenarios.case_expansion import expand_cases
+from planc.optional.hunt.scenarios.case_expansion import (
+    selected_cases,
+    with_taken_values,
+    with_values,
+)
 from planc.optional.hunt.scenarios.check_selection import (
     explain_checks,
     explain_flow_checks,
@@ -46,6 +51,7 @@ from planc.optional.hunt.scenarios.cluster_variants import (
     collect_cluster_variants,
 )
 from planc.optional.hunt.scenarios.compose_stacks import with_compose_links
+from planc.optional.hunt.scenarios.fault_blocks import has_inner_times, has_load
 from planc.optional.hunt.scenarios.fault_model import (
     MIN_RECOVERY_SECONDS,
     FaultKinds,
@@ -59,7 +65,7 @@ from planc.optional.hunt.scenarios.fault_model import (
 )
 from planc.optional.hunt.scenarios.invariant_collector import ServiceInvariants
 from planc.optional.hunt.scenarios.late_checks import planned_watch
-from planc.optional.hunt.scenarios.nested_loads import has_load, with_loads_at_top
+from planc.optional.hunt.scenarios.nested_loads import with_loads_at_top
 from planc.optional.hunt.scenarios.sent_operations import sent_operations
 from planc.optional.hunt.scenarios.statement_filter import (
     has_declared,
@@ -71,6 +77,7 @@ from planc.optional.hunt.scenarios.statement_filter import (
     loads_of_faults,
     retained_parts,
     select_statements,
+    watches_in,
 )
 from planc.optional.hunt.scenarios.suite_steps import load_candidates, with_suites_as_invariants
 from planc.optional.hunt.scenarios.team_actions import ActionFinder
@@ -83,6 +90,7 @@ from planc.project.project import Project
 from planc.syntax import nodes as n
 from planc.syntax.printer.node_printer import Sources, SyntaxPrinter
 from planc.syntax.traversal import walk, with_fields
+from planc.syntax.variables import written_names
 from planc.vocabulary.advisories import ADVISORY_NAMES, AdvisoryKind
 from planc_host.system_calls.paths import relative_path
 
@@ -91,8 +99,9 @@ _SETTLE = n.Wait(GENERATED, quantity(_SETTLE_SECONDS, "s"))
 """Replaces a wait for a condition that may never hold under other faults. It also precedes the
 calls after the load."""
 _NO_LOAD = "it reaches no `run`"
+_LIBRARY_LOAD = "its `run` is in a library; move that line into the plan"
 _OVERLAPS = "`explore together` does not run on sim, or with `--points` or `--random`"
-_CHECKS_AND_MARKS = (n.Always, n.Never, n.Expect, n.Eventually, n.Stays, n.Mark)
+_CHECKS_AND_MARKS = (*WATCHES, n.Expect, n.Eventually, n.Stays, n.Mark)
 _MAY_NAME_FILES = (
     n.Version,
     n.PythonCall,
@@ -198,6 +207,7 @@ class _PlanLoader:
         self._plan = plan
         self._config = facts.build.config.hunt
         self._file = facts.build.project.load(plan.path)
+        self._symbols = facts.build.analyzer.files[plan.path]
 
     def base_scenarios(self, backend: str, unused: dict[str, str]) -> Iterator[BaseScenario]:
         nodes = [each for each in self._file.tree.declarations if isinstance(each, n.Scenario)]
@@ -207,24 +217,26 @@ class _PlanLoader:
             if excluded or backend not in (scenario.only_on or (backend,)):
                 unused[location] = f"it does not run on {backend}"
                 continue
-            if any(isinstance(each, n.ExploreTogether) for each in walk(node)):
+            parts = list(m.walk_scenario(self._plan, scenario))
+            if any(isinstance(each, m.ExploreTogether) for each in parts):
                 unused[location] = _OVERLAPS
                 continue
             in_stack = is_stack(clusters_of(self._plan, scenario))
-            if not has_load(node) and not in_stack:
-                unused[location] = _NO_LOAD
+            has_run = any(isinstance(each, m.Run) for each in parts)
+            if not has_load(node, self._symbols) and (has_run or not in_stack):
+                unused[location] = _LIBRARY_LOAD if has_run else _NO_LOAD
                 continue
             unused[location] = "the values of its cases are not literals"
             bases = []
             names = PlanNamespace(self._facts.build, self._plan, node, scenario)
-            symbols = self._facts.build.analyzer.files[self._plan.path]
+            uses = {each.span: each for each in parts if isinstance(each, m.FaultUse)}
             for case, plan in self._expand(node, scenario):
                 model = plan.scenarios[index]
                 case = names.with_unambiguous_nodes(case)
-                finder = ActionFinder(case, symbols, clusters_of(plan, model))
+                finder = ActionFinder(case, self._symbols, clusters_of(plan, model))
                 # In a stack, a block with calls and an `eventually` checks the recovery.
                 actions = None if in_stack else finder
-                plain = with_loads_at_top(case, model, symbols, names.reserved, actions)
+                plain = with_loads_at_top(case, model, self._symbols, names.reserved, actions, uses)
                 is_loaded = any(isinstance(each, n.Run) for each in plain.body)
                 unused[location] = "it has no cluster" if is_loaded else _NO_LOAD
                 if is_loaded or in_stack:
@@ -242,13 +254,13 @@ class _PlanLoader:
             yield node, self._plan
             return
         facts, path = self._facts, self._plan.path
-        for case in expand_cases(node):
-            text = SyntaxPrinter(facts.sources).file_with(case)
+        for values in selected_cases(node):
+            text = SyntaxPrinter(facts.sources).file_with(with_values(node, values))
             plan = Build(EditedInputs(facts.root, {path: text}), None, facts.build.config).model(
                 path
             )
             if plan is not None:
-                yield case, plan
+                yield with_taken_values(node, values), plan
 
     def _base_scenario(
         self,
@@ -262,8 +274,7 @@ class _PlanLoader:
         invariants = self._facts.invariants.for_clusters(clusters, names.clusters)
         selected = [each for each in select_statements(node, has_faults) if each not in invariants]
         runs = [each for each in selected if isinstance(each, n.Run)]
-        symbols = self._facts.build.analyzer.files[plan.path]
-        named = {each.id: symbols.find(each.id) for run in runs for each in run.workloads}
+        named = {each.id: self._symbols.find(each.id) for run in runs for each in run.workloads}
         suites = [name for name, e in named.items() if e and isinstance(e.model, m.Suite)]
         target = max(
             load_candidates(runs, suites),
@@ -379,7 +390,7 @@ class _PlanLoader:
             at, body = (
                 (seconds_of(each.when), each.body) if isinstance(each, n.At) else (0.0, (each,))
             )
-            excluded = any(
+            excluded = has_inner_times(each, self._symbols) or any(
                 isinstance(part, _CHECKS_AND_MARKS) or ((restricted or is_open) and is_fault(part))
                 for part in walk(each)
             )
@@ -424,7 +435,7 @@ class _Steps:
         self._is_guess = not any(map(is_declared, walk(scenario)))
         set_up = takewhile(lambda each: not isinstance(each, n.Run), scenario.body)
         self._awaited = [each.condition for each in set_up if isinstance(each, n.WaitUntil)]
-        self._variables = {each.name.id for each in scenario.body if isinstance(each, n.Let)}
+        self._variables = {name for each in scenario.body for name in written_names(each)}
 
     def add(self, statement: n.Node, *, is_target: bool) -> None:
         if is_target:
@@ -452,13 +463,8 @@ class _Steps:
                 self.inferred_checks.append(step)
 
     def _load(self, run: n.Run) -> Load:
-        invariants = tuple(
-            each
-            for each in run.body
-            if isinstance(each, n.Always | n.Never)
-            and (self._has_faults or each.invariant)
-            and each not in self._invariants
-        )
+        watches = watches_in(run.body, self._has_faults)
+        invariants = tuple(each for each in watches if each not in self._invariants)
         seconds = (seconds_of(run.duration) or DEFAULT_LOAD_SECONDS) if run.duration else None
         return Load(run.workloads, seconds, run.rate, invariants)
 

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from itertools import product
 from math import prod
 
-from planc.optional.hunt.plans.syntax_node_helpers import GENERATED
+from planc.optional.hunt.plans.syntax_node_helpers import GENERATED, names_in
 from planc.syntax import nodes as n
 from planc.syntax.traversal import substitute, walk, with_fields
 
@@ -15,8 +15,8 @@ _MAX_CASES = 6
 _TITLE = n.Text(GENERATED, ("one of its cases",))
 
 
-def expand_cases(scenario: n.Scenario) -> Iterator[n.Scenario]:
-    """Yield a scenario for each selected case, or none if a loop has no literal list."""
+def selected_cases(scenario: n.Scenario) -> Iterator[dict[str, n.Expr]]:
+    """Yield the values of each selected case, or none if a loop has no literal list."""
     dimensions = [
         [dict(zip((name.id for name in table.columns), row, strict=True)) for row in table.rows]
         for table in scenario.body
@@ -28,10 +28,18 @@ def expand_cases(scenario: n.Scenario) -> Iterator[n.Scenario]:
     stride = -(-prod(map(len, dimensions)) // _MAX_CASES)
     for index, parts in enumerate(product(*dimensions)):
         if not index % stride:
-            yield _with_values(scenario, {k: value for part in parts for k, value in part.items()})
+            yield {k: value for part in parts for k, value in part.items()}
 
 
-def _with_values(scenario: n.Scenario, values: Mapping[str, n.Expr]) -> n.Scenario:
+def with_taken_values(scenario: n.Scenario, values: Mapping[str, n.Expr]) -> n.Scenario:
+    """Return one case, in which a unique value has a `let`, so that all its uses agree."""
+    unique = {k: value for k, value in values.items() if "unique_number" in names_in(value)}
+    case = with_values(scenario, {k: value for k, value in values.items() if k not in unique})
+    lets = (n.Let(GENERATED, n.Name(GENERATED, k), value) for k, value in unique.items())
+    return with_fields(case, body=(*lets, *case.body))
+
+
+def with_values(scenario: n.Scenario, values: Mapping[str, n.Expr]) -> n.Scenario:
     # In `set size = size`, only the second name is a variable.
     assigned = {
         node.name.span if isinstance(node, n.Let) else node.arguments[0].span

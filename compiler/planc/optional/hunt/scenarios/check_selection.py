@@ -11,10 +11,12 @@ from planc.optional.hunt.scenarios.statement_filter import (
     is_cross_service_check,
     is_declared,
     is_history_check,
+    marks_of,
 )
 from planc.syntax import nodes as n
 from planc.syntax.printer import SyntaxPrinter
 from planc.syntax.traversal import walk
+from planc.syntax.variables import written_names
 
 GUESS = "a guess"
 _FAULT_FREE = "its scenario has no faults, so it may be meant for runs without them"
@@ -60,12 +62,18 @@ def explain_checks(
     # A check with a longer bound is a new node around the original condition.
     spans = {each.span for each in walk(tuple(checks))} - {GENERATED}
     after_load = after_fault = False
+    updates = (each for each in scenario.body if not isinstance(each, n.Let))
+    changing = {name for each in updates for name in written_names(each)}
     for statement in scenario.body:
         for check in (each for each in walk(statement) if isinstance(each, CHECKS)):
             if check in checks or any(part.span in spans for part in walk(check)):
                 continue
-            if check is not statement:
+            if not changing.isdisjoint(names_in(check)):
+                reason = "it reads a variable whose value may depend on the scenario's own faults"
+            elif check is not statement:
                 reason = _why_nested_is_omitted(check, has_faults)
+            elif is_declared(check) and not marks_of(check):
+                reason = "a value that it reads comes from a block that the hunt replaces"
             elif is_declared(check):
                 reason = "a mark of its window is in a block whose times the hunt replaces"
             elif any(map(is_declared, walk(scenario))):

@@ -14,6 +14,7 @@ from typing import Any
 from planc import model as m
 from planc.analysis import constant_folding
 from planc.errors import UsageError, suggestion
+from planc.model.blocks import inlined
 from planc.model.scenario_facts import suites_of
 from planc_host.bundled_libraries import BUNDLED_FOLDER
 from planc_vocabulary.cluster_tag import ClusterTag
@@ -346,7 +347,7 @@ def services_of(plan: m.Plan, clusters: Iterable[m.Cluster]) -> Iterator[m.Servi
 
 
 def workloads_of(plan: m.Plan, scenario: m.Scenario) -> Iterator[m.Workload]:
-    for run in m.walk(scenario):
+    for run in m.walk_scenario(plan, scenario):
         if not isinstance(run, m.Run):
             continue
         for reference in run.workloads:
@@ -364,7 +365,7 @@ def collect_tested_faults(plans: Iterable[m.Plan]) -> dict[str, FaultKinds]:
     tested: dict[str, FaultKinds] = defaultdict(FaultKinds)
     for plan in plans:
         for scenario in (
-            e for e in plan.scenarios if _expects_correctness(e) or suites_of(plan, e)
+            e for e in plan.scenarios if _expects_correctness(plan, e) or suites_of(plan, e)
         ):
             # To tolerate a fault on one port says nothing about the same fault on all ports.
             faults = [each for each in faults_of(plan, scenario) if each.port is None]
@@ -444,9 +445,9 @@ def _is_cluster_wide(fault: m.FaultInjection) -> bool:
     )
 
 
-def _expects_correctness(scenario: m.Scenario) -> bool:
+def _expects_correctness(plan: m.Plan, scenario: m.Scenario) -> bool:
     """Return whether a scenario checks its services, instead of showing a known weakness."""
-    parts = list(m.walk(scenario))
+    parts = list(m.walk(tuple(inlined(scenario.body, plan.find))))
     if any(isinstance(each, m.Always | m.Never | m.CrossServiceCheck) for each in parts):
         return True
     if negated := [each.negated for each in parts if isinstance(each, m.ExpectHistory)]:

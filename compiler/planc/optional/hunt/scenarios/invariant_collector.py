@@ -54,8 +54,11 @@ class ServiceInvariants:
 
 def _single_cluster_invariants(scenario: m.Scenario) -> Iterator[tuple[str, Span, set[Span]]]:
     """Yield the cluster's key, the statement's span and the spans of its cluster references."""
+    blocks = tuple(each for each in m.walk(scenario) if isinstance(each, m.At | m.When | m.Pick))
+    # The plan expects these only from some time on, or under a condition.
+    limited = set(map(id, m.walk(blocks)))
     for statement in m.walk(scenario):
-        if isinstance(statement, m.Always | m.Never):
+        if isinstance(statement, m.Always | m.Never) and id(statement) not in limited:
             parts = list(m.walk(statement.condition))
             references = [p for p in parts if isinstance(p, m.Reference) and p.means != "word"]
             keys = {each.key for each in references}

@@ -7,14 +7,22 @@ nodes agree or that nothing is wrong. It does not if it states how much happened
 
 from __future__ import annotations
 
-from collections.abc import Collection
-from itertools import pairwise
+from collections.abc import Collection, Iterator, Sequence
+from itertools import pairwise, takewhile
 
-from planc.optional.hunt.plans.syntax_node_helpers import CALLS, has_upgrade, is_fault, names_in
+from planc.optional.hunt.plans.syntax_node_helpers import (
+    CALLS,
+    CHECKS,
+    WATCHES,
+    has_upgrade,
+    is_fault,
+    names_in,
+)
 from planc.syntax import nodes as n
-from planc.syntax.traversal import walk
+from planc.syntax.traversal import walk, with_fields
+from planc.syntax.variables import updated_names, written_names
 
-_SETUP = (n.Let, n.CallStatement, n.Wait, n.WaitUntil, n.For, n.RepeatTimes)
+_SETUP = (n.Let, n.CallStatement, n.Wait, n.WaitUntil, n.For, n.RepeatTimes, n.RepeatUntil)
 _LITERALS = (n.Number, n.Quantity, n.Text, n.Bool, n.NoneLiteral, n.ListLiteral, n.Record)
 
 
@@ -57,22 +65,65 @@ def select_statements(scenario: n.Scenario, has_faults: bool) -> list[n.Node]:
         elif not after_load:
             checks = any(isinstance(part, n.Expect | n.Eventually) for part in walk(statement))
             waits = isinstance(statement, n.WaitUntil | n.Fault)
-            keep = not after_fault if waits else isinstance(statement, _SETUP) and not checks
+            is_setup = isinstance(statement, _SETUP) or bool(written_names(statement))
+            keep = not after_fault if waits else is_setup and not checks
         elif isinstance(statement, n.Eventually | n.WaitUntil):
             keep = True
         else:
             is_current = not after_fault and stale.isdisjoint(names_in(statement))
             keep = is_current and (
-                isinstance(statement, n.Let | n.CallStatement)
+                isinstance(statement, n.CallStatement)
+                or _only_computes(statement)
                 or (is_guess and holds_under_any_faults(statement, (), has_faults))
             )
-        if isinstance(statement, n.Let) and not (keep and after_load):
-            stale.add(statement.name.id)
-        if isinstance(statement, n.Let) and not keep:
-            dropped.add(statement.name.id)
+        if not (keep and after_load):
+            stale |= written_names(statement)
+        if not keep:
+            dropped |= written_names(statement)
         if keep:
             selected.append(statement)
-    return _without_unused(selected)
+    return _without_unused(list(_with_planned_values(scenario.body, selected)))
+
+
+def _only_computes(statement: n.Node) -> bool:
+    """Return whether a statement gives variables their values, and needs no particular fault."""
+    others = (*CHECKS, n.Run, n.Over)
+    has_others = any(is_fault(each) or isinstance(each, others) for each in walk(statement))
+    return bool(written_names(statement)) and not has_others
+
+
+def _with_planned_values(body: Sequence[n.Node], selected: Sequence[n.Node]) -> Iterator[n.Node]:
+    """Drop what reads a variable that has missed a `set`, or whose block was dropped."""
+    kept, missed = set(map(id, selected)), set[str]()
+    # A watch also sees the values that later lines set, and a trial may lack any of those lines.
+    updated = {name for each in body for name in updated_names(each)}
+
+    def is_valid(statement: n.Node) -> bool:
+        watches = tuple(each for each in walk(statement) if isinstance(each, WATCHES))
+        return missed.isdisjoint(names_in(statement)) and updated.isdisjoint(names_in(watches))
+
+    for statement in body:
+        if isinstance(statement, n.Run):
+            lines = tuple(filter(is_valid, statement.body))
+            yield statement if lines == statement.body else with_fields(statement, body=lines)
+            missed |= updated_names(statement)
+        elif id(statement) in kept and is_valid(statement):
+            yield statement
+        elif id(statement) in kept or not isinstance(statement, n.Let):
+            missed |= written_names(statement)
+
+
+def watches_in(lines: Sequence[n.Node], has_faults: bool) -> Iterator[n.Node]:
+    """Yield the watches of a timeline that last from its start, inside their `for` and `when`."""
+    for line in lines:
+        if isinstance(line, WATCHES):
+            if has_faults or is_declared(line) or isinstance(line, n.Abort):
+                yield line
+        elif isinstance(line, n.For | n.When) and not getattr(line, "otherwise", None):
+            # After another step, a watch may rely on what that step did.
+            first = takewhile(lambda each: isinstance(each, (*WATCHES, n.At)), line.body)
+            if body := tuple(watches_in(list(first), has_faults)):
+                yield with_fields(line, body=body)
 
 
 def loads_of_faults(scenario: n.Scenario, target: n.Run) -> set[int]:
@@ -114,7 +165,7 @@ def _declared_with_inputs(scenario: n.Scenario) -> set[int]:
     positions, needed = set[int](), set[str]()
     for index, statement in reversed(list(enumerate(scenario.body))):
         if has_declared(statement) or (
-            isinstance(statement, n.Let) and statement.name.id in needed
+            _only_computes(statement) and needed & written_names(statement)
         ):
             positions.add(index)
             needed.update(names_in(statement))
@@ -133,7 +184,8 @@ def _without_unused(statements: list[n.Node]) -> list[n.Node]:
             is_call = isinstance(statement.value, CALLS)
             keep = statement.name.id in used_names or (observed_later and is_call)
         else:
-            keep = observed_later or not isinstance(statement, n.CallStatement)
+            prepares = isinstance(statement, n.CallStatement) or _only_computes(statement)
+            keep = observed_later or not prepares or bool(used_names & written_names(statement))
         if keep:
             needed.append(statement)
             used_names.update(names_in(retained_parts(statement)))

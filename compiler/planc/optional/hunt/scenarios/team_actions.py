@@ -18,7 +18,7 @@ from planc.optional.hunt.plans.syntax_node_helpers import (
     duration,
     seconds_of,
 )
-from planc.optional.hunt.scenarios.fault_blocks import written_name
+from planc.optional.hunt.scenarios.fault_blocks import has_inner_times, written_name
 from planc.optional.hunt.schedules.fault_schedule import ScheduledFault
 from planc.syntax import nodes as n
 from planc.syntax.fault_loops import is_fault_loop, passes
@@ -49,7 +49,7 @@ class ActionFinder:
         self._scenario, self._file = scenario, file
         self._own_statements = {each.span for each in walk(scenario)}
         self._has_spares = any(each.spare for cluster in clusters for each in cluster.members)
-        runs = (each for each in walk(scenario) if isinstance(each, n.Run))
+        runs = (each for each in self._parts(scenario.body) if isinstance(each, n.Run))
         symbols = filter(None, (file.find(each.id) for run in runs for each in run.workloads))
         loads = (each.model for each in symbols if isinstance(each.model, m.Workload))
         self._load_clients = {each.client.key for each in loads}
@@ -59,6 +59,8 @@ class ActionFinder:
         later = {each.span for each in self._operator_steps(later_steps)}
         timed: list[n.At] = []
         for line in _without_loops(run.body):
+            if has_inner_times(line, self._file):
+                continue
             steps = {each.span for each in self._operator_steps([line])}
             if not self._kinds([line]) <= _OF_OPERATORS or steps & later or self._is_endless(line):
                 continue

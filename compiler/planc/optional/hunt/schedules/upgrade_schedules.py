@@ -56,9 +56,9 @@ def upgrade_entry(run: n.Run) -> ScheduledFault | None:
 
 
 def _is_kept(statement: n.Node) -> bool:
-    if any(is_fault(each) or isinstance(each, _CHECKS) for each in walk(statement)):
+    if any(is_fault(each) or isinstance(each, (*_CHECKS, n.At)) for each in walk(statement)):
         return False
-    return isinstance(statement, n.Wait | n.Let) or has_upgrade(statement)
+    return isinstance(statement, n.Wait | n.Let | n.Assign) or has_upgrade(statement)
 
 
 def with_upgrades(

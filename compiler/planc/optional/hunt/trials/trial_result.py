@@ -300,7 +300,11 @@ def _statements(plan: PlanFile) -> dict[str, n.Node]:
     """Return the checks and waits of a plan by their location, as the runtime writes it."""
     tree, _ = parse(from_text(plan.text, plan.path))
     file = PurePosixPath(plan.path).name
-    nodes = (each for each in walk(tree) if isinstance(each, (*CHECKS, n.WaitUntil, n.Run)))
+    nodes = (
+        each
+        for each in walk(tree)
+        if isinstance(each, (*CHECKS, n.WaitUntil, n.RepeatUntil, n.Run))
+    )
     return {f"{file}:{node.span.line}": _unmarked(node) for node in nodes}
 
 
@@ -322,7 +326,9 @@ def _violations(
     for each in failed:
         statement = statements.get(PurePosixPath(each.line).name)
         check = statement if isinstance(statement, CHECKS) else None
-        is_step = each.concern == "step" or isinstance(statement, n.WaitUntil | n.Run)
+        is_step = each.concern == "step" or isinstance(
+            statement, n.WaitUntil | n.RepeatUntil | n.Run
+        )
         # The runtime reports an exception in the plan's Python as a failed step.
         if is_step and each.kind is not ResultKind.USER_CODE:
             continue

@@ -95,7 +95,8 @@ class DeclarationBinder(StatementBinder):
             case n.FaultDeclaration(parameters=parameters, body=body):
                 for parameter in parameters:
                     self.local(parameter, "parameter", node)
-                self.visit_all(body)
+                self.workloads = tuple(_workloads_in(body))
+                self.block(body, node.span.end)
             case n.Machine():
                 self.of_machine(node)
             case _:
@@ -286,6 +287,6 @@ def _workloads_in(body: Any) -> Iterable[Owner]:
         if isinstance(current, n.Run):
             yield from (Declared(each.id) for each in current.workloads)
         if isinstance(current, n.Node):
-            pending += [getattr(current, field, ()) for field in ("body", "otherwise")]
+            pending += [getattr(current, field, ()) for field in ("body", "otherwise", "choices")]
         elif isinstance(current, tuple):
             pending.extend(current)

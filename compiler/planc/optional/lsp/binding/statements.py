@@ -10,6 +10,7 @@ from typing import Any
 from planc.optional.lsp.binding.scopes import ScopeRecorder
 from planc.optional.lsp.name_index import Declared, Free, Member, Owner, Undeclared
 from planc.syntax import nodes as n
+from planc.syntax.variables import definitions
 
 _IDS = {"covers": "cover", "catches": "plant", "tags": "tag", "only on": "backend",
         "skip on": "backend", "fail on": "outcome", "unknown on": "outcome",
@@ -49,12 +50,25 @@ class StatementBinder(ScopeRecorder):
         self.visit_all(node.value)
         self.local(node.name, "variable", node)
 
+    def together(self, node: n.Together) -> None:
+        """Visit concurrent statements, whose names are visible only after all of them."""
+        self._concurrent(node)
+        for each in definitions(node):
+            self.local(each.name, "variable", each, first=node.span.end)
+
+    def _concurrent(self, node: n.Together) -> None:
+        for each in node.body:
+            if isinstance(each, n.Together):
+                self._concurrent(each)
+            else:
+                self.visit(each.value if isinstance(each, n.Let) else each)
+
     def loop(self, node: n.For) -> None:
         self.visit_all(node.generated)
         self.visit_all(node.values)
         self.open(node.span.end)
         self.local(node.name, "loop", node)
-        self.visit_all(node.body)
+        self.block(node.body, node.span.end)
         self.close()
 
     def nested(self, node: n.Node) -> None:
@@ -201,9 +215,10 @@ class StatementBinder(ScopeRecorder):
 
 _HANDLERS: Mapping[type[n.Node], Any] = {
     n.Let: StatementBinder.let,
+    n.Together: StatementBinder.together,
     n.For: StatementBinder.loop,
     **dict.fromkeys(
-        (n.Run, n.Over, n.At, n.RepeatTimes, n.RepeatEvery, n.Weighted, n.When, n.Together),
+        (n.Run, n.Over, n.At, n.RepeatTimes, n.RepeatUntil, n.RepeatEvery, n.Weighted, n.When),
         StatementBinder.nested,
     ),
     n.Name: StatementBinder.free,

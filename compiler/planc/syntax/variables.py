@@ -1,0 +1,34 @@
+"""Queries about the variables that a parsed statement defines and updates."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from planc.syntax import nodes as n
+from planc.syntax.traversal import fields
+
+
+def definitions(statement: object) -> Iterator[n.Let]:
+    """Yield the `let`s whose names are visible after a statement."""
+    if isinstance(statement, n.Let):
+        yield statement
+    elif isinstance(statement, n.Together):
+        for each in statement.body:
+            yield from definitions(each)
+
+
+def updated_names(root: object) -> set[str]:
+    """Return the outer variables that a statement, or a tuple of them, changes with `set`."""
+    if isinstance(root, n.Assign):
+        return {root.name.id}
+    parts = tuple(fields(root).values()) if isinstance(root, n.Node) else root
+    found, own = set[str](), set[str]()
+    for each in parts if type(parts) is tuple else ():
+        found |= updated_names(each) - own
+        own.update(let.name.id for let in definitions(each))
+    return found
+
+
+def written_names(statement: n.Node) -> set[str]:
+    """Return the variables whose values after a statement may come from it."""
+    return {each.name.id for each in definitions(statement)} | updated_names(statement)
