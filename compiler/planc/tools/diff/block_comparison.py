@@ -7,9 +7,7 @@ from __future__ import annotations
 from bisect import bisect
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
-from functools import partial
 from itertools import islice
-from typing import Any
 
 from planc import model as m
 from planc.tools.diff import (
@@ -18,7 +16,6 @@ from planc.tools.diff import (
     stricter_edit_caveats,
     strictness,
 )
-from planc.tools.diff.canonical_form import FLOATING, Form
 from planc.tools.diff.change import (
     DIFFERENT,
     NEUTRAL,
@@ -28,64 +25,91 @@ from planc.tools.diff.change import (
 )
 from planc.tools.diff.change_collector import Differ, Scope
 from planc.tools.diff.expanded_form import expand_alike
+from planc.tools.diff.local_names import Body, NamedBlock, match_locals
 from planc.tools.diff.moved_checks import Swap, report_moved_checks, swaps_in_time
+from planc.tools.diff.revision_snapshot import Revision
+from planc.tools.diff.side_effects import is_floating, may_write
 from planc.tools.diff.statement_pairing import find_inversions, pair
 from planc_vocabulary.faults import HEALING_FAULTS
 from planc_vocabulary.measures import MEASURES
 
-Body = tuple[m.Statement, ...]
 _CHECKS = (
-    *(m.Always, m.Never, m.Eventually, m.Stays, m.Expect, m.WaitUntil),
+    *(m.Always, m.Never, m.Eventually, m.Stays, m.Expect, m.WaitUntil, m.RepeatUntil),
     *(m.Explore, m.ExploreTogether, m.Play),
 )
 
 
 def compare_blocks(
-    differ: Differ, old: Body, new: Body, scope: Scope, *, is_concurrent: bool = False
+    differ: Differ,
+    old: Body,
+    new: Body,
+    scope: Scope,
+    *,
+    is_concurrent: bool = False,
+    is_together: bool = False,
 ) -> None:
     """Compare two blocks."""
     from planc.tools.diff.statement_comparison import (
         compare_statements,  # Statements contain blocks.
     )
 
-    scope = match_locals(differ, old, new, scope)
-    before, after = (
-        without_constants(differ.old_canon, old),
-        without_constants(differ.new_canon, new),
-    )
-    forms = ([differ.old_canon.of(each, scope.old) for each in before],
-             [differ.new_canon.of(each, scope.new) for each in after])  # fmt: skip
-    are_alike = partial(expand_alike, differ, scope=scope, is_concurrent=is_concurrent)
-    if forms[0] == forms[1] or are_alike(old, new):
+    names = match_locals(differ, old, new, scope)
+    one = NamedBlock(differ.old_canon, old, scope.old, names[0], is_together=is_together)
+    other = NamedBlock(differ.new_canon, new, scope.new, names[1], is_together=is_together)
+    before, after = one.statements, other.statements
+    if one.forms == other.forms:
         return
+    if not is_together and expand_alike(differ, old, new, scope, is_concurrent=is_concurrent):
+        return
+
+    def scope_at(i: int, j: int) -> Scope:
+        return Scope(one.envs[i], other.envs[j])
+
+    def are_alike(olds: Sequence[int], news: Sequence[int]) -> bool:
+        if not (olds and news):
+            return False
+        parts = [before[i] for i in olds], [after[j] for j in news]
+        if one.exports(olds) or other.exports(news):
+            return False
+        return expand_alike(differ, *parts, scope_at(olds[0], news[0]), is_concurrent=is_concurrent)
+
+    def bonus(i: int, j: int) -> float:
+        if isinstance(before[i], m.Bind):
+            return 0.5 if one.targets[i] == other.targets[j] else 0.0
+        return _similarity_bonus(differ, before[i], after[j], scope_at(i, j))
+
     kinds = ([kind_of(each) for each in before], [kind_of(each) for each in after])
-    pairs = pair(
-        forms[0],
-        forms[1],
-        kinds,
-        lambda i, j: _similarity_bonus(differ, before[i], after[j], scope),
-    )
+    pairs = pair(one.forms, other.forms, kinds, bonus)
     for i, j in pairs.changed:
         if _is_grace_period(before, i) and _is_grace_period(after, j):
-            _compare_grace_periods(differ, before[i], after[j], scope)
-        elif not are_alike([before[i]], [after[j]]):
-            compare_statements(differ, before[i], after[j], scope)
+            _compare_grace_periods(differ, before[i], after[j], scope_at(i, j))
+        elif _are_assignments(before[i], after[j]) and one.targets[i] != other.targets[j]:
+            differ.add(DIFFERENT, "step", "the step", before[i], after[j])
+        elif not are_alike([i], [j]):
+            compare_statements(differ, before[i], after[j], scope_at(i, j))
     removed = _by_gap(pairs.removed, (i for i, _ in (*pairs.same, *pairs.changed)))
     added = _by_gap(pairs.added, (j for _, j in (*pairs.same, *pairs.changed)))
     for gap in sorted({*removed, *added}):
         # Statements that are written out in another place have moved.
-        if are_alike([before[i] for i in removed[gap]], [after[j] for j in added[gap]]):
+        if are_alike(removed[gap], added[gap]):
             continue
         for i in removed[gap]:
             report_removed(differ, before[i], grace=_is_grace_period(before, i))
         for j in added[gap]:
             report_added(differ, after[j], grace=_is_grace_period(after, j))
-    moved = find_inversions(
-        [*pairs.same, *pairs.changed], lambda i: isinstance(before[i], FLOATING)
-    )
+    if is_together:
+        return
+    floats = [is_floating(differ.old, each) for each in before]
+    moved = find_inversions([*pairs.same, *pairs.changed], floats.__getitem__)
     report_reordering(differ, moved, before, after)
     paired = [(before[i], after[j]) for i, j in (*pairs.same, *pairs.changed)]
-    report_moved_checks(differ, swaps_in_time(differ, paired, scope))
+    report_moved_checks(differ, swaps_in_time(differ, paired, scope.inner(*names)))
+
+
+def _are_assignments(old: m.Statement, new: m.Statement) -> bool:
+    """Return whether both statements assign a value, or one of them is a `set`."""
+    binds = [each for each in (old, new) if isinstance(each, m.Bind)]
+    return len(binds) == 2 or any(each.is_update for each in binds)
 
 
 _EARLIER_CHECK_CAVEAT = stricter_edit_caveats.always("later failures are no longer observed")
@@ -174,56 +198,6 @@ def _by_gap(unpaired: Sequence[int], paired: Iterable[int]) -> dict[int, list[in
     return groups
 
 
-def without_constants(canon: Any, body: Body) -> list[m.Statement]:
-    """Omit the bindings of constants, which are compared where they are used."""
-    return [e for e in body if not (isinstance(e, m.Bind) and canon.inlined(e) is not None)]
-
-
-def match_locals(differ: Differ, old: Body, new: Body, scope: Scope) -> Scope:
-    """Match the local names of two blocks, first by name and then by value."""
-    before = [each for each in old if isinstance(each, m.Bind)]
-    after = [each for each in new if isinstance(each, m.Bind)]
-    names: tuple[dict[str, Form], dict[str, Form]] = ({}, {})
-    canons = (differ.old_canon, differ.new_canon)
-    for side, binds in enumerate((before, after)):
-        for each in list(binds):
-            if (constant := canons[side].inlined(each)) is not None:
-                names[side][each.name] = constant
-                binds.remove(each)
-    for one in list(before):
-        other = next((each for each in after if each.name == one.name), None)
-        if other is not None:
-            names[0][one.name] = names[1][other.name] = differ.new_local()
-            before.remove(one)
-            after.remove(other)
-    for same in (True, False):
-        _match_renamed_locals(differ, before, after, names, scope, same)
-    for side, binds in enumerate((before, after)):
-        for each in binds:
-            names[side][each.name] = differ.new_local()
-    return scope.inner(*names)
-
-
-def _match_renamed_locals(
-    differ: Differ,
-    old: list[m.Bind],
-    new: list[m.Bind],
-    names: tuple[dict[str, Form], dict[str, Form]],
-    scope: Scope,
-    same: bool,
-) -> None:
-    """Match the remaining names by value, in order, because a value may use an earlier name."""
-    for one in list(old):
-        inner = scope.inner(*names)
-        form = differ.old_canon.of(one.value or one.call, inner.old)
-        for other in new:
-            if not same or form == differ.new_canon.of(other.value or other.call, inner.new):
-                names[0][one.name] = names[1][other.name] = differ.new_local()
-                old.remove(one)
-                new.remove(other)
-                break
-
-
 # --- pairing ---
 
 
@@ -259,8 +233,6 @@ def _similarity_bonus(differ: Differ, old: m.Statement, new: m.Statement, scope:
             return 0.3 if differ.same(a, b, scope) else 0.0
         case m.Run(), m.Run():
             return 0.3
-        case m.Bind(), m.Bind():
-            return 0.5 if scope.old.get(old.name) == scope.new.get(new.name) else 0.0
         case m.Expect(), m.Expect():
             if isinstance(old.expectation, m.ExpectNoLogLine):
                 patterns = old.expectation.pattern, getattr(new.expectation, "pattern", None)
@@ -299,7 +271,32 @@ def report_removed(differ: Differ, statement: m.Statement, *, grace: bool) -> No
 def report_added(differ: Differ, statement: m.Statement, *, grace: bool) -> None:
     kind, verdict = ("step", STRONGER) if grace else removal_effect(statement)
     caveat = stricter_edit_caveats.of_statements(statement)
+    if _prepares_later_checks(differ.new, statement):
+        caveat = stricter_edit_caveats.either(caveat, stricter_edit_caveats.later_steps(statement))
+    if isinstance(statement, m.FaultUse):
+        caveat = stricter_edit_caveats.either(caveat, _caveat_of_steps(differ.new, statement))
     differ.add(verdict.mirrored, kind, kind, None, statement, caveat=caveat)
+
+
+def _prepares_later_checks(side: Revision, statement: m.Statement) -> bool:
+    """Return whether a check also writes, waits or heals, which can repair the system."""
+    parts = list(fault_comparison.expanded_parts(side, statement))
+    if any(map(_is_fault, parts)):
+        return False
+    helpers = (m.Wait, m.Heal, m.FaultInjection, *stricter_edit_caveats.WAITING)
+    return any(isinstance(each, helpers) or may_write(side, each) for each in parts)
+
+
+def _caveat_of_steps(side: Revision, use: m.FaultUse) -> stricter_edit_caveats.Caveat:
+    parts = list(fault_comparison.expanded_parts(side, use))
+    runs = tuple(each for each in parts if isinstance(each, m.Run))
+    if runs or any(isinstance(each, _CHECKS) or _is_fault(each) for each in parts):
+        return stricter_edit_caveats.of_statements(runs)
+    return stricter_edit_caveats.always("its steps neither check nor disturb the system")
+
+
+def _is_fault(part: m.Part) -> bool:
+    return isinstance(part, m.FaultInjection) and part.name not in HEALING_FAULTS
 
 
 def removal_effect(statement: m.Statement) -> tuple[str, Verdict]:

@@ -12,7 +12,10 @@ from typing import Any
 
 from planc import model as m
 from planc.model.base import Part
+from planc.model.blocks import definitions
+from planc.model.changes import is_choice, makes_unique_value, reads_system
 from planc.tools.diff.revision_snapshot import Revision
+from planc.tools.diff.side_effects import is_floating
 
 Form = Any
 Env = Mapping[str, Form]
@@ -57,9 +60,7 @@ _UNORDERED = {
 }
 _BLOCKS = ("body", "otherwise")
 _MIRRORED = {">": "<", ">=": "<="}
-_SYMMETRIC = {"==", "!=", "and", "or"}
-FLOATING = (m.At, m.Always, m.Never, m.Expect, m.Mark)
-"""Statements whose order relative to each other has no meaning."""
+SYMMETRIC = {"==", "!=", "and", "or"}
 
 
 class Canonicalizer:
@@ -108,13 +109,21 @@ class Canonicalizer:
                 return ("=", part.type, number(part.value))
             if part.key not in self._lets or not self.side.settled:
                 let = self.side.let(part.key)
-                self._lets[part.key] = self.of(let.value, {}) if let else ("let", part.key)
+                self._lets[part.key] = self._value_of(let) if let else ("let", part.key)
             return self._lets[part.key]
         if part.key:
             return ("ref", self.side.identity(part.key))
         if part.is_http_status:
             return ("name", "code")
         return env.get(part.name, ("name", part.name))
+
+    def _value_of(self, let: m.Let) -> Form:
+        """All uses of a name share its choice, whereas each written `any 1 of` chooses anew."""
+        form = self.of(let.value, {})
+        is_alias = isinstance(let.value, m.Reference)
+        if not is_alias and (is_choice(let.value) or makes_unique_value(let.value)):
+            return ("chosen", self.side.identity(let.key), form)
+        return form
 
     def member(self, part: m.Member, env: Env) -> Form:
         return self.plain(part.changed(field="status") if part.is_http_status else part, env)
@@ -132,7 +141,7 @@ class Canonicalizer:
             operands = [inner for each in operands for inner in flat(op, each)]
         if op == "in" and isinstance(part.operands[1], m.ListOf):
             operands[1] = _unordered_items(operands[1])
-        return (op, *(ordered(tuple(operands)) if op in _SYMMETRIC else operands))
+        return (op, *(ordered(tuple(operands)) if op in SYMMETRIC else operands))
 
     def apply(self, part: m.Apply, env: Env) -> Form:
         arguments = self.of(part.arguments, env)
@@ -162,15 +171,23 @@ class Canonicalizer:
         inner = dict(env)
         forms: list[tuple[bool, Form]] = []
         for each in body:
-            if isinstance(each, m.Bind):
-                form = self.of(each, inner)
-                constant = self.inlined(each)
-                inner[each.name] = constant or ("local", depth(inner))
-                if constant is None:
-                    forms.append((False, form))
-            else:
-                forms.append((isinstance(each, FLOATING), self.of(each, inner)))
+            if not (isinstance(each, m.Bind) and self.inlined(each)):
+                forms.append((is_floating(self.side, each), self.of(each, inner)))
+            self.define(each, inner)
         return tuple(sort_floating(forms))
+
+    def define(self, statement: m.Statement, env: dict[str, Form]) -> None:
+        """Add the names that a statement defines. Those of a `together` have no order."""
+        binds = list(definitions([statement]))
+        if len(binds) > 1:
+            binds.sort(key=lambda each: repr(self.of(each, env)))
+        for bind in binds:
+            env[bind.name] = self.inlined(bind) or self.new_name(env)
+
+    def new_name(self, env: Env) -> Form:
+        """Return a form that no visible name has."""
+        taken = (form[1] for form in env.values() if form[0] == "numbered")
+        return ("numbered", max(taken, default=0) + 1)
 
     def call(self, part: m.ClientCall, env: Env) -> Form:
         """Convert a call. `on all of store` calls every node, whereas `on store` calls one."""
@@ -180,12 +197,13 @@ class Canonicalizer:
         )
 
     def bind(self, part: m.Bind, env: Env) -> Form:
-        return self.plain(part, env, "name")
+        form = self.plain(part, env, "name", "is_mutable", "is_update")
+        return (*form, ("set", env.get(part.name))) if part.is_update else form
 
     def inlined(self, bind: m.Bind) -> Form | None:
         """Return the value of a local name if it is a constant."""
         match bind.value:
-            case m.Constant() | m.Reference(known=True):
+            case m.Constant() | m.Reference(known=True) if not bind.is_mutable:
                 return self.of(bind.value, {})
         return None
 
@@ -202,13 +220,13 @@ class Canonicalizer:
         return self.plain(part, env)
 
     def loop(self, part: m.For, env: Env) -> Form:
-        inner = {**env, part.name: ("local", depth(env))}
+        inner = {**env, part.name: self.new_name(env)}
         tag = "FindLargest" if part.largest else "For"
         generated = part.generated and (part.generated.form, self.of(part.generated.count, env))
         return (tag, generated, self.of(part.values, env), self.block(part.body, inner))
 
     def together(self, part: m.Together, env: Env) -> Form:
-        return ("Together", ordered(self.block(part.body, env)))
+        return ("Together", ordered(self.of(part.body, env)))
 
     def fault_statement(self, part: m.FaultInjection, env: Env) -> Form:
         form = self.plain(part, env, "targets")
@@ -224,7 +242,12 @@ class Canonicalizer:
         return ("Links", part.form, ordered(ends) if part.form == "between" else ends)
 
     def fault_use(self, part: m.FaultUse, env: Env) -> Form:
-        return ("use", self.side.identity(part.key), self.of(part.arguments, env))
+        read_at_each_use = tuple(
+            position
+            for position, argument in enumerate(part.arguments)
+            if part.parameters[position] not in part.taken and reads_system(argument, surely=True)
+        )
+        return ("use", self.side.identity(part.key), self.of(part.arguments, env), read_at_each_use)
 
     def fault(self, part: m.FaultDeclaration, env: Env) -> Form:
         names = {each: ("parameter", i) for i, each in enumerate(part.parameters)}
@@ -297,11 +320,6 @@ def _unordered_items(form: Form) -> Form:
     return (head, *((name, ordered(row) if name == "items" else row) for name, row in rows))
 
 
-def depth(env: Env) -> int:
-    """Count the local names that are not constants."""
-    return sum(form[0] != "=" for form in env.values())
-
-
 def number(value: Any) -> Any:
     """Normalize a number, so that 5 and 5.0 sort alike."""
     if isinstance(value, float) and value.is_integer():
@@ -326,8 +344,8 @@ def sort_floating(forms: list[tuple[bool, Form]]) -> list[Form]:
     """Sort each run of consecutive floating statements."""
     found: list[Form] = []
     floating_run: list[Form] = []
-    for is_floating, form in [*forms, (False, None)]:
-        if is_floating:
+    for floats, form in [*forms, (False, None)]:
+        if floats:
             floating_run.append(form)
             continue
         found += sorted(floating_run, key=repr)

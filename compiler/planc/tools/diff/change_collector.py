@@ -27,7 +27,7 @@ class Scope:
     old: Env = field(default_factory=dict)
     new: Env = field(default_factory=dict)
 
-    def inner(self, old: dict[str, Form], new: dict[str, Form]) -> Scope:
+    def inner(self, old: Env, new: Env) -> Scope:
         return Scope({**self.old, **old}, {**self.new, **new})
 
 

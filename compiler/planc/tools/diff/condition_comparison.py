@@ -26,6 +26,7 @@ from planc.tools.diff.boundary_values import (
 )
 from planc.tools.diff.canonical_form import Form, flat
 from planc.tools.diff.change import DIFFERENT, NEUTRAL, STRONGER, WEAKER, Verdict
+from planc.tools.diff.strictness import field
 
 Assignment = Mapping[Form, Any]
 """A value for each subject."""
@@ -159,6 +160,9 @@ class _ValueSpace:
         return lambda assignment: compare(sign * assignment[difference], 0)
 
     def search(self, whole: Form, part: Form) -> Predicate:
+        if whole[0] == "Interval":
+            low, high = field(whole, "low"), field(whole, "high")
+            return self.test(("and", ("<=", low, part), ("<=", part, high)))
         if whole[0] == "ListOf":
             if constant_of(part) is UNKNOWN and all(each[0] == "=" for each in items(whole)):
                 self.about(part).constants += (listed := constant_of(whole))

@@ -14,7 +14,16 @@ from planc.tools.diff import (
 from planc.tools.diff.block_comparison import compare_blocks, removal_effect
 from planc.tools.diff.boundary_values import RandomRange, constant_of, items
 from planc.tools.diff.canonical_form import Form
-from planc.tools.diff.change import DIFFERENT, NEUTRAL, STRONGER, WEAKER, Verdict, by_set, by_size
+from planc.tools.diff.change import (
+    DIFFERENT,
+    NEUTRAL,
+    STRONGER,
+    WEAKER,
+    Verdict,
+    by_set,
+    by_size,
+    combine_verdicts,
+)
 from planc.tools.diff.change_collector import Differ, Scope
 
 
@@ -82,6 +91,9 @@ def _compare_iterables(differ: Differ, old: Form, new: Form) -> Verdict:
     if old[0] == new[0] == "ListOf":
         verdict = by_set(items(old), items(new), STRONGER)
         return verdict or by_size(len(items(old)), len(items(new)), STRONGER) or DIFFERENT
+    if (before := strictness.counted(old)) and (after := strictness.counted(new)):
+        ends = by_size(before[0], after[0], WEAKER), by_size(before[-1], after[-1], STRONGER)
+        return combine_verdicts(filter(None, ends))
     return strictness.compare_node_sets(old, new, differ.sizes) or DIFFERENT
 
 
@@ -133,6 +145,21 @@ def _compare_searches(old: object, new: object) -> Verdict:
         ends.append((min(listed, default=0), max(listed, default=0)))
     smallest, largest = (by_size(a, b, STRONGER) for a, b in zip(*ends, strict=True))
     return smallest or largest or DIFFERENT
+
+
+def compare_repeat_until(
+    differ: Differ, old: m.RepeatUntil, new: m.RepeatUntil, scope: Scope
+) -> None:
+    verdict = strictness.compare_amounts(*differ.forms(old.within, new.within, scope), WEAKER)
+    lines = (old.span, new.span)
+    differ.add(verdict, "window", "the deadline", old.within, new.within, scope, lines=lines)
+    conditions = (old.condition, new.condition)
+    verdict = condition_comparison.compare_conditions(
+        *differ.forms(*conditions, scope), differ.columns
+    )
+    caveat = stricter_edit_caveats.always("more rounds leave another state behind")
+    differ.add(verdict, "condition", "the end of the loop", *conditions, scope, caveat=caveat)
+    compare_blocks(differ, old.body, new.body, scope)
 
 
 def compare_conditionals(differ: Differ, old: m.When, new: m.When, scope: Scope) -> None:

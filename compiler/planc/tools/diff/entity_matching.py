@@ -216,7 +216,7 @@ class _DeclarationMatcher:
         }
         for key, each in rest.items():
             number = known.get((each.kind, self.form(each, new))) if known else None
-            if number is not None:
+            if number is not None and not _is_second_let(side, each, number):
                 side.ids.setdefault(key, number)
 
     def by_meaning(self) -> None:
@@ -241,6 +241,13 @@ class _DeclarationMatcher:
     def place(self, declaration: m.AnyDeclaration, new: bool) -> object:
         path = declaration.key.partition("#")[0]
         return (declaration.kind, path if new else self.files.get(path, path))
+
+
+def _is_second_let(side: Revision, declared: m.AnyDeclaration, number: int) -> bool:
+    """Two names for `any 1 of store` in one file are two choices, and not copies."""
+    file = f"{declared.span.path}#"
+    twins = (key for key, each in side.ids.items() if each == number and key.startswith(file))
+    return isinstance(declared, m.Let) and any(twins)
 
 
 def name_nodes(new: Revision, old: m.AnyDeclaration, now: m.AnyDeclaration) -> None:

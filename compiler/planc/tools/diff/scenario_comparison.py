@@ -19,6 +19,7 @@ from planc.tools.diff.change import (
 )
 from planc.tools.diff.change_collector import Differ, Scope
 from planc.tools.diff.known_bug_comparison import compare_known_bugs
+from planc.tools.diff.measured_runs import compare_measured_runs
 from planc.vocabulary import BACKENDS
 from planc.vocabulary.keywords import SEVERITIES
 from planc_vocabulary.hunt_faults import (
@@ -71,6 +72,7 @@ def compare_scenario(
     compare_own_clusters(differ, old, new, scope)
     first = len(differ.found)
     compare_blocks(differ, old.body, new.body, scope)
+    compare_measured_runs(differ, old, new)
     if old.xfail and not new.xfail:
         # The mark has moved to single checks, whose failures it had already excused.
         differ.found[first:] = [e for e in differ.found[first:] if e.change.kind != "xfail"]

@@ -50,7 +50,7 @@ def compare_statements(differ: Differ, old: m.Statement, new: m.Statement, scope
         differ.add(verdict, "expectation", subject, old, new, texts=(texts[0], texts[1]))
     if isinstance(old, m.Markable) and isinstance(new, m.Markable):
         compare_known_bugs(differ, old, new)
-    nested = any(name in new.__dict__ for name in ("body", "choices"))
+    nested = compare is not None and any(name in new.__dict__ for name in ("body", "choices"))
     if len(differ.found) == before and not nested and not differ.same(old, new, scope):
         differ.add(DIFFERENT, "step", "the step", old, new, scope)
 
@@ -306,9 +306,7 @@ def _report_choice(
 
 
 def compare_together(differ: Differ, old: m.Together, new: m.Together, scope: Scope) -> None:
-    nested_diff = differ.part()
-    compare_blocks(nested_diff, old.body, new.body, scope, is_concurrent=True)
-    differ.found += [each for each in nested_diff.found if each.change.kind != "order"]
+    compare_blocks(differ, old.body, new.body, scope, is_concurrent=True, is_together=True)
 
 
 def compare_deadlines(
@@ -363,6 +361,7 @@ _COMPARATORS: dict[type[m.Statement], Callable[[Differ, Any, Any, Scope], None]]
     m.At: compare_at,
     m.RepeatTimes: compare_repeat_times,
     m.RepeatEvery: compare_repeat_every,
+    m.RepeatUntil: control_flow_comparison.compare_repeat_until,
     m.Pick: compare_picks,
     m.For: control_flow_comparison.compare_loops,
     m.When: control_flow_comparison.compare_conditionals,

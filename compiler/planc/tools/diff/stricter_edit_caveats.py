@@ -21,6 +21,7 @@ Caveat = Callable[[Parts], str]
 
 _RATIO_MEASURES = [row.name for row in MEASURES.values() if row.type == "percent"]
 _RATE_MEASURES = [row.name for row in MEASURES.values() if row.type in ("rate", "bandwidth")]
+WAITING = (m.Eventually, m.WaitUntil, m.Stays, m.RepeatUntil)
 _EXTREMES = ("max", "min", "p100", "increase")
 _FIXED_WINDOWS = ("during faults", "before faults", "between")
 
@@ -114,7 +115,10 @@ def of_statements(statements: object) -> Caveat:
         found.append(always("a scenario with `find largest` gets no stress run"))
     if any(isinstance(each, m.ExpectLevelsOff) for each in parts):
         found.append(always("with more samples, a number may grow for longer before it levels off"))
-    waiting = (each for each in parts if isinstance(each, m.Eventually | m.WaitUntil | m.Stays))
+    own = {each.name for each in parts if isinstance(each, m.Bind) and not each.is_update}
+    if any(isinstance(each, m.Bind) and each.name not in own for each in parts):
+        found.append(always("it sets a variable that other lines read"))
+    waiting = (each for each in parts if isinstance(each, WAITING))
     return either(*found, *map(later_steps, waiting))
 
 
@@ -125,7 +129,7 @@ def later_steps(step: m.Item) -> Caveat:
         after = (
             each
             for each in parts
-            if isinstance(each, m.Eventually | m.ExpectCondition)
+            if isinstance(each, m.Eventually | m.ExpectCondition | m.ExpectPython | m.Stays)
             and each.span.path == step.span.path
             and each.span.start >= step.span.end
         )

@@ -37,6 +37,14 @@ def numbers(form: Form) -> tuple[float, ...] | None:
     return None
 
 
+def counted(form: Form) -> range | None:
+    """Return the numbers of a loop over a constant range."""
+    match numbers(form):
+        case (int() as low, int() as high, _) if form[0] == "Interval":
+            return range(low, high + 1)
+    return None
+
+
 def compare_amounts(old: Form, new: Form, more: Verdict) -> Verdict | None:
     """Compare two amounts, where an increase has the verdict `more`. Unknown amounts are
     *different*.
@@ -117,6 +125,8 @@ def _target_extent(form: Form, sizes: Sizes) -> tuple[float, float] | None:
     hit.
     """
     match form:
+        case ("chosen", _, choice):
+            return _target_extent(choice, sizes)
         case ("ref", identity):
             return (2.0, float(sizes.get(identity, _ASSUMED_SIZE)))
         case ("node", *_):

@@ -12,6 +12,7 @@ from math import ceil, inf
 
 from planc import model as m
 from planc.analysis.constant_folding import fold
+from planc.model.blocks import definitions
 from planc.source.span import Span
 from planc.tools.diff import strictness
 from planc.tools.diff.boundary_values import items
@@ -133,6 +134,8 @@ class _Tracer:
             if isinstance(part, m.Bind):
                 at = at.binding(part.name, self.bind(part, at, now))
             now = self.statement(part, at, now + _TICK)
+            for each in definitions(part.body) if isinstance(part, m.Together) else ():
+                at = at.binding(each.name, self.value(each, at))
         return now
 
     def statement(self, part: m.Statement, at: _Context, now: float) -> float:
@@ -144,6 +147,9 @@ class _Tracer:
                 self.sequence(part.body, at, start + self.highest(part.when, at))
             case m.RepeatTimes():
                 return self.repeat(part.body, at, now, self.highest(part.times, at, 2))
+            case m.RepeatUntil():
+                now = self.repeat(part.body, at, now, 2)
+                self.condition(part.condition, part, at, now)
             case m.RepeatEvery():
                 self.repeat_every(part, at, now)
             case m.For():
@@ -210,7 +216,9 @@ class _Tracer:
         values = self.canon.of(part.values, at.env)
         listed = items(values) if values[0] == "ListOf" else self.targets(values)
         if part.generated or listed == (values,):
-            return self.repeat(part.body, at.binding(part.name, ("one of", values)), now, 2)
+            numbers = None if part.largest else strictness.counted(values)
+            rounds = numbers.stop - numbers.start if numbers else 2
+            return self.repeat(part.body, at.binding(part.name, ("one of", values)), now, rounds)
         for value in listed:
             if self.statements > _MOST_STATEMENTS:
                 break
@@ -240,6 +248,8 @@ class _Tracer:
                 return tuple(each for member in members for each in self.targets(member))
             case ("ListOf", *_):
                 return tuple(each for member in items(form) for each in self.targets(member))
+            case ("chosen", _, choice):
+                return self.targets(choice)
             case ("ref", _):
                 return tuple(self.nodes(form)) or (form,)
         return (form,)
@@ -291,11 +301,16 @@ class _Tracer:
     # --- requests and expectations ---
 
     def bind(self, part: m.Bind, at: _Context, now: float) -> Form:
-        if part.call is None:
-            return self.canon.of(part.value, at.env)
-        reply = ("reply", self.canon.of(part.call, at.env))
-        self.request(part.call, part, at, now, accepts=True, reply=reply)
-        return reply
+        value = self.value(part, at)
+        if part.call is not None:
+            self.request(part.call, part, at, now, accepts=True, reply=value)
+        return value
+
+    def value(self, part: m.Bind, at: _Context) -> Form:
+        if part.call is not None:
+            return ("reply", self.canon.of(part.call, at.env))
+        # A `set` in a branch or in an earlier round leaves the value unknown.
+        return self.canon.new_name(at.env) if part.is_mutable else self.canon.of(part.value, at.env)
 
     def check(self, part: m.Statement, at: _Context, now: float) -> float:
         match part:

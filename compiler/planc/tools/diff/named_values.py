@@ -1,0 +1,76 @@
+"""Substitution of the `let`s that only give a name to a part of the next line."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from planc import model as m
+from planc.tools.diff.canonical_form import SYMMETRIC, Form, contains, leaves, ordered
+
+_CALLS = (m.ClientCall, m.HttpCall, m.ExecCall, m.PythonCall)
+
+
+class Line(NamedTuple):
+    statement: m.Statement
+    form: Form
+    """For a `let`, it is `("let", NAME, VALUE)`."""
+    is_fixed: bool = False
+    """Whether it is a `let` whose expression has the same value at any later time."""
+
+
+def with_values_in_place(lines: list[Line]) -> list[Line]:
+    later: list[Line] = []
+    for line in reversed(lines):
+        if later and _only_names(line, later):
+            _, name, value = line.form
+            later = [each._replace(form=_replaced(each.form, name, value)) for each in later]
+        else:
+            later.insert(0, line)
+    return later
+
+
+def _only_names(line: Line, later: list[Line]) -> bool:
+    bind, following = line.statement, later[0]
+    if not isinstance(bind, m.Bind) or bind.is_mutable or bind.value is None:
+        return False
+    name = line.form[1]
+    if not (contains(following.form, name) and _is_evaluated_once(following.statement)):
+        return False
+    if line.is_fixed:
+        return True
+    uses = leaves(tuple(each.form for each in later)).count(repr(name[1]))
+    has_call = any(isinstance(each, _CALLS) for each in m.walk(following.statement))
+    return uses == 1 and (not has_call or isinstance(following.statement, m.Invoke | m.Bind))
+
+
+def _is_evaluated_once(statement: m.Statement) -> bool:
+    """Return whether a line evaluates all its parts at once, and fails if one has no value."""
+    for part in m.walk(statement):
+        if isinstance(part, m.Conditional) or getattr(part, "op", "") in ("or", "or_none"):
+            return False
+    match statement:
+        case m.Expect(expectation=m.ExpectCondition(window=None) | m.ExpectPython()):
+            return not statement.xfail and not statement.invariant
+        case m.FaultInjection():
+            return statement.trigger is None and statement.every is None
+    return isinstance(statement, m.Invoke | m.Bind)
+
+
+def _replaced(form: Form, name: Form, value: Form) -> Form:
+    if form == name:
+        return value
+    if not contains(form, name):
+        return form
+    parts = tuple(_replaced(each, name, value) for each in form)
+    return (parts[0], *ordered(parts[1:])) if parts[0] in SYMMETRIC else parts
+
+
+def renumbered(form: Form, numbers: dict[str, int] | None = None) -> Form:
+    """Number the remaining names by their first appearance."""
+    numbers = {} if numbers is None else numbers
+    match form:
+        case ("bound", str() as name) if name.startswith("\0"):
+            return ("bound", numbers.setdefault(name, len(numbers)))
+        case tuple():
+            return tuple(renumbered(each, numbers) for each in form)
+    return form

@@ -1,0 +1,31 @@
+"""Queries about whether a statement changes what the lines after it observe."""
+
+from __future__ import annotations
+
+from planc import model as m
+from planc.tools.diff.revision_snapshot import Revision
+
+_SAFE_METHODS = ("GET", "HEAD", "OPTIONS")
+
+
+def is_floating(side: Revision, statement: m.Statement) -> bool:
+    """Return whether a statement can change places with the neighbours for which this holds."""
+    if isinstance(statement, m.Expect) and isinstance(statement.expectation, m.ExpectCondition):
+        return not any(may_write(side, each) for each in m.walk(statement))
+    return isinstance(statement, m.At | m.Always | m.Never | m.Expect | m.Mark)
+
+
+def may_write(side: Revision, part: m.Part) -> bool:
+    """Return whether a part is a request that the plan does not declare to be a read."""
+    match part:
+        case m.HttpCall(method=m.Constant(value=method)):
+            return method not in _SAFE_METHODS
+        case m.ClientCall():
+            client = side.declarations.get(part.client.key)
+            operation = client.operation(part.operation) if isinstance(client, m.Client) else None
+            if operation is None:
+                return True
+            if operation.meaning.verb == "read":
+                return False
+            return not isinstance(operation.action, m.HttpCall) or may_write(side, operation.action)
+    return isinstance(part, m.HttpCall | m.ExecCall)
