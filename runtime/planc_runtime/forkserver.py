@@ -188,6 +188,7 @@ def prepare() -> None:
     """Import everything that sessions need, and let them share compiled code."""
     from planc_runtime.backends.sim.code_cache import CODE_CACHE
     from planc_runtime.backends.sim.stdlib_patching import install
+    from planc_runtime.checkers.measures.registry import implementations
     from planc_runtime.report.html import compile_templates
     from planc_runtime.results.json_record import build_validators
 
@@ -198,6 +199,7 @@ def prepare() -> None:
     _preload_pytest_plugins()
     compile_templates()
     build_validators()
+    implementations()
     # Installing the simulator's patches once imports the modules that it patches.
     with install():
         CODE_CACHE.share()

@@ -9,7 +9,7 @@ import pytest
 
 from planc_grammar.editors.generated_files import files
 from planc_runtime import api
-from planc_runtime.checkers.measures.registry import IMPLEMENTATIONS
+from planc_runtime.checkers.measures.registry import implementations
 from planc_runtime.plan.expectations import Measure
 from planc_vocabulary.measures import MEASURES, MEASURES_BY_LABEL, METRIC
 
@@ -46,7 +46,7 @@ def test_few_source_files_name_a_measure(name: str) -> None:
 
 
 def test_every_row_has_exactly_one_implementation() -> None:
-    assert IMPLEMENTATIONS.keys() == MEASURES_BY_LABEL.keys() - {METRIC}
+    assert implementations().keys() == MEASURES_BY_LABEL.keys() - {METRIC}
 
 
 def test_rows_refer_only_to_rows_and_functions_that_exist() -> None:

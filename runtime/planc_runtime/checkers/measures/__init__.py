@@ -10,14 +10,7 @@ in `checkers.measures.interval_comparison`; its `value` is for tables and trends
 
 from __future__ import annotations
 
-from importlib import import_module
-from pkgutil import iter_modules
-
 from planc_runtime.checkers.measures.evaluate import better_when, counted, measure, sampled
 from planc_runtime.checkers.measures.measurement import Measurement
 
 __all__ = ["Measurement", "better_when", "counted", "measure", "sampled"]
-
-# Each module registers the measures that it implements.
-for _module in iter_modules(__path__):
-    import_module(f"{__name__}.{_module.name}")

@@ -9,7 +9,7 @@ from dataclasses import replace
 
 from planc_runtime.checkers.measures.interval_comparison import Bounds
 from planc_runtime.checkers.measures.measurement import Measurement, no_measurement
-from planc_runtime.checkers.measures.registry import IMPLEMENTATIONS, MeasureInput, Part, Reading
+from planc_runtime.checkers.measures.registry import MeasureInput, Part, Reading, implementations
 from planc_runtime.checkers.measures.sample_filtering_and_reclassification import (
     DOUBTFUL_REFUSALS,
     in_window,
@@ -50,7 +50,7 @@ def measure(
     name = _NAMES_BY_FORM.get(name, name)
     if name not in MEASURES:
         raise ValueError(f"there is no measure {name!r}; the measures are {', '.join(MEASURES)}")
-    row, implementation = MEASURES_BY_LABEL[name], IMPLEMENTATIONS[name]
+    row, implementation = MEASURES_BY_LABEL[name], implementations()[name]
     window = window or Window()
     if not timeline.intervals(window).spans:
         return no_measurement(row.unit, f"the run has no part that is {window}")
@@ -96,7 +96,7 @@ def sampled(
 ) -> tuple[Sequence[Operation], str]:
     """Return the operations that a measure samples in a window, and a note on the excluded ones."""
     chosen = in_window(operations, timeline, window)
-    sample_filter = IMPLEMENTATIONS[name].sample_filter
+    sample_filter = implementations()[name].sample_filter
     return sample_filter(chosen, operations, timeline, window) if sample_filter else (chosen, "")
 
 
@@ -110,7 +110,7 @@ def better_when(name: str, unit: str) -> str | None:
 
 
 def _evaluate(name: str, inputs: MeasureInput) -> Measurement:
-    if (of_window := IMPLEMENTATIONS[name].of_window) is not None:
+    if (of_window := implementations()[name].of_window) is not None:
         return of_window(inputs)
     operations, timeline, window = inputs.operations, inputs.timeline, inputs.window
     chosen, note = sampled(name, operations, timeline, window)

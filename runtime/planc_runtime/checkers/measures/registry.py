@@ -1,13 +1,17 @@
 """Registry of the functions that compute performance metrics, and the types of their inputs.
 
 A module of this package implements a row of `planc_vocabulary.measures` by decorating a function
-with `@per_part` or `@per_window`. The package imports all of its modules, so none has to be listed.
+with `@per_part` or `@per_window`. The registry imports all the modules, so none has to be listed.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
+from functools import cache
+from importlib import import_module
+from pathlib import Path
+from pkgutil import iter_modules
 from typing import TypeVar
 
 from planc_runtime.checkers.measures.measurement import Measurement
@@ -76,8 +80,15 @@ class Implementation:
     """Whether the value depends on refusals, so that doubtful ones widen its interval."""
 
 
-IMPLEMENTATIONS: dict[str, Implementation] = {}
-"""The implementations by the label of their row."""
+_REGISTERED: dict[str, Implementation] = {}
+
+
+@cache
+def implementations() -> Mapping[str, Implementation]:
+    """Return the implementations by the label of their row. A run without measures loads none."""
+    for module in iter_modules([str(Path(__file__).parent)]):
+        import_module(f"{__package__}.{module.name}")
+    return _REGISTERED
 
 
 def per_part(
@@ -91,7 +102,7 @@ def per_part(
     """Register a measure that any part of a run has, which also permits baseline comparisons."""
 
     def register(function: _P) -> _P:
-        IMPLEMENTATIONS[label] = Implementation(
+        _REGISTERED[label] = Implementation(
             of_part=function,
             default_stat=default_stat,
             worst=worst,
@@ -109,7 +120,7 @@ def per_window(
     """Register a measure that needs the context of the whole run."""
 
     def register(function: _W) -> _W:
-        IMPLEMENTATIONS[label] = Implementation(
+        _REGISTERED[label] = Implementation(
             of_window=function,
             default_stat=default_stat,
             worst=worst,

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from planc_runtime.checkers.measures.interval_comparison import Bounds
 from planc_runtime.checkers.measures.latency import least_samples
 from planc_runtime.checkers.measures.measurement import Measurement
-from planc_runtime.checkers.measures.registry import IMPLEMENTATIONS, Part
+from planc_runtime.checkers.measures.registry import Part, implementations
 from planc_runtime.history import Intervals
 
 _EPSILON = 1e-9
@@ -17,12 +17,12 @@ _EPSILON = 1e-9
 
 def supports_blocks(name: str) -> bool:
     """Return whether a measure has a value for each part of a run."""
-    return name in IMPLEMENTATIONS and IMPLEMENTATIONS[name].of_part is not None
+    return name in implementations() and implementations()[name].of_part is not None
 
 
 def least_operations(name: str, stat: str | None) -> int:
     """Return the minimum number of operations per block for a meaningful value."""
-    default = IMPLEMENTATIONS[name].default_stat
+    default = implementations()[name].default_stat
     return least_samples(stat or default) if default else 1
 
 
@@ -46,7 +46,7 @@ def _blocks(name: str, stat: str | None, part: Part, length: float) -> Iterator[
         for number in range(int((end - start) / length + _EPSILON)):
             first, last = start + number * length, start + (number + 1) * length
             block = part.operations
-            if not IMPLEMENTATIONS[name].by_completion:
+            if not implementations()[name].by_completion:
                 block = [o for o in block if first <= o.intended < last]
             found = measure_part(name, Part(block, Intervals(((first, last),))), stat)
             if found.value is not None:
@@ -55,7 +55,7 @@ def _blocks(name: str, stat: str | None, part: Part, length: float) -> Iterator[
 
 def measure_part(name: str, part: Part, stat: str | None) -> Measurement:
     """Compute a measure over some operations and the time that they cover."""
-    implementation = IMPLEMENTATIONS.get(name)
+    implementation = implementations().get(name)
     if implementation is None or implementation.of_part is None:
         raise ValueError(f"{name!r} has no value for a part of a run")
     return implementation.of_part(part, stat or implementation.default_stat)
