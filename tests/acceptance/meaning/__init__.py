@@ -1,0 +1,1 @@
+"""The compiler and the runtime compared with docs/reference/meaning.md."""

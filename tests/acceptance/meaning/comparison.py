@@ -1,0 +1,70 @@
+"""Comparison of what the reference expects of a plan with what planc did."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+
+from planc.source.load import from_text
+from planc.syntax import nodes as n
+from planc.syntax import parse
+
+from .compiled import Observed
+from .reference.reports import reported_lines
+from .reference.statements import Interpreter, StepFailed
+
+
+@dataclass
+class Expected:
+    results: set[tuple[int, str]]
+    ended_early: bool
+    reported: set[int]
+    """The lines that need a warning or an error."""
+    invalid: set[int]
+    """The lines that fail, unless the compiler has refused them."""
+
+    @property
+    def verdict(self) -> str:
+        results = {result for _, result in self.results}
+        return next((each for each in ("failed", "inconclusive") if each in results), "passed")
+
+
+def parsed(plan: str) -> n.File:
+    file, problems = parse(from_text(plan))
+    assert not problems, (plan, problems)
+    return file
+
+
+def expected_of(plan: str) -> Expected:
+    """Run the reference. Raises Unspecified."""
+    file = parsed(plan)
+    interpreter, ended_early = Interpreter(file, re.findall(r"catches (\w+)", plan)), False
+    try:
+        interpreter.run()
+    except StepFailed:
+        ended_early = True
+    reported = reported_lines(file)
+    return Expected(interpreter.results, ended_early, reported, interpreter.invalid_lines)
+
+
+def disagreement(expected: Expected, observed: Observed) -> str:
+    """Return the kind and the details of a difference, with a colon between them, or ""."""
+    if wrongly_refused := observed.errors - expected.reported - expected.invalid:
+        return f"refused: lines {sorted(wrongly_refused)}"
+    if observed.errors:
+        return ""
+    if silent := expected.reported - observed.warnings:
+        return f"not reported: lines {sorted(silent)}"
+    missing, extra = expected.results - observed.results, observed.results - expected.results
+    details = f"only the reference has {sorted(missing)}, and only planc has {sorted(extra)}"
+    if observed.verdict != expected.verdict:
+        return f"{observed.verdict} instead of {expected.verdict}: {details}"
+    # How far the concurrent lines have got when a step fails is a race.
+    if (missing or extra) and not expected.ended_early:
+        return f"other results: {details}"
+    return ""
+
+
+def describe(plan: str, observed: Observed, difference: str) -> str:
+    lines = (f"{number:3}  {line}" for number, line in enumerate(plan.splitlines(), start=1))
+    return "\n".join([difference, *observed.messages, *lines])

@@ -1,0 +1,91 @@
+"""Generators of conditions on nodes and on values of every type."""
+
+from __future__ import annotations
+
+from random import Random
+
+VALUES = {
+    "number": ("@.balance", "@.balance + 1", "0", "2"),
+    "string": ("@.owner.name", "@.open", '"ann"', '"balance"', '"0"'),
+    "truth": ("@.owner.admin", "true", "false"),
+    "numbers": ("[@.balance]", "[0, 2]", "[1, @.balance]"),
+    "truths": ("@.flags", "[false]", "[true, false]"),
+    "record": (
+        "@.owner",
+        "@",
+        "{ admin: true }",
+        '{ admin: true, name: "ann" }',
+        "{ owner: { admin: false } }",
+        '{ balance: 0, owner: { name: "ann" } }',
+    ),
+    "records": ("[@.owner]", "[@, @.owner]"),
+    "range": ("0..1", "1..3", "0..@.balance"),
+    "none": ("none",),
+}
+"""Expressions by type. `@` is a result of `api.account()`, whose type the compiler cannot see."""
+SYMBOLS = ("==", "!=", "<", ">=", "in", "contains")
+VALID = (
+    *((kind, "==", kind) for kind in ("number", "string", "truth", "numbers", "truths", "record")),
+    ("record", "!=", "none"),
+    ("number", "!=", "number"),
+    ("number", "<", "number"),
+    ("string", ">=", "string"),
+    ("number", "in", "range"),
+    ("number", "in", "numbers"),
+    ("range", "contains", "number"),
+    ("string", "contains", "string"),
+    ("record", "contains", "string"),
+    ("record", "contains", "record"),
+    ("records", "contains", "record"),
+)
+INVALID = (
+    *(("number", symbol, "range") for symbol in ("==", "!=", "<")),
+    *(("number", symbol, "string") for symbol in ("==", "!=", ">=")),
+    ("truth", "!=", "number"),
+    ("record", "!=", "records"),
+    ("numbers", "!=", "number"),
+    ("string", "in", "range"),
+    ("string", "in", "numbers"),
+    ("number", "contains", "number"),
+    ("truths", "contains", "number"),
+    ("truths", "and", "truth"),
+    ("numbers", "or", "truth"),
+)
+
+
+def comparison(random: Random, account: str, *, is_valid: bool) -> str:
+    text = _written(random, account, *random.choice(VALID if is_valid else INVALID))
+    if random.randrange(4) == 3:
+        text = f"({text}) {random.choice(('and', 'or'))} "
+        text += f"({_written(random, account, *random.choice(VALID))})"
+    return text
+
+
+def any_comparison(random: Random, account: str) -> str:
+    """Return a comparison without regard to its types."""
+    left, right = random.choice(list(VALUES)), random.choice(list(VALUES))
+    return _written(random, account, left, random.choice(SYMBOLS), right)
+
+
+def _written(random: Random, account: str, left: str, symbol: str, right: str) -> str:
+    text = f"({random.choice(VALUES[left])}) {symbol} ({random.choice(VALUES[right])})"
+    return text.replace("@", account)
+
+
+def about_nodes(random: Random, victim: str) -> str:
+    """Return a condition that the absence of a node may affect."""
+    nodes = random.choice(("running(store)", "nodes(store)"))
+    return random.choice(
+        (
+            f"{victim}.running",
+            f"{victim}.status.healthy",
+            "leader(store) == n1",
+            f"n1.status.healthy {random.choice(('and', 'or'))} n2.status.count > 0",
+            f"count({nodes}) == 2",
+            f"all({nodes}.running)",
+            f"all({nodes}.status.healthy)",
+            f"any({nodes}.status.healthy)",
+            f"same({nodes}.status.count)",
+            f"{random.choice(('sum', 'min', 'max'))}({nodes}.status.count) >= 1",
+        )
+    )

@@ -1,0 +1,436 @@
+"""Generator of drafts: plans whose checks say what to look at, but not yet what to expect.
+
+`«n1.status.count»` stands for a condition on that value, which `generator.py` fills in. A
+question mark, as in `«n1.running?»`, says that the value is a condition already.
+
+A draft has no races, because concurrent statements get different nodes and variables, and each
+`at` gets a slot of time in which its statements surely finish.
+"""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass, replace
+from random import Random
+from textwrap import indent
+
+from . import conditions
+from .compiled import HEADER
+from .reference.statements import TICK
+
+STATEMENTS = {
+    "order": ("let_number", "eventually", "stays", "wait_until", "wait", "restart"),
+    "arguments": ("steps", "steps", "let_node", "one_choice"),
+    "file-names": (),
+    "assignments": ("let_number", "assign", "assign", "repeat_until", "cursor"),
+    "hiding": ("hiding_let", "hiding_field"),
+    "nodes": ("outage", "timed_outage", "watched_outage"),
+    "truth": ("comparison", "comparison", "failed_call"),
+    "measures": ("measured_runs",),
+    "idle": ("lonely_together",),
+    "loops": ("loop", "loop", "when", "pick"),
+    "together": ("together",),
+    "timelines": ("timeline", "timeline", "awaited_change", "periodic"),
+    "invariants": ("invariant",),
+}
+"""The methods of `Draft` that each topic adds."""
+TOPICS = tuple(STATEMENTS)
+AWKWARD_NAMES = ("s", "planc", "lambda", "class", "list", "range", "PLAN", "t", "_", "await")
+"""Names that mean something in Python or in a generated module."""
+LINE_TIME = 6
+"""A bound on the simulated milliseconds of a line that does not wait."""
+DEEPEST = 3
+ILL_TYPED = "  # ill-typed"
+
+
+@dataclass
+class Place:
+    """What a statement may use. Statements add the names that they define."""
+
+    nodes: tuple[str, ...] = ("n1", "n2")
+    numbers: tuple[str, ...] = ()
+    settable: tuple[str, ...] = ()
+    fixed: tuple[str, ...] = ()
+    """The numbers that no `set` changes."""
+    depth: int = 0
+    is_timed: bool = False
+    is_concurrent: bool = False
+
+    def inner(self, **changes) -> Place:
+        return replace(self, depth=self.depth + 1, **changes)
+
+
+def braces(head: str, *lines: str) -> str:
+    body = indent("\n".join(lines), "  ")
+    return f"{head} {{\n{body}\n}}"
+
+
+class Draft:
+    """A method for a statement returns its lines, or nothing if it does not fit the place."""
+
+    def __init__(self, random: Random, topics: list[str], pace: int) -> None:
+        self.random, self.choice, self.topics, self.pace = random, random.choice, topics, pace
+        self.kinds = ["change", "change", "expect"]
+        self.kinds += [kind for topic in topics for kind in STATEMENTS[topic]]
+        self.declarations: list[str] = []
+        self.names: list[str] = []
+        self.budget = 12
+        self.time = 0
+        """A bound on the milliseconds that the lines so far take."""
+
+    def plan(self) -> str:
+        place = Place()
+        first = self.file_names(place) if "file-names" in self.topics else []
+        body = [*first, *self.block(place, self.random.randint(3, 6))]
+        body += [f"expect «{name}»" for name in place.numbers[-3:]]
+        body.append("expect «nodes(store).status.count»")
+        head = 'scenario "generated"'
+        if "idle" in self.topics and self.chance(30):
+            body.append("never not («n1.status.count»)")
+        elif "idle" in self.topics and self.chance(10):
+            head += " for size in []"
+        return HEADER + "\n".join([*self.declarations, braces(head, *body)]) + "\n"
+
+    def block(self, place: Place, size: int = 0) -> list[str]:
+        lines = []
+        for _ in range(size or self.random.randint(1, 3)):
+            self.budget -= 1
+            has_room = place.depth < DEEPEST and self.budget > 0
+            kind = self.choice(self.kinds if has_room else ("change", "expect"))
+            added = getattr(self, kind)(place) or self.change(place)
+            self.time += LINE_TIME * len(added)
+            lines += added
+        return lines
+
+    def rounds(self, count: int, place: Place) -> list[str]:
+        """Return the body of a loop."""
+        before, lines = self.time, self.block(place)
+        self.time += (count - 1) * (self.time - before)
+        return lines
+
+    # --- values ---
+
+    def chance(self, percent: int) -> bool:
+        return self.random.randrange(100) >= 100 - percent
+
+    def name(self, stem: str = "x") -> str:
+        name = self.choice(AWKWARD_NAMES) if self.chance(10) else stem
+        self.names.append(f"{stem}{len(self.names)}" if name in (stem, *self.names) else name)
+        return self.names[-1]
+
+    def ticks(self, count: int) -> str:
+        self.time += count * TICK
+        return f"{count * TICK * self.pace}ms"
+
+    def node(self, place: Place) -> str:
+        if not place.is_concurrent and self.chance(25):
+            return "leader(store)"
+        return self.choice(place.nodes)
+
+    def reading(self, place: Place) -> str:
+        if not place.is_concurrent and self.chance(20):
+            return f"{self.choice(('sum', 'min', 'max'))}(nodes(store).status.count)"
+        return f"{self.node(place)}.status.count"
+
+    def number(self, place: Place) -> str:
+        match self.random.randrange(10):
+            case 0 | 1:
+                return str(self.random.randint(1, 3))
+            case 2 | 3 | 4 | 5 if place.numbers:
+                return self.choice(place.numbers)
+            case 8:
+                return f"{self.number(place)} + {self.reading(place)}"
+            case 9:
+                return f"(if {self.reading(place)} > 1 then {self.number(place)} else 2)"
+        return self.reading(place)
+
+    def number_or_call(self, place: Place) -> str:
+        if self.chance(30):
+            return f"call api.{self.choice(('total()', 'add(1)'))} on {self.node(place)}"
+        return self.number(place)
+
+    def claim(self, place: Place) -> str:
+        match self.random.randrange(6):
+            case 1 | 2 if place.numbers:
+                return f"«{self.reading(place)} + {self.choice(place.numbers)}»"
+            case 3:
+                return f"«{self.node(place)}.status.healthy»"
+            case 4:
+                return f'«"{{{self.node(place)}.name}}: {{{self.reading(place)}}}"»'
+        return f"«{self.reading(place)}»"
+
+    def claim_or_call(self, place: Place) -> str:
+        if self.chance(20):
+            return f"call api.total() on {self.node(place)} has «value + {self.number(place)}»"
+        return self.claim(place)
+
+    # --- order ---
+
+    def change(self, place):
+        operation = f"add({self.number(place)} + 1)"
+        if self.chance(50):
+            operation = self.choice(("add(1)", "add(2)", "sicken()", "cure()"))
+        return [f"call api.{operation} on {self.node(place)}"]
+
+    def expect(self, place):
+        return [f"expect {self.claim_or_call(place)}"]
+
+    def eventually(self, place):
+        return [f"eventually within {self.ticks(1)} {self.claim_or_call(place)}"]
+
+    def stays(self, place):
+        return [f"stays for {self.ticks(1)} {self.claim_or_call(place)}"]
+
+    def wait_until(self, place):
+        return [f"wait until {self.claim_or_call(place)} within {self.ticks(1)}"]
+
+    def wait(self, place):
+        return [f"wait {self.ticks(1)}"]
+
+    def restart(self, place):
+        node = self.choice(place.nodes)
+        return [f"restart {node}", self.ready(node)]
+
+    def ready(self, node):
+        self.time += TICK
+        return f"wait until ready({node}) within {self.pace * self.pace * 3 * TICK}ms"
+
+    def invariant(self, place):
+        if place.is_concurrent:
+            return None
+        return [self.always(place), *self.change(place), *self.wait(place)]
+
+    def always(self, place):
+        # Two nodes are not polled at the same instant, so the claim is about one.
+        claim = self.claim(replace(place, numbers=place.fixed, is_concurrent=True))
+        return self.choice((f"always {claim}", f"never not ({claim})"))
+
+    # --- names ---
+
+    def file_names(self, place):
+        node, number, unique, copy = self.name("node"), self.name(), self.name(), self.name()
+        self.declarations += [
+            f"let {node} = leader(store)",
+            f"let {number} = sum(nodes(store).status.count) + 1",
+            f"let {unique} = unique_number()",
+        ]
+        place.nodes += (node,)
+        return [
+            f"let {copy} = [{unique}]",
+            *self.change(place),
+            f"expect «{copy} == [{unique}]»",
+            f"expect «{number}»",
+        ]
+
+    def let_number(self, place):
+        name = self.name()
+        line = f"let {name} = {self.number_or_call(place)}"
+        place.numbers += (name,)
+        if self.chance(70):
+            place.settable += (name,)
+        else:
+            place.fixed += (name,)
+        return [line]
+
+    def let_node(self, place):
+        name = self.name("node")
+        line = f"let {name} = {self.node(place)}"
+        place.nodes += (name,)
+        return [line]
+
+    def assign(self, place):
+        if not place.settable:
+            return self.let_number(place)
+        name = self.choice(place.settable)
+        value = self.choice((f"{name} + {self.number(place)}", self.number_or_call(place)))
+        return [f"set {name} = {value}"]
+
+    def steps(self, place):
+        name, node, number = self.name("part"), self.name("node"), self.name()
+        inner = place.inner(nodes=(node,), numbers=(number,), fixed=(number,), settable=())
+        count = self.random.randint(1, 2)
+        body = [*self.rounds(count, inner), f'expect «"{{{node}.name}}: {{{number}}}"»']
+        self.declarations.append(braces(f"steps {name}({node}, {number})", *body))
+        return [f"{name}({self.node(place)}, {self.number(place)})" for _ in range(count)]
+
+    def one_choice(self, place):
+        name = self.name("part")
+        check = 'expect «same(["{chosen}", "{chosen}", "{chosen}"])»'
+        self.declarations.append(braces(f"steps {name}(chosen)", check))
+        return [f"{name}({self.choice(('any 1 of store', 'unique_number()'))})"]
+
+    def hiding_let(self, place):
+        name = self.name()
+        inner = [f"let {name} = {name} + {self.number(place)}"]
+        inner += [f"expect «{name}»"] * self.chance(80)
+        head = self.choice(("repeat 2 times", f"when {self.node(place)}.running"))
+        return [f"let {name} = {self.number(place)}", braces(head, *inner), f"expect «{name}»"]
+
+    def hiding_field(self, place):
+        name = self.choice(("value", "code"))
+        check = f"expect call api.total() on {self.node(place)} has json <= {name}"
+        return [braces(f"for {name} in [5]", check)]
+
+    # --- nodes ---
+
+    def outage(self, place):
+        if place.is_concurrent:
+            return None
+        node = self.choice(place.nodes)
+        check = self.choice(
+            ("expect", f"eventually within {self.ticks(1)}", f"stays for {self.ticks(1)}")
+        )
+        return [
+            f"{self.choice(('crash', 'stop'))} {node}",
+            f"{check} «{conditions.about_nodes(self.random, node)}?»",
+            f"start {node}",
+            self.ready(node),
+        ]
+
+    def timed_outage(self, place):
+        node = self.choice(place.nodes)
+        return [f"crash {node} for {self.ticks(1)}", f"expect «{node}.running»", self.ready(node)]
+
+    def watched_outage(self, place):
+        if place.is_timed or place.is_concurrent:
+            return None
+        node = self.choice(place.nodes)
+        crash = f"at {self.ticks(1)} crash {node}" + f" for {self.ticks(1)}" * self.chance(60)
+        invariant = f"always «{conditions.about_nodes(self.random, node)}?»"
+        return [braces(f"over {self.ticks(8)}", crash, invariant), self.ready(node)]
+
+    # --- truth ---
+
+    def comparison(self, place):
+        name = self.name("account")
+        is_valid = not self.chance(15)
+        check = f"expect «{conditions.comparison(self.random, name, is_valid=is_valid)}?»"
+        return [
+            f"let {name} = call api.account() on {self.node(place)}",
+            check if is_valid else check + ILL_TYPED,
+        ]
+
+    def failed_call(self, place):
+        name, call = self.name("reply"), f"call api.busy() on {self.node(place)}"
+        if self.chance(10):
+            return [call]
+        return [f"let {name} = {call}", f"expect «{name}.code»"]
+
+    # --- time ---
+
+    def measured_runs(self, place):
+        if place.is_timed or place.is_concurrent:
+            return None
+        lines = [
+            f"run {self.choice(('calm', 'rough'))} for {self.ticks(3)}"
+            for _ in range(self.random.randint(1, 2))
+        ]
+        measures = self.random.sample(("availability", "error rate"), self.random.randint(1, 2))
+        return [*lines, *(f"expect «{measure}»" for measure in measures)]
+
+    def timeline(self, place):
+        if place.is_timed or place.is_concurrent:
+            return None
+        inner = place.inner(is_timed=True)
+        lines = self.let_number(inner) if self.chance(25) else []
+        if self.chance(25):
+            lines.append(self.always(inner))
+        elif self.chance(25):
+            node = self.name("node")
+            invariant = self.always(replace(inner, nodes=(node,)))
+            lines.append(braces(f"for {node} in nodes(store)", invariant))
+        start, entries = self.time, []
+        for _ in range(self.random.randint(1, 2)):
+            entry = braces(f"at {self.next_slot(start)}", *self.block(replace(inner)))
+            if self.chance(25):
+                heads = ("when n1.running", f"for {self.name()} in [1]")
+                entry = braces(self.choice(heads), entry)
+            entries.append(entry)
+        self.random.shuffle(entries)
+        return [braces(f"over {self.next_slot(start)}", *lines, *entries)]
+
+    def next_slot(self, start: int) -> str:
+        count = math.ceil((self.time - start) / TICK + 0.5)
+        self.time = start
+        return self.ticks(count)
+
+    def periodic(self, place):
+        if place.is_timed or place.is_concurrent:
+            return None
+        start = self.time
+        # An argument such as `leader(store)` would be read again here. names.toml has that case.
+        body = self.block(place.inner(is_timed=True, nodes=("n1", "n2")))
+        period = self.next_slot(start)
+        length = self.ticks(2 * (self.time - start) // TICK)
+        return [braces(f"over {length}", braces(f"repeat every {period}", *body))]
+
+    def awaited_change(self, place):
+        node, name = self.choice(place.nodes), self.name()
+        change = braces("repeat 1 times", f"wait {self.ticks(2)}", f"call api.add(1) on {node}")
+        within = self.ticks(1 if self.chance(15) else 4)
+        check = f"eventually within {within} {node}.status.count > {name}"
+        return [f"let {name} = {node}.status.count", braces("together", change, check)]
+
+    # --- blocks ---
+
+    def loop(self, place):
+        name, inner = self.name(), place.inner()
+        match self.random.randrange(4):
+            case 0:
+                head = "repeat 2 times"
+            case 1 if not place.is_concurrent:
+                head, inner.nodes = f"for {name} in nodes(store)", (name,)
+            case _:
+                low = self.number(place)
+                values = ("1..2", f"{low}..{low} + 1", f"[{low}, {self.number(place)}]")
+                head = f"for {name} in {self.choice(values)}"
+                inner.numbers += (name,)
+                inner.fixed += (name,)
+        return [braces(head, *self.rounds(2, inner))]
+
+    def when(self, place):
+        condition = f"{self.reading(place)} {self.choice(('>=', '<', '!='))} {self.number(place)}"
+        text = braces(f"when {condition}", *self.block(place.inner()))
+        return [braces(f"{text} else", *self.block(place.inner())) if self.chance(60) else text]
+
+    def pick(self, place):
+        return [braces("pick one", braces("weight 1", *self.block(place.inner())))]
+
+    def repeat_until(self, place):
+        name, count, start = self.name(), self.random.randint(1, 2), self.time
+        body = self.rounds(count, place.inner(numbers=(*place.numbers, name)))
+        self.time += count * TICK
+        head = f"repeat until {name} == {count} within {self.next_slot(start)}"
+        return [f"let {name} = 0", braces(head, *body, f"set {name} = {name} + 1")]
+
+    def cursor(self, place):
+        seen, cursor, page = self.name("seen"), self.name("cursor"), self.name("page")
+        loop = braces(
+            f"repeat until {cursor} == none within {self.ticks(4)}",
+            f"let {page} = call api.page({cursor}) on {self.node(place)}",
+            f"set {seen} = {seen} + {page}.items",
+            f"set {cursor} = {page}.next",
+        )
+        return [f"let {seen} = []", f"let {cursor} = 0", loop, f"expect «{seen}»"]
+
+    def together(self, place):
+        if place.is_concurrent:
+            return None
+        branches, defined = [], ()
+        for index, node in enumerate(("n1", "n2")):
+            own = place.settable[index::2]
+            inner = place.inner(
+                nodes=(node,), numbers=place.fixed + own, settable=own, is_concurrent=True
+            )
+            if self.chance(30):
+                branches += self.let_number(inner)
+                defined += inner.numbers[-1:]
+                continue
+            lines = self.block(inner)
+            branches.append(lines[0] if len(lines) == 1 else braces("repeat 1 times", *lines))
+        place.numbers += defined
+        place.settable += defined
+        return [braces("together", *branches)]
+
+    def lonely_together(self, place):
+        return [braces("together", braces("repeat 2 times", *self.change(place)))]

@@ -1,0 +1,143 @@
+"""The values of expressions and calls, in the present state of the ideal system."""
+
+from __future__ import annotations
+
+import functools
+import itertools
+import operator
+from dataclasses import dataclass
+
+from planc.syntax import nodes as n
+
+from .ideal_system import Down, Node, Undecided, leader, running
+from .truth import Incomplete, Invalid, Range, compare, is_true, quantify
+
+UNITS = {"ms": 1, "s": 1000, "%": 0.01, "/s": 1}
+ARITHMETIC = {"+": operator.add, "-": operator.sub, "*": operator.mul}
+FUNCTIONS = {
+    "all": lambda items: quantify(items, decisive=False),
+    "any": lambda items: quantify(items, decisive=True),
+    "count": len,
+    "leader": leader,
+    "max": max,
+    "min": min,
+    "nodes": list,
+    "ready": lambda node: node.running,
+    "running": running,
+    "same": lambda items: len(set(items)) == 1,
+    "sorted": sorted,
+    "sum": sum,
+    "unique_number": itertools.count(1).__next__,
+}
+RESPONSE_FIELDS = {"code", "json", "status", "text", "value"}
+
+
+@dataclass
+class Variable:
+    value: object
+
+
+class FileName:
+    """A `let` of the file. A choice is taken at its first use, and anything else at each use."""
+
+    def __init__(self, expression, names):
+        read = functools.partial(evaluate, expression, names)
+        self._read = functools.cache(read) if is_choice(expression) else read
+
+    @property
+    def value(self):
+        return self._read()
+
+
+def is_choice(expression):
+    match expression:
+        case n.AnyOf() | n.Call(function=n.Name(id="leader" | "unique_number")):
+            return True
+    return False
+
+
+def variables(values):
+    return {name: Variable(value) for name, value in values.items()}
+
+
+def evaluate(expression, names):
+    """Return a value. `names` has the variables that the expression's line can see."""
+
+    def value(part):
+        return evaluate(part, names)
+
+    match expression:
+        case n.Number() | n.Bool():
+            return expression.value
+        case n.Quantity():
+            return expression.value * UNITS[expression.unit]
+        case n.NoneLiteral():
+            return None
+        case n.Text(parts=parts):
+            return "".join(part if type(part) is str else str(value(part)) for part in parts)
+        case n.ListLiteral(items=items):
+            return [value(item) for item in items]
+        case n.Record(fields=fields):
+            return {name: value(item) for name, item in fields}
+        case n.Range(low=low, high=high):
+            return Range(value(low), value(high))
+        case n.Name(id=name):
+            return names[name].value
+        case n.Attribute(value=owner, name=name):
+            return field(value(owner), name)
+        case n.AnyOf(of=nodes):
+            return value(nodes)[0]  # A plan that depends on the choice has no single verdict.
+        case n.Call(function=function, arguments=arguments):
+            return names[f"{function.id}()"].value(*map(value, arguments))
+        case n.Conditional(condition=condition, then=then, otherwise=otherwise):
+            return value(then if is_true(value(condition)) else otherwise)
+        case n.Unary(op="not", operand=operand):
+            return not is_true(value(operand))
+        case n.Binary(op="and" | "or" as word, left=left, right=right):
+            decisive = word == "or"
+            try:
+                first = is_true(value(left))
+            except Down:
+                return quantify(Incomplete([value(right)]), decisive)
+            return first if first is decisive else is_true(value(right))
+        case n.Binary(op=symbol, left=left, right=right) if symbol in ARITHMETIC:
+            return ARITHMETIC[symbol](value(left), value(right))
+        case n.Binary(op=symbol, left=left, right=right):
+            return compare(symbol, value(left), value(right))
+        case n.ClientCall():
+            response = send(expression, names)
+            return response["value"] if response["code"] == 200 else response
+        case n.CallOutcome(call=call, form="has", has=condition):
+            return evaluate(condition, names | variables(send(call, names)))
+        case n.CallOutcome(call=call, form="ok"):
+            return send(call, names)["code"] == 200
+    raise NotImplementedError(expression)
+
+
+def send(call, names):
+    arguments = [evaluate(each, names) for each in call.arguments]
+    code, body = evaluate(call.on, names).request(call.operation.id, *arguments)
+    return {"code": code, "json": body, "value": body}
+
+
+def field(owner, name):
+    match owner:
+        case [Node(), *_] if name == "status" and 0 < len(running(owner)) < len(owner):
+            return Incomplete(node.status for node in running(owner))
+        case list():
+            return type(owner)(field(item, name) for item in owner)
+        case Node():
+            return getattr(owner, name)
+        case dict() if name in owner:
+            return owner[name]
+    raise Undecided
+
+
+def decide(condition, names):
+    """Return True or False, or else the class `Undecided` or `Invalid`."""
+    try:
+        return is_true(evaluate(condition, names))
+    except Undecided:
+        return Undecided
+    except Invalid:
+        return Invalid

@@ -1,0 +1,48 @@
+"""The results of `always`, `never` and `stays`."""
+
+from __future__ import annotations
+
+from planc.syntax import nodes as n
+
+from .expressions import decide, variables
+from .ideal_system import Undecided
+from .truth import Invalid
+
+OF_RUNNING_NODES = variables({"all()": all, "any()": any})
+
+
+class Unspecified(Exception):
+    """The page allows more than one verdict."""
+
+
+class Invariant:
+    def __init__(self, statement, names):
+        self.statement, self.names = statement, names
+        self.violations = {isinstance(statement, n.Never), Invalid}
+        self.seen, self.possibly_seen = set(), set()
+        self.start = self.undecided_since = None
+
+    def observe(self, now, is_certain):
+        """Evaluate the condition. A state between two polls is not certain to be seen."""
+        holds = decide(self.statement.condition, self.names)
+        if holds is Undecided:
+            without_others = decide(self.statement.condition, self.names | OF_RUNNING_NODES)
+            holds = without_others if without_others in self.violations else holds
+        (self.seen if is_certain else self.possibly_seen).add(holds)
+        if self.start is None:
+            self.start = now
+        if holds is not Undecided:
+            self.undecided_since = None
+        elif self.undecided_since is None:
+            self.undecided_since = now
+
+    def result(self, now, is_on_timeline):
+        self.observe(now, is_certain=True)
+        if self.violations & self.seen:
+            return "failed"
+        if self.violations & self.possibly_seen:
+            raise Unspecified
+        if self.undecided_since is None:
+            return "passed"
+        is_brief = self.undecided_since > (self.start + now) / 2
+        return "passed" if is_on_timeline and is_brief else "inconclusive"
