@@ -342,7 +342,7 @@ module.exports = grammar({
 
     after_ready: $ => seq('after', 'ready', $.block),
 
-    client: $ => seq('client', $.name, 'over', $.name, optional($.text), optional(seq('on', 'port', $._port_id)), '{', items($, $._client_item), '}'),
+    client: $ => seq('client', $.name, optional(seq('over', $.name, optional($.text))), optional(seq('on', 'port', $._port_id)), '{', items($, $._client_item), '}'),
 
     _client_item: $ => choice(
       $.operation,

@@ -1037,6 +1037,8 @@ class Client(Node):
     """The string after the protocol, as in `over python "module:Class"`."""
     port: Name | None
     body: tuple[Operation | Ids | ClientTls | ClientToken | Setting | Broken, ...]
+    has_over: bool = True
+    """Whether the protocol is written."""
 
 
 class Workload(Node):

@@ -188,6 +188,8 @@ class Declarations(Statements):
 
     def client(self, span: Span, children: Children) -> n.Client:
         name, protocol, reference, port, *body = children
+        if protocol is None:
+            return n.Client(span, name, "http", None, port, tuple(body), has_over=False)
         if protocol.id not in CLIENT_PROTOCOLS and protocol.id not in (
             others := plugin_names(GROUP)
         ):
