@@ -20,9 +20,9 @@ from .reference.statements import TICK
 
 STATEMENTS = {
     "order": ("let_number", "eventually", "stays", "wait_until", "wait", "restart"),
-    "arguments": ("steps", "steps", "let_node", "one_choice"),
+    "arguments": ("steps", "steps", "let_node", "one_choice", "passed_value"),
     "file-names": (),
-    "assignments": ("let_number", "assign", "assign", "repeat_until", "cursor"),
+    "assignments": ("let_number", "assign", "assign", "reassigned", "repeat_until", "cursor"),
     "hiding": ("hiding_let", "hiding_field"),
     "nodes": ("outage", "timed_outage", "watched_outage"),
     "truth": ("comparison", "comparison", "failed_call"),
@@ -30,7 +30,7 @@ STATEMENTS = {
     "idle": ("lonely_together",),
     "loops": ("loop", "loop", "when", "pick"),
     "together": ("together",),
-    "timelines": ("timeline", "timeline", "awaited_change", "periodic"),
+    "timelines": ("timeline", "timeline", "awaited_change", "periodic", "parallel_timeline"),
     "invariants": ("invariant",),
 }
 """The methods of `Draft` that each topic adds."""
@@ -58,6 +58,13 @@ class Place:
 
     def inner(self, **changes) -> Place:
         return replace(self, depth=self.depth + 1, **changes)
+
+    def halves(self) -> list[Place]:
+        """Return the places of two concurrent statements."""
+        return [
+            self.inner(nodes=(node,), numbers=self.fixed + own, settable=own, is_concurrent=True)
+            for node, own in (("n1", self.settable[::2]), ("n2", self.settable[1::2]))
+        ]
 
 
 def braces(head: str, *lines: str) -> str:
@@ -185,7 +192,10 @@ class Draft:
         return [f"wait until {self.claim_or_call(place)} within {self.ticks(1)}"]
 
     def wait(self, place):
-        return [f"wait {self.ticks(1)}"]
+        duration = self.ticks(1)
+        if self.chance(30):
+            duration = f"{duration} * (if {self.reading(place)} >= 0 then 1 else 100)"
+        return [f"wait {duration}"]
 
     def restart(self, place):
         node = self.choice(place.nodes)
@@ -196,8 +206,6 @@ class Draft:
         return f"wait until ready({node}) within {self.pace * self.pace * 3 * TICK}ms"
 
     def invariant(self, place):
-        if place.is_concurrent:
-            return None
         return [self.always(place), *self.change(place), *self.wait(place)]
 
     def always(self, place):
@@ -245,12 +253,50 @@ class Draft:
         value = self.choice((f"{name} + {self.number(place)}", self.number_or_call(place)))
         return [f"set {name} = {value}"]
 
+    def other_values(self, place) -> tuple[str, str, str]:
+        """Return two values of one type that is no number, and a way to read the name `@`."""
+        make, reading = self.choice(
+            (
+                (lambda: self.node(place), "@.status.term"),
+                (lambda: f"{self.node(place)}.status", "@.count"),
+                (lambda: f"[{self.choice(place.nodes)}]", "sum(@.status.term)"),
+                (lambda: f"{self.reading(place)} > 1", "@"),
+                (lambda: f'"count {{{self.number(place)}}}"', "@"),
+                (lambda: f"[{self.number(place)}, 1]", "@"),
+                (lambda: f"{{ size: {self.number(place)} }}", "@.size"),
+                (lambda: f"0..{self.number(place)}", "2 in @"),
+                (lambda: f"call api.account() on {self.node(place)}", "@.balance"),
+                (lambda: f"call api.busy() on {self.node(place)}", "@.code"),
+            )
+        )
+        return make(), make(), reading
+
+    def reassigned(self, place):
+        name, (first, second, reading) = self.name(), self.other_values(place)
+        check = f"expect «({reading.replace('@', name)})»"
+        lines = [*self.change(place), check, f"set {name} = {second}", *self.change(place)]
+        self.time += 2 * len(lines) * LINE_TIME
+        return [f"let {name} = {first}", braces("repeat 2 times", *lines), check]
+
+    def passed_value(self, place):
+        value, _, reading = self.other_values(place)
+        steps, node, parameter = self.name("part"), self.name("node"), self.name()
+        check = f"expect «({reading.replace('@', parameter)})»"
+        body = (f"call api.add(2) on {node}", check)
+        self.declarations.append(braces(f"steps {steps}({node}, {parameter})", *body))
+        self.time += len(body) * LINE_TIME
+        if not value.startswith("call") and self.chance(60):
+            return [f"{steps}({self.node(place)}, {value})"]
+        name = self.name()
+        return [f"let {name} = {value}", f"{steps}({self.node(place)}, {name})"]
+
     def steps(self, place):
         name, node, number = self.name("part"), self.name("node"), self.name()
         inner = place.inner(nodes=(node,), numbers=(number,), fixed=(number,), settable=())
         count = self.random.randint(1, 2)
         body = [*self.rounds(count, inner), f'expect «"{{{node}.name}}: {{{number}}}"»']
-        self.declarations.append(braces(f"steps {name}({node}, {number})", *body))
+        keyword = "fault" if self.chance(20) else "steps"
+        self.declarations.append(braces(f"{keyword} {name}({node}, {number})", *body))
         return [f"{name}({self.node(place)}, {self.number(place)})" for _ in range(count)]
 
     def one_choice(self, place):
@@ -347,7 +393,20 @@ class Draft:
                 entry = braces(self.choice(heads), entry)
             entries.append(entry)
         self.random.shuffle(entries)
-        return [braces(f"over {self.next_slot(start)}", *lines, *entries)]
+        # A load that meets a fault is judged by rules that are not those of the language.
+        has_load = not {"order", "nodes"}.intersection(self.topics) and self.chance(50)
+        head = f"{'run calm for' if has_load else 'over'} {self.next_slot(start)}"
+        return [braces(head, *lines, *entries)]
+
+    def parallel_timeline(self, place):
+        if place.is_timed or place.is_concurrent:
+            return None
+        start, heads = self.time, ("at 0ms", "repeat 1 times", "when 1 < 2")
+        branches = [
+            braces(self.choice(heads), *self.block(each))
+            for each in replace(place, is_timed=True).halves()
+        ]
+        return [braces(f"over {self.next_slot(start)}", *branches)]
 
     def next_slot(self, start: int) -> str:
         count = math.ceil((self.time - start) / TICK + 0.5)
@@ -377,7 +436,8 @@ class Draft:
         name, inner = self.name(), place.inner()
         match self.random.randrange(4):
             case 0:
-                head = "repeat 2 times"
+                count = self.choice(("2", f"(if {self.reading(place)} > 1 then 2 else 1)"))
+                head = f"repeat {count} times"
             case 1 if not place.is_concurrent:
                 head, inner.nodes = f"for {name} in nodes(store)", (name,)
             case _:
@@ -417,11 +477,7 @@ class Draft:
         if place.is_concurrent:
             return None
         branches, defined = [], ()
-        for index, node in enumerate(("n1", "n2")):
-            own = place.settable[index::2]
-            inner = place.inner(
-                nodes=(node,), numbers=place.fixed + own, settable=own, is_concurrent=True
-            )
+        for inner in place.halves():
             if self.chance(30):
                 branches += self.let_number(inner)
                 defined += inner.numbers[-1:]
