@@ -154,6 +154,8 @@ def field_of(value: Any, key: Any) -> Any:
             return value.at(key) if isinstance(key, int) else value.field(str(key))
         case Each() if isinstance(key, str):
             return Each((field_of(item, key) for item in value), value.left_out)
+        case [NodeSet(), *_] if isinstance(key, str) and all(type(e) is NodeSet for e in value):
+            return NodeSet(tuple(node for nodes in value for node in nodes)).field(key)
         case Records() | [Mapping(), *_] if isinstance(key, str):
             return [field_of(item, key) for item in value]
         case Mapping():

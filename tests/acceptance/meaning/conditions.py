@@ -74,7 +74,7 @@ def _written(random: Random, account: str, left: str, symbol: str, right: str) -
 
 def about_nodes(random: Random, victim: str) -> str:
     """Return a condition that the absence of a node may affect."""
-    nodes = random.choice(("running(store)", "nodes(store)"))
+    nodes = random.choice(("running(store)", "nodes(store)", "[n2, n1]"))
     return random.choice(
         (
             f"{victim}.running",
