@@ -54,7 +54,7 @@ EXTENSIONS = (
     ),
     _extension("TLS", "services", "tls"),
     _extension("fault models", "services", "down tolerates"),
-    _extension("cluster settings", "clusters", "addresses after alias loss retransmit spare zone"),
+    _extension("cluster settings", "clusters", "addresses alias loss retransmit spare zone"),
     _extension("mocks", "clusters", "mock text"),
     _extension(
         "Kubernetes clusters",
@@ -70,14 +70,14 @@ EXTENSIONS = (
         "control flow",
         "statements",
         """abort always exec fails find http invariant largest mark never one out pick repeat stays
-        set times weight""",
+        after set steps times weight""",
     ),
     _extension("generated values", "statements", "like unlike values"),
     _extension("upgrades", "statements", "back roll upgrade"),
     _extension("state machines", "statements", "initial machine state"),
     _extension("advisories of races", "statements", "advisory"),
     _extension("SQL schedules", "statements", "given play schedule showing"),
-    _extension("node faults", "faults", "child fault heal resume send steps"),
+    _extension("node faults", "faults", "child fault heal resume send"),
     _extension(
         "network faults",
         "faults",

@@ -744,6 +744,8 @@ module.exports = grammar({
       $.never,
       $.stays,
       $.expect,
+      $.titled_part,
+      $.after_scenario,
       $.abort,
       $.invariant,
       $.explore,
@@ -812,6 +814,10 @@ module.exports = grammar({
     stays: $ => seq('stays', 'for', $._moment, $._observed, optional($.known_bug)),
 
     expect: $ => seq('expect', $._expectation, optional($.known_bug)),
+
+    titled_part: $ => seq('steps', $.text, $.block),
+
+    after_scenario: $ => seq('after', 'scenario', $.block),
 
     abort: $ => seq('abort', 'when', $._expectation),
 

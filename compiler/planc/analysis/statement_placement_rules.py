@@ -61,6 +61,13 @@ def misplaced(node: n.Node, context: StatementContext) -> Error | None:
         case n.Expect(invariant=True, expectation=n.ExpectLevelsOff()):
             message = "`levels off` needs the samples of its loop, so it cannot be an invariant"
             return "misplaced-step", message, "remove `invariant`"
+        case n.TitledPart():
+            message = "a titled part must stand directly in a scenario, because it has one verdict"
+            return "misplaced-step", message, "put the title around the outermost block"
+        case n.AfterScenario():
+            message = "`after scenario` must stand directly in a scenario, because it always runs"
+            help = "move it there; a block can pass a value to it with `set`"
+            return "misplaced-step", message, help
         case n.At() if not context.schedules:
             message = "`at` is relative to the start of a run, so it is not allowed here"
             return "at-outside-run", message, _AT_HELP

@@ -51,6 +51,8 @@ _DEADLINE_FOLLOWS = re.compile(r"[ \t]*(?!(?:within|and|or|in|contains|matches)\
 """What distinguishes `wait until within 5s X` from a condition on a variable named `within`."""
 _NAME_FOLLOWS = re.compile(r"[ \t]+\w")
 """What distinguishes `set total = 1` from the use of `steps` named `set`."""
+_OPERAND_FOLLOWS = re.compile(r'[ \t]*["\w{]')
+"""What distinguishes a part or a clean-up from the use of `steps` named `steps` or `after`."""
 _COUNT_ENDS = re.compile(r"[ \t]*(?:times[ \t]*\{|[+*/.]|-[ \t])")
 """What distinguishes `repeat until times { }`, with a variable named `until`, from a condition."""
 _DASHED = re.compile(_PATTERNS["DASHED"])
@@ -189,7 +191,7 @@ class Lexer:
             kind = "NAME"
         elif kind == "WITHIN" and self.kind == "UNTIL":
             kind = kind if kind in row and _DEADLINE_FOLLOWS.match(self.text, end) else "NAME"
-        elif "NAME" in row and self._is_older_name(kind, end):
+        elif "NAME" in row and self._is_older_name(kind, end, row):
             kind = "NAME"
         elif kind not in row:
             kind = "NAME"
@@ -199,8 +201,10 @@ class Lexer:
                     end = found.end()
         return self._take(kind, start, end)
 
-    def _is_older_name(self, kind: str, end: int) -> bool:
-        """Return whether `set` or `until` is a name, as it can be in plans of earlier releases."""
+    def _is_older_name(self, kind: str, end: int, row: Row) -> bool:
+        """Return whether a keyword is a name, as it can be in plans of earlier releases."""
+        if kind in ("STEPS", "AFTER") and self.kind in ("_NL", "LBRACE") and "TOGETHER" in row:
+            return not _OPERAND_FOLLOWS.match(self.text, end)
         if kind == "SET":
             return not _NAME_FOLLOWS.match(self.text, end)
         return kind == "UNTIL" and self.kind == "REPEAT" and bool(_COUNT_ENDS.match(self.text, end))

@@ -368,6 +368,15 @@ class Together(Node):
     body: tuple[Statement, ...]
 
 
+class TitledPart(Node):
+    title: Text
+    body: tuple[Statement, ...]
+
+
+class AfterScenario(Node):
+    body: tuple[Statement, ...]
+
+
 class Eventually(Node):
     within: Expr
     condition: Expr | CallOutcome
@@ -1100,7 +1109,7 @@ class Scenario(Node):
 
 Statement = (
     Let | CallStatement | Run | Over | At | RepeatTimes | RepeatEvery | Pick | For | When | Wait
-    | Assign | RepeatUntil
+    | Assign | RepeatUntil | TitledPart | AfterScenario
     | WaitUntil | Mark | Together | Eventually | Always | Never | Stays | Explore | Play | Heal
     | Abort | ExploreTogether
     | Fault | FaultCall | Expect | Broken

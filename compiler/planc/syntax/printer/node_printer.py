@@ -170,6 +170,8 @@ class SyntaxPrinter:
                 return text(call)
             case n.Together(body=body):
                 return "\n".join(("together {", *map(text, body), "}"))
+            case n.AfterScenario(body=body):
+                return "\n".join(("after scenario {", *map(text, body), "}"))
             case n.ExploreTogether(duration=limit, body=entries):
                 head = f"explore together{self._clauses({'for': limit})} {{"
                 return "\n".join((head, *map(text, entries), "}"))

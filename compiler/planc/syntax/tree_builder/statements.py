@@ -26,6 +26,8 @@ class Statements(Expectations):
     wait = node(n.Wait)
     mark = node(n.Mark)
     together = node(n.Together)
+    titled_part = node(n.TitledPart)
+    after_scenario = node(n.AfterScenario)
     abort = node(n.Abort)
     explore = node(n.Explore)
     explore_together = node_with_items(n.ExploreTogether, after=1)
