@@ -114,9 +114,8 @@ class Fanout:
         while True:
             late = self.context.now() >= deadline
             try:
-                found = nodes_in(
-                    target, self.context.scope(self.context.rng("on", len(self.context.history)))
-                )
+                rng = self.context.line_rng("on", len(self.context.history))
+                found = nodes_in(target, self.context.scope(rng))
             except Missing as no_target:
                 if late:
                     raise StepFailed(f"the step has no target: {no_target.message}") from None

@@ -45,7 +45,8 @@ async def wait_for_nodes(target: Any, topology: Topology, context: EvalContext) 
     deadline = clock() + TARGET_TIMEOUT
     while True:
         try:
-            return resolve_nodes(target, context, topology, context.rng("on", len(context.history)))
+            rng = context.line_rng("on", len(context.history))
+            return resolve_nodes(target, context, topology, rng)
         except Missing as no_target:
             if clock() >= deadline:
                 raise StepFailed(f"the step has no target: {no_target.message}") from None

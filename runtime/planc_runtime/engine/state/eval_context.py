@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from collections import Counter
+from collections.abc import Awaitable, Callable, Hashable, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from contextvars import ContextVar
 from dataclasses import dataclass, replace
 from functools import partial
@@ -19,6 +21,7 @@ from planc_runtime.plan.status_reads import StatusRead, status_reads
 
 STEP_NAMES: ContextVar[Mapping[str, Any]] = ContextVar("planc_names", default=MappingProxyType({}))
 """Additional variables of the steps in the current task, such as `peers` in `after ready`."""
+_EARLIER_EXECUTIONS = ContextVar("planc_earlier_executions", default=0)
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,6 +40,24 @@ class EvalContext:
     """See `Observer.refresh`. It is None under the simulators that read the last periodic poll."""
     omits_down_nodes: bool = False
     """See `Scope`. It applies to the samples of conditions."""
+    executions: Counter[Hashable] | None = None
+    """How often each line has run. It is None under the simulators that repeat a line's choices."""
+
+    @contextmanager
+    def executing(self, line: Hashable) -> Iterator[None]:
+        """Let this execution of a line choose its own random nodes, which its retries keep."""
+        counts = Counter() if self.executions is None else self.executions
+        token = _EARLIER_EXECUTIONS.set(counts[line])
+        counts[line] += 1
+        try:
+            yield
+        finally:
+            _EARLIER_EXECUTIONS.reset(token)
+
+    def line_rng(self, *key: object) -> Random:
+        """Return a random stream of the line that is `executing`."""
+        earlier = _EARLIER_EXECUTIONS.get()
+        return self.rng(*key, earlier) if earlier else self.rng(*key)
 
     async def refresh(self, *things: Any, since: float = math.inf, patient: bool = True) -> None:
         """Poll the nodes whose status or role some expressions, steps or faults read.
@@ -56,7 +77,7 @@ class EvalContext:
     ) -> Scope:
         """Return the scope for one evaluation, with optional additional variables."""
         names = {"history": self.history, **STEP_NAMES.get(), **names}
-        draws = rng or LazyRandom(partial(self.rng, "draws"))
+        draws = rng or LazyRandom(partial(self.line_rng, "draws"))
         return Scope(names, self.view, self.now(), draws, tuple(taken), warn=self.warn)
 
     def with_readers(self, readers: Mapping[str, Reader]) -> EvalContext:

@@ -180,7 +180,10 @@ class StepRunner:
         """Execute a `call`, `http` or `exec` step on every node that it names."""
         self.late_effects.note_step(step)
         await self._context.refresh(step)
-        with self._controls.calls_of(step.location, examined=not must):
+        with (
+            self._context.executing(step.location),
+            self._controls.calls_of(step.location, examined=not must),
+        ):
             answers = await self._fanout.on_each_node(step, partial(self._request_one, must=must))
         await self._show_invariants()
         if len(answers) == 1:
@@ -224,7 +227,8 @@ class StepRunner:
         seconds = check_limit(limits.TIME_BOUND, number(within, self._context.scope()))
         self.late_effects.note_calls_in(condition)
         async with self._symptoms.limiting(None, condition, seconds):
-            await self._conditions.wait_until(condition, seconds)
+            with self._context.executing(describe(condition)):
+                await self._conditions.wait_until(condition, seconds)
         self._symptoms.forget(condition)
 
     async def eventually(
@@ -247,7 +251,7 @@ class StepRunner:
 
         # A round measures its recovery, and the next round checks the condition again.
         may_wait = not in_block and IN_ROUNDS not in self._recorder.summary.tags
-        with self._controls.check(location, condition):
+        with self._context.executing(location), self._controls.check(location, condition):
             async with self._symptoms.limiting(location, condition, seconds):
                 check = self.late_effects.eventually(
                     location, condition, seconds, record, may_wait=may_wait
@@ -266,7 +270,7 @@ class StepRunner:
             location,
             f"stays for {length:g}s {describe(condition)}",
         )
-        with self._controls.check(location, condition):
+        with self._context.executing(location), self._controls.check(location, condition):
             check = self._conditions.stays(condition, length, cut=record)
             record(await self._checked(location, check))
 
@@ -306,7 +310,7 @@ class StepRunner:
             present = await self._evaluator.cross_service_checks().check_now(expectation)
             if present.result is Result.FAILED:
                 raise ending
-        with self._controls.check(location, expectation, window):
+        with self._context.executing(location), self._controls.check(location, expectation, window):
             check = self._evaluator.evaluate_expectation(expectation, window)
             verdict = await self._checked(location, check)
             self._recorder.record_expectation(

@@ -54,7 +54,8 @@ class ValueTaker:
     async def items(self, values: Any) -> Sequence[Any]:
         """Return the values of a `for`."""
         await self.context.refresh(values)
-        return loop_items(await evaluate(values, self.scope()))
+        with self.context.executing(describe(values)):
+            return loop_items(await evaluate(values, self.scope()))
 
     async def arguments(self, given: Sequence[Any], location: SourceLocation | None) -> list[Any]:
         """Return the arguments of a named block with the values that they have now."""

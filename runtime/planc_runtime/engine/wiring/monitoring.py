@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 
@@ -94,7 +95,11 @@ def build_monitoring(run: RunState, clients: Callable[[], ClientFactory]) -> Mon
         gauges,
         scraper,
         monitors,
-        replace(context.with_readers(readers), poll=observer.refresh if reads_afresh else None),
+        replace(
+            context.with_readers(readers),
+            poll=observer.refresh if reads_afresh else None,
+            executions=Counter() if reads_afresh else None,
+        ),
     )
 
 
