@@ -1,1 +1,1 @@
-"""The built-in backends (`sim`, `local` and `docker`), which never import each other."""
+"""The simulator and the catalog of backends. The real ones are in `optional/backends`."""

@@ -1,1 +1,1 @@
-"""Compile-time support for `.proto` files. Only `imports` works without the extra `grpc`."""
+"""Compile-time support for `.proto` files, which needs the extra `grpc`."""

@@ -11,12 +11,6 @@ from planc_runtime.engine.wiring.checks import Checks
 from planc_runtime.engine.wiring.monitoring import Monitoring
 from planc_runtime.engine.wiring.state import RunState
 from planc_runtime.engine.wiring.statements import Statements
-from planc_runtime.optional.points.load_tracer import LoadTracer
-from planc_runtime.optional.points.point_probe import PointProbe
-from planc_runtime.optional.points.quick_checks import QuickChecks
-from planc_runtime.optional.points.round_checks import RoundChecks
-from planc_runtime.optional.points.trial_loop import TrialLoop
-from planc_runtime.results.failure_points import Exploration
 
 
 def interpreter_variant(
@@ -26,8 +20,14 @@ def interpreter_variant(
     statements: Statements,
     recovery: Recovery,
 ) -> Callable[..., Interpreter]:
+    # Each trial is a new process, so it imports only its own variant.
     options = run.config.options
     if options.points is not None:
+        from planc_runtime.optional.points.load_tracer import LoadTracer
+        from planc_runtime.optional.points.point_probe import PointProbe
+        from planc_runtime.optional.points.trial_loop import TrialLoop
+        from planc_runtime.results.failure_points import Exploration
+
         probe = PointProbe(
             run.topology,
             run.context,
@@ -42,5 +42,9 @@ def interpreter_variant(
         explorer_of: Callable[..., Interpreter] = LoadTracer if is_load else TrialLoop
         return partial(explorer_of, probe, recovery, checks.cross_service())
     if run.config.is_in_rounds:
+        from planc_runtime.optional.points.round_checks import RoundChecks
+
         return partial(RoundChecks, recovery, checks.cross_service())
+    from planc_runtime.optional.points.quick_checks import QuickChecks
+
     return partial(QuickChecks, checks.cross_service())
