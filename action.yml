@@ -16,7 +16,7 @@ inputs:
     description: The git ref to compare the plans with. The default is the base of the pull request, if there is one.
     default: ''
   fail-on:
-    description: Verdicts of the comparison that fail the job, for instance `unproven`.
+    description: Verdicts of the comparison that fail the job, for instance `unproven`. Authors accept an intended change with `planc diff --accept`.
     default: ''
   lint:
     description: Whether lint findings fail the job.

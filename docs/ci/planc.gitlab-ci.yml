@@ -21,7 +21,7 @@ variables:
   PLANC_INSTALL: ./vendor/planc[sql]   # the argument of pip install: a copy of planc's source, a wheel or a URL
   PLANC_PATHS: ''             # plans or folders of plans; empty means the project's
   PLANC_ON: ''                # the backend; empty means the one of planc.yaml
-  PLANC_FAIL_ON: ''           # verdicts of the comparison that fail the job, for instance unproven
+  PLANC_FAIL_ON: ''           # verdicts of the comparison that fail the job, for instance unproven; see planc diff --accept
   PLANC_ARGUMENTS: ''         # further arguments of planc run; --coverage publishes the code coverage
   PLANC_UNAVAILABLE: fail     # `pass` accepts scenarios that are skipped for a missing program or capability
   PLANC_HUNT: ''              # how long each merge request hunts for bugs, such as 5m; empty means no hunt

@@ -35,7 +35,7 @@ jobs:
       - id: planc
         uses: OWNER/planc@main        # replace with your copy of planc: OWNER/REPO@REF, or ./vendor/planc
         with:
-          fail-on: unproven           # stops each change that may weaken a test
+          fail-on: unproven           # stops what may weaken a test, until `planc diff --accept`
           arguments: --coverage       # adds the table of code coverage to the comment
           hunt: 5m                    # it needs a scenario with a `run`
 

@@ -1,7 +1,7 @@
 """Suppression of lint findings with `allow RULE "reason"`.
 
 An `allow` in a scenario applies to that scenario, and one at the top level applies to the whole
-file. `allow weaker` belongs to `planc diff`, and a scenario's `allow idle-faults` to its verdict,
+file. Accepted changes belong to `planc diff`, and a scenario's `allow idle-faults` to its verdict,
 so both are ignored here. One that names an advisory of `planc hunt` only needs a reason.
 Suppressed findings are never fixed.
 """
@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 
 from planc.diagnostics import Diagnostic
 from planc.lint.rule_inputs import File
-from planc.model.plan import IDLE_FAULTS
+from planc.model.plan import ACCEPTED_CHANGE, IDLE_FAULTS
 from planc.source import Span
 from planc.syntax import nodes as n
 
@@ -44,7 +44,8 @@ class Suppressions:
         found = cls()
         for file in files:
             for node, within in _lines(file.tree):
-                if node.rule.id != DIFF_RULE and not (within and node.rule.id == IDLE_FAULTS):
+                is_of_diff = node.rule.id == DIFF_RULE or ACCEPTED_CHANGE.fullmatch(node.rule.id)
+                if not is_of_diff and not (within and node.rule.id == IDLE_FAULTS):
                     reason = "".join(part for part in node.reason.parts if isinstance(part, str))
                     found.entries.append(
                         Suppression(node.rule.id, reason.strip(), node.span, node.rule.span, within)

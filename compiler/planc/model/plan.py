@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from functools import lru_cache
 
 from planc.model.base import Item, Part
@@ -24,6 +25,8 @@ class Loop(Item):
 
 IDLE_FAULTS = "idle-faults"
 """The name after `allow` that concerns the verdict, and is not a lint rule."""
+ACCEPTED_CHANGE = re.compile(r"change-[0-9a-f]{10}")
+"""The names after `allow` with which `planc diff` accepts one change."""
 
 
 class Suppression(Item):

@@ -20,17 +20,19 @@ from planc.config import CONFIG, FOLDERS, load_config
 from planc.config.coverage_catalogue_reader import read_catalogue
 from planc.diagnostics import Severity
 from planc.pipeline.build import Build
+from planc.pipeline.diff_check_code import CheckFiles
 from planc.pipeline.plan_discovery import find_plans
 from planc.source import SourceFile, Span
 from planc.syntax import nodes as n
 from planc.tools.diff import Snapshot
 from planc.tools.diff.config_comparison import Settings
+from planc.tools.diff.file_trees import FolderTree, Tree
 from planc.tools.diff.referenced_code_discovery import (
     CodeReference,
-    code_references,
     files_of,
     hash_references,
     possible_references,
+    program_references,
 )
 from planc.tools.diff.stack_files import NAMES_CONTAINER_INPUT
 
@@ -46,36 +48,45 @@ def snapshots(
     progress: Progress = lambda done, all: None,
     *,
     files: tuple[Sequence[str], Sequence[str]] | None = None,
+    old_tree: Tree | None = None,
 ) -> tuple[Snapshot, Snapshot]:
     """Resolve the plans that differ between two projects.
 
     `files` lists the plans of each project relative to its root, and defaults to those that
-    planc.yaml selects. Raise ConfigError if planc.yaml is invalid.
+    planc.yaml selects. `old_tree` has all previous files, if `old_root` holds only some.
+    Raise ConfigError if planc.yaml is invalid.
     """
     sides = [Inputs(old_root), Inputs(new_root)]
     plans = list(files) if files else [_plans(each.root) for each in sides]
-    changed_paths = _changed_plans(sides[0], sides[1], plans[0], plans[1])
+    checks = CheckFiles(old_tree or FolderTree(old_root), FolderTree(new_root))
+    changed_paths = _changed_plans(sides[0], sides[1], plans[0], plans[1], checks)
     total = len(changed_paths[0]) + len(changed_paths[1])
     first = _snapshot(sides[0], changed_paths[0], lambda done: progress(done, total))
     second = _snapshot(
         sides[1], changed_paths[1], lambda done: progress(len(changed_paths[0]) + done, total)
     )
-    first, second = _with_code(first, second, sides)
+    first, second = checks.with_checks(*_with_code(first, second, sides))
     if files:
         return first, second
     first, second = _with_settings(first, old_root), _with_settings(second, new_root)
     if not (first.settings.values or first.plans or _plans(old_root)):
         # The settings with which a project adopts planc replace none.
-        first = replace(first, settings=second.settings)
-    return first, second
+        return replace(first, settings=second.settings), second
+    before, after = checks.pytest_setups(old_root, new_root)
+    return replace(first, pytest=before), replace(second, pytest=after)
 
 
 def _with_code(old: Snapshot, new: Snapshot, sides: Sequence[Inputs]) -> tuple[Snapshot, Snapshot]:
-    """Add the Python code that the plans name, and the project modules that it imports."""
-    references = {place for side in (old, new) for plan in side.plans.values()
-             for place, _ in code_references(plan)}  # fmt: skip
-    before, after = hash_references((sides[0], sides[1]), references)
-    return replace(old, code=before), replace(new, code=after)
+    """Add the files that the services name, and the project modules that they import."""
+    named = [
+        {reference for plan in side.plans.values() for reference, _ in program_references(plan)}
+        for side in (old, new)
+    ]
+    before, after = hash_references((sides[0], sides[1]), named[0] | named[1])
+    return (
+        replace(old, code={each: before[each] for each in named[0]}),
+        replace(new, code={each: after[each] for each in named[1]}),
+    )
 
 
 def snapshot(root: str, paths: Iterable[str]) -> Snapshot:
@@ -161,13 +172,17 @@ class _Sources(Mapping[str, SourceFile]):
 
 
 def _changed_plans(
-    old: Inputs, new: Inputs, old_plans: Sequence[str], new_plans: Sequence[str]
+    old: Inputs, new: Inputs, old_plans: Sequence[str], new_plans: Sequence[str], checks: CheckFiles
 ) -> tuple[list[str], list[str]]:
     """Return, for each version, the plans whose bytes or dependencies differ."""
     both = {*old_plans} & {*new_plans}  # A file can still exist although it is no longer a plan.
     shared = {path for path in both if old.hash(path) == new.hash(path) != "-"}
     names = {PurePosixPath(path).name for path in {*old_plans, *new_plans} - shared}
-    changed_code = _files_with_changed_code(old, new, _with_libraries(new, shared))
+    used = _with_libraries(new, shared)
+    changed_code = _files_with_changed_code(old, new, used)
+    changed_code |= {
+        e for e in used - changed_code if checks.may_have_changed(e, new.data(e) or b"")
+    }
     names |= {PurePosixPath(path).name for path in changed_code}
     possibly_changed = _dependent_files(new, shared, names) | changed_code
     return (

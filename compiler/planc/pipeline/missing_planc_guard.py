@@ -17,13 +17,13 @@ if TYPE_CHECKING:
     from planc.pipeline.result import Result
 
 
-def _guard() -> str:
+def guard_text() -> str:
     return resources.files("planc.emit").joinpath("templates/without_planc.py").read_text("utf-8")
 
 
 def is_guard(text: str) -> bool:
     """Return whether a conftest.py is that of planc, from whichever release."""
-    return text.partition("\n")[0] == _guard().partition("\n")[0]
+    return text.partition("\n")[0] == guard_text().partition("\n")[0]
 
 
 def with_guard(result: Result, drifts: list[Drift]) -> list[Drift]:
@@ -31,7 +31,7 @@ def with_guard(result: Result, drifts: list[Drift]) -> list[Drift]:
     modules = [each for each in result.modules if each.text is not None]
     if not modules:
         return drifts
-    new = _guard()
+    new = guard_text()
     path = f"{result.config.generated}/conftest.py"
     if not os.path.lexists(os.path.join(result.root, path)):
         return [*drifts, Drift("missing", path, "", "", new)]

@@ -54,7 +54,7 @@ FILES = {
     "plans/shops/probing.py": "import json\n\ndef state(node): return {}\n",
     "plans/shops/calls.py": "class Buying: pass\n",
     "plans/sums.py": "def model(state, operation): return state\n",
-    "plans/books/audit.py": "from . import rules\n",
+    "plans/books/audit.py": "from . import rules\ndef balanced(history): return rules.STRICT\n",
     "plans/books/rules.py": "STRICT = True\n",
     "plans/unrelated.py": "x = 1\n",
 }
@@ -77,13 +77,13 @@ def changes(tmp_path: Path, changed: dict[str, str]) -> list[Change]:
 @pytest.mark.parametrize(
     ("path", "text", "named", "scenarios"),
     [
-        ("plans/sums.py", "def model(s, o): return None\n", "sums", 1),
+        ("plans/sums.py", "def model(s, o): return None\n", "sums:model", 1),
         ("plans/shops/server.py", "raise SystemExit('never run')\n", "server", 2),
         ("plans/shops/goods/prices.py", "BREAD = 4\n", "server", 2),
-        ("plans/shops/probing.py", "def state(node): return {'up': True}\n", "probing", 2),
-        ("plans/shops/calls.py", "class Buying: retries = 9\n", "calls", 2),
-        ("plans/books/rules.py", "STRICT = False\n", "books.audit", 1),
-        ("plans/sums.py", "def model(:\n", "sums", 1),
+        ("plans/shops/probing.py", "def state(node): return {'up': True}\n", "probing:state", 2),
+        ("plans/shops/calls.py", "class Buying: retries = 9\n", "calls:Buying", 2),
+        ("plans/books/rules.py", "STRICT = False\n", "books.audit:balanced", 1),
+        ("plans/sums.py", "def model(:\n", "sums:model", 1),
     ],
 )
 def test_changed_python_is_different(
@@ -92,7 +92,7 @@ def test_changed_python_is_different(
     [change] = changes(tmp_path, {path: text})
 
     assert change.verdict is Verdict.DIFFERENT
-    assert change.subject == f"the code of `{named}` ({path})"
+    assert change.subject.endswith(f" of `{named}` ({path})")
     assert len(change.reaches) == scenarios
 
 

@@ -440,19 +440,18 @@ def test_a_terminal_shows_progress(git: Git, monkeypatch: pytest.MonkeyPatch) ->
 
 
 def test_python_of_another_commit(git: Git, capfd: pytest.CaptureFixture[str]) -> None:
-    """Only the files that plans name, and their imports, are extracted."""
     library = LIBRARY.replace('library "', 'library "With a model: ')
     plan = PLAN.replace(
         "history is linearizable", 'history is linearizable as python "own.kv:step"'
     )
     git.write("plans/systems/kv.plan", library)
     git.write("plans/store.plan", plan)
-    git.write("plans/own/kv.py", "from own import base\n")
+    git.write("plans/own/kv.py", "from own import base\ndef step(): return base.LIMIT\n")
     git.write("plans/own/base.py", "LIMIT = 1\n")
     git.commit("with Python")
     git.write("plans/own/base.py", "LIMIT = 2\n")
 
     status, out, _ = diff(capfd, "--against", "HEAD", "--fail-on", "different")
     assert status == 1
-    assert "the code of `own.kv` (plans/own/base.py)" in out
+    assert "the code or data of `own.kv:step` (plans/own/base.py)" in out
     assert "1 different against HEAD (" in out

@@ -101,6 +101,12 @@ PASSED = {
         "prior",
     ),
     "a range as a list": (SUM, "1..3", "[1, 2, 3]"),
+    "a split check": ("expect n1.running and n2.running", " and", "; expect"),
+    "a renamed mark": (
+        f'mark "early"; {RUN}; mark "end"; expect availability between "early" and "end" > 9%',
+        "early",
+        "warm",
+    ),
     "a longer range": (f"for i in 1..2 {{ expect {COUNT} > i }}", "2", "9"),
     "an earlier deadline": (UNTIL, "5s", "2s"),
     "a named argument": ("bounce(leader(store))", "", "let n = leader(store); crash n; start n"),

@@ -97,7 +97,7 @@ def test_a_harmless_edit_passes(gate, edits):
 @pytest.mark.parametrize("edits", SUSPECT.values(), ids=SUSPECT)
 def test_any_other_edit_needs_one_line(gate, edits):
     status, output = gate(edits)
-    assert (status, "allow weaker" in output) == (1, True), output
+    assert (status, "--accept" in output) == (1, True), output
     assert gate([*edits, REASON])[0] == 0
 
 
@@ -105,4 +105,4 @@ def test_the_earlier_values_keep_their_meaning(gate):
     assert gate(SUSPECT["a looser factor"], "weaker")[0] == 0
     assert gate([*SUSPECT["a looser factor"], REASON], "weaker,different")[0] == 1
     status, output = gate(HARMLESS["the service"], "different")
-    assert (status, "2 code against" in output) == (1, True)
+    assert (status, "1 code against" in output) == (1, True)

@@ -6,9 +6,11 @@ from __future__ import annotations
 
 import argparse
 import os
+import shlex
 import sys
 import tempfile
 from collections.abc import Callable, Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -23,6 +25,7 @@ from planc.tools.diff.render import FORMATS, RenderContext, render
 
 if TYPE_CHECKING:
     from planc.tools.diff import Comparison, Snapshot
+    from planc.tools.diff.file_trees import Tree
 
 _MIN_PLANS_FOR_PROGRESS = 40
 """The number of plans from which progress is shown on a terminal."""
@@ -32,7 +35,11 @@ def main(arguments: Sequence[str]) -> int:
     parser = Parser(
         "diff",
         "Classify the changes to plans as weaker, stronger, different or neutral. Nothing is run.",
-        examples=["planc diff --against main --fail-on unproven", "planc diff old.plan new.plan"],
+        examples=[
+            "planc diff --against main --fail-on unproven",
+            'planc diff --against main --accept "the route has moved"',
+            "planc diff old.plan new.plan",
+        ],
         statuses={FINDINGS: "a change matches --fail-on, or a current plan has errors"},
     )
     parser.paths("with --against, the plans or folders to compare; without it, OLD and NEW")
@@ -43,11 +50,22 @@ def main(arguments: Sequence[str]) -> int:
                         help="exit with 1 for changes of these kinds: weaker, different, "
                         "code, stronger, neutral, or unproven for all that may weaken the tests "
                         "(default: none)")  # fmt: skip
+    parser.add_argument(
+        "--accept",
+        metavar="REASON",
+        help="write a line with this reason for each change that may weaken the tests",
+    )
     parser.add_argument("--output-format", "--format", type=one_of("output format", FORMATS),
                         default="text", metavar="|".join(FORMATS),
                         help="the output format (default: text)")  # fmt: skip
     options = parser.read(arguments)
     comparison, context = _compare(options)
+    if options.accept is not None:
+        from planc.cli.accepted_changes import write_acceptances
+
+        written = write_acceptances(_current_root(options), comparison, context, options.accept)
+        comparison, context = _compare(options)
+        context = replace(context, notes=(*context.notes, *written))
     print_formatted(render(comparison, options.output_format, context), options.output_format)
     return FINDINGS if _failed(comparison, options.fail_on) else CLEAN
 
@@ -80,6 +98,13 @@ def _compare(options: argparse.Namespace) -> tuple[Comparison, RenderContext]:
     return _compare_paths(against, paths[0] if paths else ".", options)
 
 
+def _current_root(options: argparse.Namespace) -> Path:
+    if options.against is not None and _is_commit(options.against):
+        return Project.of(options.paths).root
+    current = options.paths[-1] if options.paths else "."
+    return Path(current) if os.path.isdir(current) else Project.of([current]).root
+
+
 def _is_commit(name: str) -> bool:
     """Return whether git knows this name as a commit, which takes precedence over a folder."""
     from planc.tools.diff.git_repository import GitError, Repository
@@ -106,9 +131,9 @@ def _compare_with_commit(
             repository = Repository(project.root)
             version = repository.version(against)
             repository.extract(version, Path(folder))
+            old, new = _read(folder, str(project.root), old_tree=repository.files(version))
         except GitError as error:
             raise UsageError(error.message, error.help) from error
-        old, new = _read(folder, str(project.root))
         comparison = compare(old, new)
         wanted = [_relative_path(project, folder, path) for path in paths]
         comparison = comparison.only(wanted) if wanted else comparison
@@ -158,13 +183,16 @@ def _compare_paths(
 
 
 def _read(
-    old: str, new: str, files: tuple[list[str], list[str]] | None = None
+    old: str,
+    new: str,
+    files: tuple[list[str], list[str]] | None = None,
+    old_tree: Tree | None = None,
 ) -> tuple[Snapshot, Snapshot]:
     from planc.config import ConfigError
     from planc.pipeline.diff_snapshots import snapshots
 
     try:
-        return snapshots(old, new, _progress(), files=files)
+        return snapshots(old, new, _progress(), files=files, old_tree=old_tree)
     except ConfigError as error:
         raise UsageError(str(error)) from error
 
@@ -190,7 +218,9 @@ def _context(
     against: str,
     notes: tuple[str, ...] = (),
 ) -> RenderContext:
+    base = () if options.against is None else ("--against", options.against)
     return RenderContext(
+        command=shlex.join(("planc", "diff", *base, *options.paths)),
         against=against,
         failing=options.fail_on,
         notes=notes,

@@ -157,6 +157,6 @@ def _weakening(weakening: Weakening, ref: str) -> Gate:
     count = len(weakening.weaker)
     measured = f"{count or 'no'} weakening change{'' if count == 1 else 's'}"
     if weakening.allowed:
-        measured += f", {weakening.allowed} allowed in the plans"
+        measured += f", {len(weakening.allowed)} allowed in the plans"
     verdict = GateVerdict.FAILED if count else GateVerdict.PASSED
-    return gate("weakening", verdict, measured, required, weakening.weaker)
+    return gate("weakening", verdict, measured, required, [*weakening.weaker, *weakening.allowed])

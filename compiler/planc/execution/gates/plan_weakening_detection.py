@@ -19,8 +19,9 @@ if TYPE_CHECKING:
 @dataclass(frozen=True, slots=True)
 class Weakening:
     weaker: Sequence[str] = ()
-    """The weakenings that no `allow weaker` accepts, each with its location."""
-    allowed: int = 0
+    """The weakenings that no line accepts, each with its location."""
+    allowed: Sequence[str] = ()
+    """The others, each with its reason."""
     error: str = ""
     """The reason why the comparison failed."""
     help: Sequence[str] = ()
@@ -31,11 +32,12 @@ def weakened(root: Path, ref: str) -> Weakening:
     """Compare the work tree with its merge base with a git ref."""
     from planc.pipeline.diff_snapshots import snapshots
     from planc.tools.diff import Verdict, compare
-    from planc.tools.diff.git_repository import GitError
+    from planc.tools.diff.git_repository import GitError, Repository
 
     try:
         with _base_revision(root, ref) as (folder, version):
-            diff = compare(*snapshots(folder, str(root)))
+            previous = Repository(root).files(version)
+            diff = compare(*snapshots(folder, str(root), old_tree=previous))
     except GitError as error:
         return Weakening(error=error.message, help=[error.help] if error.help else [])
     broken = [each.path for each in diff.broken]
@@ -47,28 +49,31 @@ def weakened(root: Path, ref: str) -> Weakening:
             help=[f"when {ref} is built, compare with an earlier commit: `weakening: {ref}~1`"],
         )
     weaker = [each for each in diff.changes if each.verdict is Verdict.WEAKER]
-    lines = [
-        f"{each.span.path}:{each.span.line}  {each.text}" for each in weaker if each.is_unaccepted
-    ]
-    return Weakening(lines, len(weaker) - len(lines))
+    lines = [(f"{each.span.path}:{each.span.line}  {each.text}", each.allowed) for each in weaker]
+    return Weakening(
+        [line for line, allowed in lines if not allowed],
+        [f'{line} (allowed: "{allowed.reason}")' for line, allowed in lines if allowed],
+    )
 
 
 def gone_rows(root: Path, ref: str | None) -> Mapping[str, str]:
     """Return the catalogue rows that were removed since the merge base, each with its former
     location.
 
-    The merge base is that with `ref`, or else with the default branch. Rows that `weaker:
-    {catalogue.ROW: REASON}` accepts are omitted. Outside a git repository, the result is empty.
+    The merge base is that with `ref`, or else with the default branch. Rows that planc.yaml
+    accepts are omitted. Outside a git repository, the result is empty.
     """
     from planc.config import ConfigError
     from planc.pipeline.diff_snapshots import settings_of
-    from planc.tools.diff.config_comparison import rows_lost
+    from planc.tools.diff import Snapshot, compare
     from planc.tools.diff.git_repository import GitError
 
     try:
         with _base_revision(root, ref) as (folder, version):
-            lost = rows_lost(settings_of(folder), settings_of(str(root)))
-            return {row: f"{file} at {version.name}" for row, file in lost.items()}
+            old, new = (Snapshot({}, settings=settings_of(each)) for each in (folder, str(root)))
+            changes = compare(old, new).changes
+            lost = (each for each in changes if each.kind == "covers" and each.is_unaccepted)
+            return {each.old: f"{each.span.path} at {version.name}" for each in lost}
     except (GitError, ConfigError):
         return {}
 

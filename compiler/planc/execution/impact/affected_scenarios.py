@@ -110,14 +110,16 @@ def _add_plan_changes(
     """
     with tempfile.TemporaryDirectory(prefix="planc-since-") as folder:
         repository.extract(version, Path(folder))
+        previous = repository.files(version)
         try:
-            compared = compare(*snapshots(folder, str(repository.root)))
+            compared = compare(*snapshots(folder, str(repository.root), old_tree=previous))
         except ConfigError:
             impact.all = "planc.yaml had errors"
             return
     impact.plans |= {each.path: f"{each.path} had errors" for each in compared.broken}
     for change in compared.changes:
-        if change.verdict is Verdict.NEUTRAL:
+        # The files of pytest are checked one by one.
+        if change.verdict is Verdict.NEUTRAL or change.kind == "pytest":
             continue
         reason = f"{change.span.path}:{change.span.line}  {change.text}"
         if change.kind == "settings":

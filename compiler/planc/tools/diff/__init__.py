@@ -5,7 +5,8 @@ stronger.
                   -> changes, each weaker, stronger, different or neutral
 
 The diff compares models, not text, so renaming, moving, reordering or reformatting is not a change.
-Only `git_repository` reads files: it extracts the previous plans from git.
+`git_repository` extracts the previous plans from git, and `check_code` follows the checks into
+the code and the data that they use. `acceptances` names each change, so that a line can accept it.
 
 A change to a new field of the model is reported as different without extra code, but classifying it
 as weaker or stronger needs code. So does each new exemption from the recovery check, in

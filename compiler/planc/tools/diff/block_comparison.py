@@ -84,7 +84,7 @@ def compare_blocks(
         if _is_grace_period(before, i) and _is_grace_period(after, j):
             _compare_grace_periods(differ, before[i], after[j], scope_at(i, j))
         elif _are_assignments(before[i], after[j]) and one.targets[i] != other.targets[j]:
-            differ.add(DIFFERENT, "step", "the step", before[i], after[j])
+            differ.add(DIFFERENT, "step", "the step", before[i], after[j], scope_at(i, j))
         elif not are_alike([i], [j]):
             compare_statements(differ, before[i], after[j], scope_at(i, j))
     removed = _by_gap(pairs.removed, (i for i, _ in (*pairs.same, *pairs.changed)))

@@ -233,6 +233,27 @@ class Canonicalizer:
         targets = self.of(part.targets, env)
         return (*form, ordered(targets) if part.name == "partition" else targets)
 
+    def flow(self, part: m.Flow, env: Env) -> Form:
+        """Convert a flow, with numbers in place of the names that it defines."""
+        steps = (
+            each for each in m.walk(part) if isinstance(each, m.FlowCall | m.FlowLet | m.FlowFor)
+        )
+        names = dict.fromkeys(each.name for each in steps if each.name)
+        return self.plain(part, {name: ("in flow", i) for i, name in enumerate(names)})
+
+    def flow_step(self, part: m.FlowCall | m.FlowLet | m.FlowFor, env: Env) -> Form:
+        return (*self.plain(part, env, "name"), part.name and env.get(part.name, part.name))
+
+    def mark(self, part: m.Mark, env: Env) -> Form:
+        match self.of(part.name, env):
+            case ("=", "text", name):
+                return ("Mark", _mark_name(name, env))
+        return self.plain(part, env)
+
+    def window(self, part: m.Window, env: Env) -> Form:
+        start, end = (name and _mark_name(name, env) for name in (part.start, part.end))
+        return self.plain(part.changed(start=start, end=end), env)
+
     def trigger(self, part: m.Trigger, env: Env) -> Form:
         first = ("=", "number", 1)
         return (*self.plain(part, env, "occurrence"), self.of(part.occurrence, env) or first)
@@ -306,12 +327,34 @@ _CONVERTERS: dict[type[Part], Callable[[Canonicalizer, Any, Env], Form]] = {
     m.For: Canonicalizer.loop,
     m.Together: Canonicalizer.together,
     m.FaultInjection: Canonicalizer.fault_statement,
+    m.Flow: Canonicalizer.flow,
+    m.FlowCall: Canonicalizer.flow_step,
+    m.FlowLet: Canonicalizer.flow_step,
+    m.FlowFor: Canonicalizer.flow_step,
+    m.Mark: Canonicalizer.mark,
+    m.Window: Canonicalizer.window,
     m.Trigger: Canonicalizer.trigger,
     m.Links: Canonicalizer.links,
     m.FaultUse: Canonicalizer.fault_use,
     m.FaultDeclaration: Canonicalizer.fault,
     m.Cluster: Canonicalizer.cluster,
 }
+
+
+def renamed_marks(old: m.Scenario, new: m.Scenario) -> Env:
+    """Return the entries with which the current marks get their previous names."""
+    before, after = _marks(old), _marks(new)
+    removed, added = [e for e in before if e not in after], [e for e in after if e not in before]
+    return {f"mark {now}": ("mark", was) for was, now in zip(removed, added, strict=False)}
+
+
+def _marks(scenario: m.Scenario) -> list[object]:
+    names = (each.name for each in m.walk(scenario) if isinstance(each, m.Mark))
+    return [each.value for each in names if isinstance(each, m.Constant)]
+
+
+def _mark_name(name: str, env: Env) -> Form:
+    return env.get(f"mark {name}", ("mark", name))[1]
 
 
 def _unordered_items(form: Form) -> Form:

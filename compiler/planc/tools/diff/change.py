@@ -96,10 +96,14 @@ class Change:
     reaches: tuple[ScenarioRef, ...] = ()
     """For a change to a shared declaration, the scenarios that use it."""
     allowed: Suppression | None = None
-    """The `allow weaker` that accepts it."""
+    """The line that accepts it."""
     caveat: str = ""
     """For a stricter edit that is nevertheless *different*, how it can hide a defect."""
     is_tested_code: bool = False
+    content: str = ""
+    """A digest of whatever `text` leaves out."""
+    name: str = ""
+    """The name by which a line accepts it, if it may weaken the tests."""
 
     @property
     def label(self) -> str:
@@ -184,11 +188,12 @@ KINDS = {
     "mock": "the responses of a mock",
     "machine": "the transitions of a state machine",
     "schedule": "the steps of a transaction schedule",
-    "python": "Python code that a plan names or imports",
+    "python": "code that a plan names, or a file that its checks read",
+    "pytest": "a setting or a hook of pytest that applies to the scenarios",
     "container-input": "a build context, an env file or a mounted file",
     "let": "a named value",
     "header": "the header of a plan",
     "settings": "a setting in planc.yaml",
-    "allow": "an `allow weaker` was added or removed",
+    "allow": "an acceptance was added or removed",
 }
 """The description of each kind of change. The keys are stable identifiers for other tools."""

@@ -39,6 +39,9 @@ class PendingChange:
     let: str = ""
     caveat: Caveat | None = None
     """For a stronger change, how it can hide a defect."""
+    parts: tuple[Any, Any] = (None, None)
+    """The previous and the current version of what has changed."""
+    scope: Scope = field(default_factory=Scope)
 
 
 class Differ:
@@ -117,7 +120,8 @@ class Differ:
         shown = texts or (self.old.text(_span(old)), self.new.text(_span(new)))
         let = self.responsible_let(old, new, scope or Scope())
         change = Change(verdict, kind, subject, *shown, *spans, is_tested_code=is_tested_code)
-        self.found.append(PendingChange(change, let, caveat if verdict is STRONGER else None))
+        caveat = caveat if verdict is STRONGER else None
+        self.found.append(PendingChange(change, let, caveat, (old, new), scope or Scope()))
 
     def responsible_let(self, old: Any, new: Any, scope: Scope) -> str:
         """Return the key of the current `let` that causes the whole difference, or ""."""

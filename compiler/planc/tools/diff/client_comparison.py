@@ -61,6 +61,8 @@ def compare_operations(differ: Differ, old: m.Client, new: m.Client) -> None:
             verdict = _compare_operation(differ, a, b, new) if a and b else DIFFERENT
             if not (a and b) and _needs_mention(differ, old, new, (before | after)[name]):
                 verdict = NEUTRAL
+            if a and b and _only_renames_parameters(differ, a, b, new):
+                verdict = NEUTRAL
             failure_condition_changed = (
                 a and b and not differ.same(a.fails_when, b.fails_when, Scope())
             )
@@ -77,6 +79,20 @@ def _needs_mention(differ: Differ, old: m.Client, new: m.Client, operation: m.Op
         for side, client in ((differ.old, old), (differ.new, new))
         for load in side.declarations.values()
     )
+
+
+def _only_renames_parameters(
+    differ: Differ, old: m.Operation, new: m.Operation, client: m.Client
+) -> bool:
+    """A workload makes up the arguments of its operations by the names of their parameters."""
+    loads = (each for each in differ.new.declarations.values() if isinstance(each, m.Workload))
+    if any(e.client.key == client.key and (not e.mix or new.name in dict(e.mix)) for e in loads):
+        return False
+    if new.action is None or any(meaning_of(each).verb in VERBS for each in (old, new)):
+        return False
+    names = ({name: ("parameter", i) for i, name in enumerate(e.parameters)} for e in (old, new))
+    one, other = (each.changed(parameters=(), means="") for each in (old, new))
+    return differ.same(one, other, Scope(*names))
 
 
 def _compare_operation(

@@ -3,7 +3,7 @@ the list of changes.
 
 match entities -> compare headers, scenarios and declarations -> attribute changes to `let`
                -> find the affected scenarios -> find new exemptions from recovery
-               -> apply `allow weaker` -> sort
+               -> apply the acceptances -> sort
 """
 
 from __future__ import annotations
@@ -15,6 +15,7 @@ from planc import model as m
 from planc.diagnostics import Diagnostic
 from planc.source.span import Span
 from planc.tools.diff import referenced_code_comparison
+from planc.tools.diff.acceptances import with_acceptances
 from planc.tools.diff.accepted_advisories import compare_accepted_advisories
 from planc.tools.diff.allow_weaker_annotations import Allows
 from planc.tools.diff.change import (
@@ -27,6 +28,9 @@ from planc.tools.diff.change import (
     Verdict,
 )
 from planc.tools.diff.change_collector import Differ, PendingChange
+from planc.tools.diff.change_contents import Contents
+from planc.tools.diff.check_code.comparison import compare_check_code, compare_pytest
+from planc.tools.diff.check_code.renaming import with_current_references
 from planc.tools.diff.config_comparison import compare as compare_settings
 from planc.tools.diff.declaration_comparison import compare as compare_declarations
 from planc.tools.diff.declaration_usage import DeclarationUsage
@@ -35,14 +39,15 @@ from planc.tools.diff.recovery.comparison import with_new_exemptions
 from planc.tools.diff.removal_allowlist import Removals
 from planc.tools.diff.renamed_operations import with_current_names
 from planc.tools.diff.revision_snapshot import Revision, Snapshot
-from planc.tools.diff.scenario_comparison import compare_scenario as compare_scenarios
 from planc.tools.diff.scenario_comparison import (
+    compare_inherited,
     compare_severities,
     compare_simulators,
     compare_stress,
     compare_tags,
     text_of_seed,
 )
+from planc.tools.diff.scenario_comparison import compare_scenario as compare_scenarios
 
 
 @dataclass(frozen=True)
@@ -90,6 +95,7 @@ def compare(old: Snapshot, new: Snapshot) -> Comparison:
               for side, snapshot in (("previous", old), ("current", new))
               for path, found in sorted(snapshot.broken.items())]  # fmt: skip
     excluded = {each.path for each in broken}
+    old = with_current_references(old, new)
     sides = Revision(_without(old, excluded)), Revision(_without(new, excluded))
     matches = identify(*sides)
     if renamed := with_current_names(*sides, matches):
@@ -111,6 +117,7 @@ class _Comparator:
         self.new = new
         self.matches = matches
         old.settled = new.settled = True
+        self.contents = Contents(old, new)
         self.reaches = (DeclarationUsage(old), DeclarationUsage(new))
         self.now = {
             ScenarioRef(a.plan.path, a.scenario.name): ScenarioRef(b.plan.path, b.scenario.name)
@@ -138,6 +145,8 @@ class _Comparator:
         self.found += referenced_code_comparison.compare(
             self.old, self.new, self.reaches[1], self.matches.files
         )
+        self.found += compare_check_code(self.old, self.new, self.reaches[1], self.matches.files)
+        self.found += compare_pytest(self.old.snapshot, self.new.snapshot)
         for before, after in self.matches.scenario_pairs:
             if before and after:
                 self.found = with_new_exemptions(self.found, (self.old, self.new), before, after)
@@ -149,7 +158,9 @@ class _Comparator:
         found = [self.allowed(_with_caveat(each), allows, removals) for each in self.found]
         settings = compare_settings(self.old.snapshot.settings, self.new.snapshot.settings)
         listed = (*allows.listed(found), *removals.listed(found), *settings)
-        return sorted([*found, *listed], key=_sort_key)
+        in_order = sorted([*found, *listed], key=_sort_key)
+        named = with_acceptances(in_order, self.old.snapshot, self.new.snapshot)
+        return sorted(named, key=_sort_key)
 
     @staticmethod
     def allowed(change: Change, allows: Allows, removals: Removals) -> Change:
@@ -161,6 +172,7 @@ class _Comparator:
     def keep(
         self,
         found: Iterable[PendingChange],
+        owner: m.Item,
         scenario_pairs: Sequence[ScenarioRef] = (),
         **where: object,
     ) -> None:
@@ -172,6 +184,7 @@ class _Comparator:
                 if each.caveat
             )
             change = each.change.changed(caveat=next(filter(None, reasons), ""), **where)
+            change = change.changed(content=self.contents.of(each, owner))
             if each.let:
                 self.by_let.setdefault((each.let, change.verdict), []).append(change)
             else:
@@ -217,12 +230,19 @@ class _Comparator:
             compare_scenarios(differ, old.scenario, new.scenario, severities)
             stress = (old.plan.stress_of(old.scenario), new.plan.stress_of(new.scenario))
             compare_stress(differ, *stress, (old.scenario, new.scenario))
+            if self.matches.files.get(old.plan.path) != new.plan.path:
+                compare_inherited(differ, old, new)
             location = {
                 "plan": new.plan.path,
                 "scenario": new.scenario.name,
                 "head": new.scenario.title.span,
             }
-            self.keep(differ.found, [ScenarioRef(new.plan.path, new.scenario.name)], **location)
+            self.keep(
+                differ.found,
+                new.scenario,
+                [ScenarioRef(new.plan.path, new.scenario.name)],
+                **location,
+            )
         elif old:
             name, path = old.scenario.name, self.matches.files.get(old.plan.path, old.plan.path)
             self.found.append(Change(WEAKER, "scenario", "scenario", f'"{name}"', "",
@@ -245,7 +265,7 @@ class _Comparator:
                 PendingChange(each.change.changed(verdict=NEUTRAL), each.let)
                 for each in differ.found
             ]
-        self.keep(differ.found, reached, plan=new.key.partition("#")[0], reaches=reached)
+        self.keep(differ.found, new, reached, plan=new.key.partition("#")[0], reaches=reached)
 
     def reached(self, old: str, new: str) -> tuple[ScenarioRef, ...]:
         """Return the current names of the scenarios that use a declaration in either revision."""
@@ -293,6 +313,7 @@ class _Comparator:
             plan=new.key.partition("#")[0],
             reaches=self.reached(old.key, new.key),
             caveat=caveat,
+            content=self.contents.of_let(new),
         )
         self.found.append(change)
 

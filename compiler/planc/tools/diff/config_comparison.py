@@ -64,6 +64,12 @@ _NUMBERS: Mapping[str, Verdict] = {
     "stretch": STRONGER,
 }
 """The verdict of increasing each numeric setting."""
+_EXCUSING = {
+    **dict.fromkeys(("success-rate", "total-success-rate", *SEVERITIES), 1),
+    **dict.fromkeys(("inconclusive-rate", "total-inconclusive-rate"), 0),
+}
+"""The gates that excuse the runs which they count, each with the value that excuses none."""
+_DEFAULTS = {"backend": "sim", "pytest": "project"}
 _STRICTER_WHEN_SET = (*_NUMBERS, "weakening", "catalogue", "profile")
 _LISTS: Mapping[str, Verdict] = {"ignore": WEAKER, "select": STRONGER, "plugins": STRONGER}
 _NO_VERDICT = ("coverage", "processes", "phases")
@@ -126,12 +132,6 @@ def _compare_catalogue_rows(old: Settings, new: Settings) -> Iterator[Change]:
                      after.file, allowed=declared if is_new else None)  # fmt: skip
 
 
-def rows_lost(old: Settings, new: Settings) -> dict[str, str]:
-    """Return the rows that were removed without a reason, each with its file."""
-    file = old.catalogue.file if old.catalogue else ""
-    return {each.old: file for each in _compare_catalogue_rows(old, new) if each.is_unaccepted}
-
-
 def _is_weakened(name: str, old: Settings, new: Settings) -> bool:
     if name.startswith(f"{ROW}."):
         row = name.removeprefix(f"{ROW}.")
@@ -143,11 +143,23 @@ def _is_weakened(name: str, old: Settings, new: Settings) -> bool:
 def _compare_setting(name: str, old: Settings, new: Settings) -> Verdict:
     """Compare the effective values. A profile's setting overrides that of the project."""
     if name.startswith("profiles."):
-        profile = name.split(".")[1]
-        if all(any(each.startswith(f"profiles.{profile}.") for each in side.values)
-               for side in (old, new)):  # fmt: skip
-            return _verdict(name, _effective_value(name, old), _effective_value(name, new))
-    return _verdict(name, old.values.get(name), new.values.get(name))
+        prefix = f"profiles.{name.split('.')[1]}."
+        was, now = (any(each.startswith(prefix) for each in side.values) for side in (old, new))
+        if was != now:
+            # Nothing selects a new profile until a command names it.
+            is_neutral = name.rpartition(".")[2] in _NO_VERDICT
+            return NEUTRAL if is_neutral else STRONGER if now else WEAKER
+    verdict = _verdict(name, _effective_value(name, old), _effective_value(name, new))
+    return WEAKER if verdict is STRONGER and _excuses_failures(name, old, new) else verdict
+
+
+def _excuses_failures(name: str, old: Settings, new: Settings) -> bool:
+    """Return whether a gate is the first rate, without which every failure fails the run."""
+    gates, _, setting = name.rpartition(".")
+    if setting not in _EXCUSING or _effective_value(name, new) == _EXCUSING[setting]:
+        return False
+    earlier = (setting, "success-rate", "total-success-rate")
+    return all(_effective_value(f"{gates}.{each}", old) is None for each in earlier)
 
 
 def _effective_value(name: str, declared: Settings) -> Any:
@@ -158,7 +170,9 @@ def _effective_value(name: str, declared: Settings) -> Any:
             return declared.values.get(f"gates.{gate}")
         case ["profiles", _, "repeat" | "stretch"]:
             return 1
-    return None
+        case ["profiles", _, "backend"]:
+            return _effective_value("backend", declared)
+    return _DEFAULTS.get(name)
 
 
 def _verdict(name: str, old: Any, new: Any) -> Verdict:
@@ -172,7 +186,7 @@ def _verdict(name: str, old: Any, new: Any) -> Verdict:
     if setting in _LISTS:
         return _compare_lists(setting, old or [], new or [])
     if old is None or new is None:
-        is_requirement = setting in _STRICTER_WHEN_SET or name.startswith("profiles.")
+        is_requirement = setting in _STRICTER_WHEN_SET
         return DIFFERENT if not is_requirement else STRONGER if old is None else WEAKER
     if isinstance(old, dict) or isinstance(new, dict):
         return _compare_components(old, new) if setting == "code-coverage" else DIFFERENT

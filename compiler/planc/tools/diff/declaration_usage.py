@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from planc import model as m
 from planc.tools.diff.change import ScenarioRef
 from planc.tools.diff.revision_snapshot import Revision
@@ -24,6 +26,14 @@ class DeclarationUsage:
 
     def of(self, key: str) -> tuple[ScenarioRef, ...]:
         return tuple(self._users.get(key, ()))
+
+    def owners(self) -> Iterator[tuple[m.Item, tuple[ScenarioRef, ...]]]:
+        """Yield each declaration and each scenario, with the scenarios that depend on it."""
+        for key, declared in self.side.declarations.items():
+            yield declared, self.of(key)
+        for plan in self.side.snapshot.plans.values():
+            for scenario in plan.scenarios:
+                yield scenario, (ScenarioRef(plan.path, scenario.name),)
 
     def closure(self, key: str) -> frozenset[str]:
         """Return a key and the keys of all declarations that it depends on."""

@@ -38,10 +38,8 @@ def expand_alike(
     is_concurrent: bool,
 ) -> bool:
     """Return whether two sequences differ only in what one of them has written out."""
-    expands = (
-        isinstance(each, m.FaultUse | m.For | m.RepeatTimes | m.Bind) for each in (*old, *new)
-    )
-    if not (old and new and any(expands)):
+    kinds = (m.FaultUse, m.For, m.RepeatTimes, m.Bind)
+    if not (old and new and any(isinstance(e, kinds) or _conjuncts(e) for e in (*old, *new))):
         return False
     before = _Expansion(differ.old).expanded(tuple(old), scope.old, is_concurrent=is_concurrent)
     after = _Expansion(differ.new).expanded(tuple(new), scope.new, is_concurrent=is_concurrent)
@@ -98,6 +96,8 @@ class _Expansion(Canonicalizer):
         for statement in body:
             if isinstance(statement, m.FaultUse) and self._may_add(1):
                 yield from self._called(statement, env)
+            elif conjuncts := _conjuncts(statement):
+                yield from self._lines(conjuncts, env)
             elif (rounds := self._rounds(statement, env)) is not None:
                 for inner, names in rounds:
                     yield from self._lines(inner, names)
@@ -166,6 +166,17 @@ class _Expansion(Canonicalizer):
             return False
         self._rounds_left -= rounds
         return True
+
+
+def _conjuncts(statement: m.Statement) -> tuple[m.Statement, ...]:
+    """Return the lines that together require what `expect a and b` does, or none."""
+    match statement:
+        case m.Expect(
+            xfail="",
+            expectation=m.ExpectCondition(condition=m.Operator(op="and", operands=parts)) as whole,
+        ):
+            return tuple(statement.changed(expectation=whole.changed(condition=e)) for e in parts)
+    return ()
 
 
 def _fixed_items(values: Form) -> Sequence[Form]:

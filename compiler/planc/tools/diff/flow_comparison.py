@@ -17,7 +17,8 @@ _FEWER_CHECKED = stricter_edit_caveats.always("a flow that stops early skips its
 
 def compare_flows(differ: Differ, old: m.Flow, new: m.Flow, name: str) -> None:
     """Add a change for each step that differs. `name` describes the flow."""
-    _compare_bodies(differ, old.steps, new.steps, name, (old, new))
+    if not differ.same(old, new, Scope()):
+        _compare_bodies(differ, old.steps, new.steps, name, (old, new))
 
 
 def _compare_bodies(

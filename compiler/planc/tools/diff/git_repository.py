@@ -11,12 +11,14 @@ import os
 import posixpath
 import re
 import subprocess
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
+from hashlib import sha1, sha256
 from pathlib import Path, PurePosixPath
 
 from planc.config import CONFIGS, ConfigError, load_config
 from planc.git_process import run_git
+from planc.tools.diff.file_trees import FolderTree, Tree
 from planc.tools.diff.referenced_code_discovery import SUFFIX as PYTHON
 from planc.tools.diff.referenced_code_discovery import (
     imports,
@@ -192,6 +194,16 @@ class Repository:
         is_ignored = self._query("check-ignore", "--quiet", "--", path) is not None
         return file.read_bytes() if is_ignored and os.access(file, os.R_OK) else None
 
+    def files(self, version: BaseCommit) -> Tree:
+        """Return all files of a commit, which are read on demand."""
+        rows = [row for row in self._tree(version.commit) if row[1] == "blob"]
+        blobs = {path: name for mode, _, name, path in rows if mode in _FILES}
+        links = {path: name for mode, _, name, path in rows if mode == _LINK}
+        for path, data in zip(links, self._contents(list(links.values())), strict=True):
+            if (target := _target(path, data)) in blobs:
+                blobs[path] = blobs[target]
+        return _CommitTree(self, blobs)
+
     def content(self, blob: str) -> bytes:
         return next(self._contents([blob]))
 
@@ -277,6 +289,26 @@ class Repository:
             trust = f"git config --global --add safe.directory {self.root}"
             return f"it belongs to another user: {trust}"
         return ""
+
+
+class _CommitTree(Tree):
+    def __init__(self, repository: Repository, blobs: Mapping[str, str]) -> None:
+        self._repository = repository
+        self._blobs = blobs
+        self._current = FolderTree(repository.root)
+
+    def _listing(self) -> Iterable[str]:
+        return self._blobs
+
+    def read(self, path: str) -> bytes:
+        # Most files are unchanged, and reading them from disk starts no process.
+        current = self._current.read(path) if path in self._current.paths else b""
+        name = sha1(b"blob %d\0%s" % (len(current), current), usedforsecurity=False).hexdigest()
+        if name == self._blobs[path]:
+            return current
+        data = self._repository.content(self._blobs[path])
+        is_pointer = data.startswith(b"version https://git-lfs")
+        return current if is_pointer and sha256(current).hexdigest().encode() in data else data
 
 
 def _write(folder: Path, path: str, data: bytes) -> None:

@@ -116,6 +116,19 @@ def code_references(part: Part) -> Iterator[tuple[CodeReference, m.Item]]:
                             for each in _SCRIPT.findall(text))  # fmt: skip
 
 
+def program_references(part: Part) -> Iterator[tuple[CodeReference, m.Item]]:
+    """Yield the references that say what nodes run, and not how planc observes them."""
+    programs: set[int] = set()
+    for item in m.walk(part):
+        if isinstance(item, m.Service):
+            tools = (item.ready, item.status, item.metrics, item.hooks, item.after_ready)
+            programs |= set(map(id, m.walk(item))) - set(map(id, m.walk(tools)))
+        # A `let` may hold the command of a service.
+        elif isinstance(item, m.Version | m.ReleaseFile | m.Let):
+            programs |= set(map(id, m.walk(item)))
+    return (each for each in code_references(part) if id(each[1]) in programs)
+
+
 def _module(reference: str) -> str:
     return reference.partition(":")[0]
 
@@ -198,8 +211,7 @@ def files_of(reference: CodeReference, files: Files) -> dict[str, str]:
     if reference.copied:
         return {path: files.hash(path) for path in with_schema_refs([reference.name], files.data)}
     found: dict[str, str] = {}
-    search_folders = (reference.folder, posixpath.join(reference.folder, _SYSTEMS), "", _SOURCE)
-    pending = _resolve(reference.name, search_folders, files)
+    pending = _resolve(reference.name, search_folders(reference.folder), files)
     while pending:
         path = pending.pop()
         if path not in found:
@@ -207,6 +219,11 @@ def files_of(reference: CodeReference, files: Files) -> dict[str, str]:
             for name, folders in imports(files.data(path) or b"", path):
                 pending += _resolve(name, folders, files)
     return found
+
+
+def search_folders(folder: str) -> tuple[str, ...]:
+    """Return the folders that hold the modules which a plan in some folder names."""
+    return folder, posixpath.join(folder, _SYSTEMS), "", _SOURCE
 
 
 def _content_hash(files: Files, path: str) -> str:

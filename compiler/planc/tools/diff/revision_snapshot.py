@@ -14,6 +14,8 @@ from functools import cached_property
 from planc import model as m
 from planc.diagnostics import Diagnostic
 from planc.source import SourceFile, Span
+from planc.tools.diff.check_code.reader import CheckCode, PytestSetup
+from planc.tools.diff.check_code.references import CheckReference
 from planc.tools.diff.config_comparison import Settings
 from planc.tools.diff.referenced_code_discovery import Code
 
@@ -33,7 +35,11 @@ class Snapshot:
     removed: Mapping[str, m.Suppression] = field(default_factory=dict)
     """The plans and folders that `removed:` in planc.yaml lists, with the reasons."""
     code: Code = field(default_factory=dict)
-    """The Python code that the plans refer to."""
+    """The files that services may run or read."""
+    checks: Mapping[CheckReference, CheckCode] = field(default_factory=dict)
+    """What the checks, the clients and the test commands run and read."""
+    pytest: PytestSetup | None = None
+    """None if runs ignore the project's pytest settings."""
     settings: Settings = field(default_factory=Settings)
     """The other settings of planc.yaml."""
 

@@ -4,9 +4,12 @@ tables and statements.
 
 from __future__ import annotations
 
+import re
+
 from planc import model as m
 from planc.tools.diff import declaration_comparison
 from planc.tools.diff.block_comparison import compare_blocks
+from planc.tools.diff.canonical_form import renamed_marks
 from planc.tools.diff.case_table_comparison import compare_tables
 from planc.tools.diff.change import (
     DIFFERENT,
@@ -18,8 +21,10 @@ from planc.tools.diff.change import (
     by_size,
 )
 from planc.tools.diff.change_collector import Differ, Scope
+from planc.tools.diff.entity_matching import LocatedScenario
 from planc.tools.diff.known_bug_comparison import compare_known_bugs
 from planc.tools.diff.measured_runs import compare_measured_runs
+from planc.tools.diff.revision_snapshot import Snapshot
 from planc.vocabulary import BACKENDS
 from planc.vocabulary.keywords import SEVERITIES
 from planc_vocabulary.hunt_faults import (
@@ -68,7 +73,7 @@ def compare_scenario(
     compare_mortality(differ, old, new)
     compare_idle_faults(differ, old, new)
     compare_backends(differ, old, new)
-    scope = compare_tables(differ, old, new)
+    scope = compare_tables(differ, old, new).inner({}, renamed_marks(old, new))
     compare_own_clusters(differ, old, new, scope)
     first = len(differ.found)
     compare_blocks(differ, old.body, new.body, scope)
@@ -76,6 +81,21 @@ def compare_scenario(
     if old.xfail and not new.xfail:
         # The mark has moved to single checks, whose failures it had already excused.
         differ.found[first:] = [e for e in differ.found[first:] if e.change.kind != "xfail"]
+
+
+def compare_inherited(differ: Differ, old: LocatedScenario, new: LocatedScenario) -> None:
+    """Compare what a scenario gets from its plan, after it has moved to another one."""
+    items, trial = (old.scenario, new.scenario), differ.part()
+    own = new.scenario.tags
+    compare_tags(trial, (*old.plan.tags, *own), (*new.plan.tags, *own), items)
+    if not (old.scenario.severity or new.scenario.severity):
+        compare_severities(trial, old.plan.severity, new.plan.severity, items)
+    if new.scenario.seed is None and old.plan.seed != new.plan.seed:
+        texts = (text_of_seed(old.plan.seed), text_of_seed(new.plan.seed))
+        trial.add(DIFFERENT, "seed", "the seed", *items, texts=texts)
+    if new.scenario.simulator is None:
+        compare_simulators(trial, old.plan, new.plan, items)
+    differ.found += [each for each in trial.found if each.change.verdict is not NEUTRAL]
 
 
 def compare_claims(differ: Differ, old: m.Scenario, new: m.Scenario) -> None:
@@ -113,13 +133,20 @@ def compare_tags(
     """Compare tags. Some add a check, or decide whether a scenario guards a merge."""
     demanding = INTO_CI | {SERVES_AGAIN, IN_ROUNDS, EVERY_REPLICA}
     lenient = OUT_OF_CI | {NEIGHBOURING_STEPS, INTERRUPTED_ACTIONS, RESTORED_FILES}
-    for lost, known in ((STRONGER, lenient), (WEAKER, demanding), (NEUTRAL, None)):
-        before, after = (
-            {each for each in side
-             if (each in known if known is not None else each not in lenient | demanding)}
-            for side in (old, new)
-        )  # fmt: skip
+    selecting = _selecting_words(differ.new.snapshot) - lenient - demanding
+    others = {*old, *new} - lenient - demanding - selecting
+    groups = ((STRONGER, lenient), (WEAKER, demanding), (DIFFERENT, selecting), (NEUTRAL, others))
+    for lost, known in groups:
+        before, after = {*old} & known, {*new} & known
         report_names(differ, "tags", "the tags", before - after, after - before, items, lost)
+
+
+def _selecting_words(snapshot: Snapshot) -> set[str]:
+    """Return the words by which the profiles and pytest's `addopts` may select scenarios."""
+    texts = [str(e) for name, e in snapshot.settings.values.items() if name.endswith(".tags")]
+    texts += snapshot.pytest.settings.values.get("addopts", []) if snapshot.pytest else []
+    words = re.findall(r"[\w-]+", " ".join(texts))
+    return {*words, *(each.replace("_", "-") for each in words)}
 
 
 def compare_severities(

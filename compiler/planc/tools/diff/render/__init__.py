@@ -26,6 +26,8 @@ class RenderContext:
     """The files of the current revision."""
     former: Mapping[str, SourceFile] = field(default_factory=dict)
     color: bool = False
+    command: str = "planc diff --against main"
+    """The command that makes this comparison."""
 
 
 Renderer = Callable[[Comparison, RenderContext], str]

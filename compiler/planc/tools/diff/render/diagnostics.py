@@ -14,7 +14,7 @@ from planc.source import Span
 from planc.tools.diff.change import KINDS, Change, Verdict
 from planc.tools.diff.compare import Comparison
 from planc.tools.diff.render import RenderContext
-from planc.tools.diff.render.shared_text import format_affected, how_to_accept, needs_reason
+from planc.tools.diff.render.shared_text import accepting_command, format_affected, needs_reason
 
 CODES = {
     Verdict.WEAKER: "PLC0801",
@@ -49,12 +49,13 @@ def to_diagnostic(change: Change, context: RenderContext) -> Diagnostic:
     notes = [format_affected(change, all=True), KINDS[change.kind]]
     if change.allowed is not None:
         notes.insert(0, f'allowed: "{change.allowed.reason}"')
+    advice = f"if this is intended, run: {accepting_command(context)}"
     return Diagnostic(
         CODES[change.verdict],
         f"{change.label}: {scenario_prefix}{change.text}",
         span,
         notes=tuple(each for each in notes if each),
-        help=how_to_accept(change, context) if needs_reason(change, context) else "",
+        help=advice if needs_reason(change, context) else "",
         related=related,
         severity=_severity(change, context),
     )

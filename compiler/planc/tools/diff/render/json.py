@@ -43,6 +43,7 @@ def _change(change: Change) -> dict[str, Any]:
     return {
         "verdict": str(change.verdict),
         "label": str(change.label),
+        "name": change.name or None,
         "kind": change.kind,
         "plan": change.plan,
         "scenario": change.scenario,

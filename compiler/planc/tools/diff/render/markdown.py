@@ -14,10 +14,12 @@ from planc.tools.diff.change import CODE, Change, Verdict
 from planc.tools.diff.compare import Comparison
 from planc.tools.diff.render import RenderContext
 from planc.tools.diff.render.shared_text import (
+    accepting_command,
     by_plan,
     format_affected,
     format_lines,
     needs_reason,
+    notes,
     summary,
 )
 
@@ -33,9 +35,8 @@ _SIGNS = {
 }
 _SPECIAL = re.compile(r"([\\`*_{}\[\]()#+!|~@$:<>&-])")
 _LEGEND = (
-    "<sub>Weaker means that some system passes now that did not pass before. Accept an intended "
-    'weakening with <code>allow weaker "reason"</code> in its scenario, or list a deleted '
-    "plan under <code>removed</code> in planc.yaml.</sub>\n"
+    "<sub>Weaker means that some system passes now that did not pass before. Accept intended "
+    "changes with <code>{command}</code>, and commit the lines that it writes.</sub>\n"
 )
 MARK = "<!-- planc diff -->"
 """The marker by which the next run finds its earlier comment."""
@@ -50,17 +51,18 @@ def render(comparison: Comparison, context: RenderContext) -> str:
     allowed = comparison.count(Verdict.WEAKER) - unaccepted
     if allowed:
         sentence += f"; {allowed} of the weaker ones allowed by their author"
-    head += [f"{sentence}.", "", *(f"> {escape(note)}\n" for note in context.notes)]
+    head += [f"{sentence}.", "", *(f"> {escape(note)}\n" for note in notes(comparison, context))]
     blocks = _broken(comparison)
     weaker = [
         plan
         for plan, changes in plans.items()
-        if any(needs_reason(each, context) for each in changes)
+        if any(needs_reason(each, context) or each.allowed for each in changes)
     ]
     for plan in dict.fromkeys([*weaker, *plans]):
         shown = plan in weaker and len(weaker) <= _MAX_EXPANDED
         blocks.append(_plan(comparison, plan, plans[plan], shown))
-    return _join_within_limit(head, blocks) + (f"\n{_LEGEND}" if weaker else "")
+    legend = _LEGEND.format(command=html(accepting_command(context)))
+    return _join_within_limit(head, blocks) + (f"\n{legend}" if weaker else "")
 
 
 def _join_within_limit(head: list[str], blocks: list[str]) -> str:

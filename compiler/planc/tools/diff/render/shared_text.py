@@ -6,9 +6,12 @@ from __future__ import annotations
 
 from collections import Counter
 
+from planc.config import CONFIG
+from planc.tools.diff.allow_weaker_annotations import RULE
 from planc.tools.diff.change import LABELS, UNPROVEN, Change
 from planc.tools.diff.compare import Comparison
 from planc.tools.diff.render import RenderContext
+from planc_host.bundled_libraries import is_bundled
 
 _MAX_NAMED_SCENARIOS = 6
 """The maximum number of scenarios that a line lists by name."""
@@ -56,12 +59,29 @@ def needs_reason(change: Change, context: RenderContext) -> bool:
     return change.is_unproven if UNPROVEN in context.failing else change.is_unaccepted
 
 
-def how_to_accept(change: Change, context: RenderContext) -> str:
-    old, where = change.old_span, 'at the top of its scenario: `allow weaker "REASON"`'
-    if change.kind == "scenario" and old is not None and old.path not in context.sources:
-        where = f"in planc.yaml: `removed: {{{old.path}: REASON}}`"
-    elif change.kind == "settings":
-        where = "in planc.yaml: `weaker: {SETTING: REASON}`"
-    elif change.scenario is None:
-        where = f'at the top of {change.plan}: `allow weaker "REASON"`'
-    return f"if this is intended, give the reason {where}"
+def accepting_file(change: Change, context: RenderContext) -> str:
+    """Return the plan or the library of a change, or planc.yaml if the project has no such file."""
+    is_plan = change.plan.endswith(".plan") and change.plan in context.sources
+    return change.plan if is_plan and not is_bundled(change.plan) else CONFIG
+
+
+def accepting_line(change: Change, context: RenderContext) -> str:
+    if accepting_file(change, context) == CONFIG:
+        return f"`weaker: {{{change.name}: REASON}}` in {CONFIG}"
+    return f'`allow {change.name} "REASON"`'
+
+
+def accepting_command(context: RenderContext) -> str:
+    return f'{context.command} --accept "REASON"'
+
+
+def notes(comparison: Comparison, context: RenderContext) -> list[str]:
+    """Return the notes, with one for each `allow weaker` that has opened the gate."""
+    lines = (each.allowed for each in comparison.changes if context.failing and each.allowed)
+    spans = (each.span for each in lines if each.rule == RULE and each.span.path != CONFIG)
+    warnings = (
+        f"`allow weaker` at {span.path}:{span.line} also accepts each later edit of this branch; "
+        "replace it by using --accept"
+        for span in spans
+    )
+    return [*context.notes, *dict.fromkeys(warnings)]

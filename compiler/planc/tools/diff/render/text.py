@@ -11,11 +11,13 @@ from planc.tools.diff.change import Change, Verdict
 from planc.tools.diff.compare import Comparison
 from planc.tools.diff.render import RenderContext
 from planc.tools.diff.render.shared_text import (
+    accepting_command,
+    accepting_line,
     by_plan,
     format_affected,
     format_lines,
-    how_to_accept,
     needs_reason,
+    notes,
     summary,
 )
 
@@ -37,12 +39,14 @@ def render(comparison: Comparison, context: RenderContext) -> str:
     if broken := _broken(comparison, context):
         lines += [broken]
     lines.append(f"{summary(comparison)} against {context.against}")
-    lines += [f"note: {note}" for note in context.notes]
-    stopped = (
-        e for e in comparison.changes if e.fails(context.failing) and needs_reason(e, context)
-    )
-    lines += dict.fromkeys(f"help: {how_to_accept(change, context)}" for change in stopped)
+    lines += [f"note: {note}" for note in notes(comparison, context)]
+    if any(_is_stopped(each, context) for each in comparison.changes):
+        lines.append(f"help: if this is intended, run: {accepting_command(context)}")
     return "\n".join(lines) + "\n"
+
+
+def _is_stopped(change: Change, context: RenderContext) -> bool:
+    return change.fails(context.failing) and needs_reason(change, context)
 
 
 def _plan(changes: list[Change], context: RenderContext) -> list[str]:
@@ -68,6 +72,8 @@ def _change(change: Change, indent: str, width: int, context: RenderContext) -> 
         lines.append(f"{continuation_indent}{affected}")
     if change.allowed is not None:
         lines.append(f'{continuation_indent}allowed: "{change.allowed.reason}"')
+    elif _is_stopped(change, context):
+        lines.append(f"{continuation_indent}needs {accepting_line(change, context)}")
     return lines
 
 

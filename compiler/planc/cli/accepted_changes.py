@@ -1,0 +1,55 @@
+"""`planc diff --accept`, which writes a line for each change that the gate stops."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from planc.atomic_write import write_atomically
+from planc.config import CONFIG, config_path
+from planc.errors import UsageError
+from planc.tools.diff import Change, Comparison
+from planc.tools.diff.acceptance_text import config_with, plan_with
+from planc.tools.diff.render import RenderContext
+from planc.tools.diff.render.markdown import plain
+from planc.tools.diff.render.shared_text import accepting_file
+
+
+def write_acceptances(
+    root: Path, comparison: Comparison, context: RenderContext, reason: str
+) -> list[str]:
+    """Add the lines to their files, and return a note for the user about each file."""
+    reason = plain(reason)
+    if reason in ("", "REASON"):
+        raise UsageError("`--accept` needs a reason", 'say why: --accept "the route has moved"')
+    if broken := [each.path for each in comparison.broken if each.side == "current"]:
+        raise UsageError(f"{broken[0]} has errors, so nothing is accepted", "run `planc check`")
+    by_file: dict[Path, list[Change]] = {}
+    for change in comparison.changes:
+        if change.is_unproven:
+            name = accepting_file(change, context)
+            file = Path(config_path(root)) if name == CONFIG else root / name
+            by_file.setdefault(file, []).append(change)
+    try:
+        texts = {file: _extended(file, changes, reason) for file, changes in by_file.items()}
+        for file, text in texts.items():
+            write_atomically(file, text)
+    except OSError as error:
+        message = f"cannot write the acceptances: {error}"
+        raise UsageError(message, "make the plans and their folder writable") from error
+    notes = [
+        f"wrote {file.relative_to(root).as_posix()}; commit it with the change" for file in texts
+    ]
+    return notes or ["no change needs to be accepted"]
+
+
+def _extended(file: Path, changes: list[Change], reason: str) -> str:
+    original = file.read_bytes().decode("utf-8") if file.exists() else ""
+    extend = plan_with if file.suffix == ".plan" else config_with
+    text = extend(original.replace("\r\n", "\n"), changes, reason)
+    if text is None:
+        entries = ", ".join(f"{each.name}: REASON" for each in changes)
+        raise UsageError(
+            f"cannot add lines to {file.name} without changing its layout",
+            f"add them yourself: `weaker: {{{entries}}}`",
+        )
+    return text.replace("\n", "\r\n") if "\r\n" in original else text

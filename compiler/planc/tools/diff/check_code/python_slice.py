@@ -1,0 +1,164 @@
+"""The part of a project's Python that some entry points can reach.
+
+Definitions are numbered in the order in which they are reached, so renaming a helper or moving it
+to another module leaves the slice as it is.
+"""
+
+from __future__ import annotations
+
+import ast
+import posixpath
+from collections import deque
+from collections.abc import Collection, Sequence
+
+from planc.tools.diff.check_code.python_forms import Form, FormBuilder
+from planc.tools.diff.check_code.python_modules import (
+    Import,
+    Module,
+    Modules,
+    imports_of,
+    is_main,
+)
+
+_REFLECTION = ("globals", "eval", "exec")
+_IMPORTERS = ("import_module", "__import__", "importorskip")
+
+
+class Slice:
+    """`folders` are searched for modules. Of the modules in `tested`, which services run, only
+    the definitions that the slice names belong to it.
+    """
+
+    def __init__(self, modules: Modules, folders: Sequence[str], tested: Collection[str]) -> None:
+        self._modules = modules
+        self._folders = folders
+        self._tested = tested
+        self.statements: list[tuple[Module, ast.stmt]] = []
+        self.loaded: dict[str, Module] = {}
+        self._numbers: dict[ast.stmt, int] = {}
+        self._pending: deque[tuple[Module, ast.stmt]] = deque()
+        self._resolving: set[tuple[str, str]] = set()
+        self._forms: list[Form] = []
+        self._is_script = False
+
+    # --- entry points ---
+
+    def add_name(self, dotted: str) -> None:
+        name = Import(0, tuple(dotted.split(".")))
+        found, _ = self._modules.find(name, "", self._folders)
+        # A file that holds both a service and a check counts as a check.
+        self._tested = {*self._tested} - {each.path for each in found[-1:]}
+        self._forms.append(self.of_import("", name))
+
+    def add_script(self, module: Module) -> None:
+        self._tested = {*self._tested} - {module.path}
+        self._is_script = True
+        self.load(module)
+        for statement in filter(is_main, module.body):
+            self.add(module, statement)
+
+    def add_global(self, module: Module, name: str) -> None:
+        self._forms.append((name, self.of_module(module, (name,))))
+
+    def add(self, module: Module, statement: ast.stmt, name: str = "") -> None:
+        """Add a statement, which the caller finds under a name."""
+        self._forms.append((name, self._number(module, statement)))
+
+    def load(self, module: Module) -> None:
+        """Note that a module is imported, so that its effects count."""
+        if module.path not in self.loaded:
+            self.loaded[module.path] = module
+            for statement in module.body if module.path not in self._tested else ():
+                self._load_imports(module, statement)
+
+    def form(self, *, with_effects: bool = True) -> Form:
+        self._convert_pending()
+        done = set(self._tested)
+        while with_effects and (left := self.loaded.keys() - done):
+            path = min(left, key=lambda each: (posixpath.basename(each), each))
+            done.add(path)
+            module = self.loaded[path]
+            for statement in module.body:
+                if module.has_effect(statement) and not is_main(statement):
+                    self.add(module, statement)
+            self._convert_pending()
+        return self._forms, self._named_parameters()
+
+    # --- names ---
+
+    def of_import(self, importer: str, name: Import) -> Form:
+        found, rest = self._modules.find(name, importer, self._folders)
+        for module in found:
+            self.load(module)
+        if not found:
+            return "installed", name.parts
+        return self.of_module(found[-1], rest) if rest else self._whole(found[-1])
+
+    def starred(self, module: Module) -> list[Module]:
+        """Return the modules from which a module imports every name."""
+        stars = (each for each in module.bindings.get("*", ()) if isinstance(each, Import))
+        found = (self._modules.find(each, module.path, self._folders)[0] for each in stars)
+        return [each[-1] for each in found if each]
+
+    def of_module(self, module: Module, parts: tuple[str, ...]) -> Form:
+        name = parts[0]
+        if (module.path, name) in self._resolving:
+            return "cycle"
+        self._resolving.add((module.path, name))
+        forms = [
+            self.of_import(module.path, Import(each.level, each.parts + parts[1:]))
+            if isinstance(each, Import)
+            else (self._number(module, each), parts[1:])
+            for each in dict.fromkeys(module.bindings.get(name, ()))
+        ]
+        forms += [self.of_module(each, parts) for each in self.starred(module)]
+        if (name in _REFLECTION and not forms) or parts[:2] == ("sys", "modules"):
+            forms.append(self._whole(module))
+        self._resolving.remove((module.path, name))
+        return forms[0] if len(forms) == 1 else forms or parts
+
+    def _whole(self, module: Module) -> Form:
+        names = sorted(module.bindings.keys() - {"*"})
+        return [(name, self.of_module(module, (name,))) for name in names]
+
+    # --- statements ---
+
+    def _number(self, module: Module, statement: ast.stmt) -> int:
+        if statement not in self._numbers:
+            self._numbers[statement] = len(self._numbers)
+            self.statements.append((module, statement))
+            self._pending.append((module, statement))
+        return self._numbers[statement]
+
+    def _convert_pending(self) -> None:
+        while self._pending:
+            module, statement = self._pending.popleft()
+            builder = FormBuilder(module, self, reads_output=self._is_script)
+            self._forms.append(builder.of(statement, {}))
+            for node in ast.walk(statement):
+                self._load_imports(module, node)
+                if name := _imported_by_call(node):
+                    self._forms.append(self.of_import(module.path, name))
+
+    def _load_imports(self, module: Module, node: ast.AST) -> None:
+        for name in imports_of(node):
+            for each in self._modules.find(name, module.path, self._folders)[0]:
+                self.load(each)
+
+    def _named_parameters(self) -> Form:
+        """Return the parameters whose names matter, because some call has such a keyword."""
+        nodes = [node for _, statement in self.statements for node in ast.walk(statement)]
+        keywords = {each.arg for each in nodes if isinstance(each, ast.keyword)}
+        names = (each.arg for each in nodes if isinstance(each, ast.arg))
+        return [name if name in keywords or None in keywords else "" for name in names]
+
+
+def _imported_by_call(node: ast.AST) -> Import | None:
+    match node:
+        case ast.Call(
+            func=ast.Name(id=function) | ast.Attribute(attr=function),
+            args=[ast.Constant(value=str() as name), *_],
+        ) if function in _IMPORTERS:
+            absolute = name.lstrip(".")
+            return Import(len(name) - len(absolute), tuple(absolute.split(".")))
+    return None
