@@ -88,6 +88,13 @@ def _share_by_component(value: Any) -> float | dict[str, float] | None:
     return shares
 
 
+def _source_path(text: str) -> str:
+    if not text.strip() or text.startswith(("/", "\\")) or "*" in text:
+        raise ValueError("must be a folder or a file relative to planc.yaml, such as `src/orders`")
+    return text
+
+
+SourcePath = Annotated[str, AfterValidator(_source_path)]
 Severity = Annotated[str, AfterValidator(_severity)]
 Folder = Annotated[str, AfterValidator(_validate_project_folder)]
 NonEmptyString = Annotated[str, AfterValidator(_word)]
@@ -213,6 +220,8 @@ class File(RunSettings):
     hunt: HuntSettings = Field(default_factory=HuntSettings)
     budget: BudgetSettings = Field(default_factory=BudgetSettings)
     compose: ComposeSettings = Field(default_factory=ComposeSettings)
+    sources: dict[NonEmptyString, list[SourcePath]] = Field(default_factory=dict)
+    """The folders and files of each service, for the code coverage of single plans."""
     removed: dict[Removed, NonEmptyString] = Field(default_factory=dict)
     """Deleted plans or plan directories, each with the reason for deleting it."""
     weaker: dict[NonEmptyString, NonEmptyString] = Field(default_factory=dict)

@@ -216,6 +216,7 @@ def _mapping_expected(path: Path, given: Any) -> str:
         ("lint",): "must contain lists of rules, such as `ignore: [RULE]`",
         ("hunt",): "must contain `planc hunt` settings, such as `without: [skew]`",
         ("budget",): "must contain limits, such as `cpu-seconds: 60`",
+        ("sources",): "must map services to their folders, such as `orders: [src/orders]`",
         ("removed",): "must map deleted plans to reasons, such as `plans/old.plan: REASON`",
         ("weaker",): "must map weakened settings to reasons, such as `lint.ignore: REASON`",
     }

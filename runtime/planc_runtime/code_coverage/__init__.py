@@ -5,4 +5,5 @@
    and names the files as the project does (`source_tree`).
 3. For the reports, `run_coverage` merges the scenarios, and `denominator` adds the source files
    that no node loaded.
+4. `ownership` gives each plan the files of its own services.
 """

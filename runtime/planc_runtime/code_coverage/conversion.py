@@ -104,4 +104,6 @@ def _add(
         except (OSError, ValueError, KeyError, SyntaxError) as error:
             # A node can write anything into its folder, and that must not change the verdict.
             errors.append(f"its data is damaged ({type(error).__name__}: {error})")
+    if node.journal.service:
+        record.by_service.setdefault(node.journal.service, set()).update(paths)
     record.omissions += omissions.of_node(node, tree, paths, errors)

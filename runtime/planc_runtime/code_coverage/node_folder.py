@@ -69,6 +69,7 @@ class Journal:
     interrupted: list[Program] = field(default_factory=list)
     """The programs whose data was saved while they were running."""
     losses: list[Loss] = field(default_factory=list)
+    service: str = ""
 
     def write(self, folder: Path) -> None:
         """Raises OSError."""

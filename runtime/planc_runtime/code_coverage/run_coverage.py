@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
 
 from planc_runtime.code_coverage.denominator import Denominator, find_denominator
+from planc_runtime.code_coverage.ownership import Loaded, Ownership
 from planc_runtime.code_coverage.source_tree import SourceTree
 from planc_runtime.results.coverage_totals import Coverage
 from planc_runtime.results.scenario_coverage import FileCoverage, ScenarioCoverage
@@ -20,19 +21,35 @@ class MeasuredScenario:
     name: str
     has_faults: bool
     record: ScenarioCoverage
+    services: frozenset[str] = frozenset()
+    """The names of the services that it started."""
+
+    def loaded(self) -> Iterator[Loaded]:
+        known = self.record.by_service
+        for service, paths in known.items():
+            yield Loaded(self.plan, frozenset({service}), frozenset(paths))
+        rest = frozenset(self.record.files).difference(*known.values())
+        yield Loaded(self.plan, self.services.difference(known), rest)
 
 
 def merge(
     tree: SourceTree, scenarios: Sequence[MeasuredScenario]
 ) -> tuple[Coverage, dict[str, Coverage]]:
-    """Return the coverage of a run and of each of its plans. All have the same denominator."""
+    """Return the coverage of a run, and that of each plan over the files of its services."""
     records = [each.record for each in scenarios]
     denominator = find_denominator(tree, records, {each.source for each in scenarios})
     fault_only = _only_with_faults(scenarios)
-    plans = {
-        key: _combine(tree, denominator, [e for e in scenarios if e.plan == key], fault_only)
-        for key in dict.fromkeys(each.plan for each in scenarios)
-    }
+    ownership = Ownership(tree, denominator.files, (e for each in scenarios for e in each.loaded()))
+    plans = {}
+    for key in dict.fromkeys(each.plan for each in scenarios):
+        own = ownership.files_of(key)
+        part = replace(
+            denominator,
+            files={path: file for path, file in denominator.files.items() if path in own.paths},
+            unloaded=denominator.unloaded & own.paths,
+            omissions=[*denominator.omissions, *ownership.notes(key, own)],
+        )
+        plans[key] = _combine(tree, part, [e for e in scenarios if e.plan == key], fault_only)
     return _combine(tree, denominator, scenarios, fault_only), plans
 
 

@@ -24,7 +24,7 @@ _THIRD_PARTY = frozenset(
     {"node_modules", "site-packages", "dist-packages", "vendor", "third_party", "_deps"}
 )
 _BUILD_OUTPUTS = frozenset({"build", "dist", "target", "out", "htmlcov"})
-_BUILD_FILES = frozenset(
+BUILD_FILES = frozenset(
     {"package.json", "pyproject.toml", "setup.py", "Cargo.toml", "pom.xml", "build.gradle"}
     | {"build.gradle.kts", "CMakeLists.txt", "Makefile", "tsconfig.json"}
 )
@@ -171,7 +171,7 @@ class SourceTree:
     def _walk(self) -> Iterator[str]:
         for parent, folders, files in os.walk(self.root):
             here = Path(parent).relative_to(self.root)
-            outputs = _BUILD_OUTPUTS if _BUILD_FILES.intersection(files) else ()
+            outputs = _BUILD_OUTPUTS if BUILD_FILES.intersection(files) else ()
             folders[:] = [
                 each
                 for each in folders

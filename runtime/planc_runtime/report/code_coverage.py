@@ -20,6 +20,12 @@ class RunCoverage:
     scenarios: Mapping[str, Mapping[str, Mapping[str, FileCoverage]]]
     """The files that each scenario ran, by plan key and scenario name."""
 
+    @property
+    def notes(self) -> list[str]:
+        """The notes of the run, followed by those that only the reports of plans have."""
+        parts = (self.total, *self.plans.values())
+        return Coverage(omissions=[each for part in parts for each in part.omissions]).notes
+
 
 def collect_coverage(run: RunReport) -> RunCoverage | None:
     """Merge the coverage of the last run. Return None if it measured none."""
@@ -45,6 +51,7 @@ def collect_coverage(run: RunReport) -> RunCoverage | None:
             each.name,
             _has_faults(each),
             complete(record, each.folder, tree) if record else convert(each.folder, tree, ()),
+            frozenset(node.service for node in each.summary.nodes),
         )
         for plan, each, record in found
     ]

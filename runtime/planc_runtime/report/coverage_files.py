@@ -18,7 +18,7 @@ from planc_runtime.report import coverage_formats, html
 from planc_runtime.report.code_coverage import RunCoverage
 from planc_runtime.report.model import RunReport
 from planc_runtime.results.coverage_totals import Coverage, Share, branch_share, line_share
-from planc_runtime.results.line_coverage import SOURCE_VERSIONS
+from planc_runtime.results.line_coverage import OTHER_FILES, SOURCE_VERSIONS
 from planc_runtime.results.manifest import COBERTURA, LCOV, RUN_COVERAGE, SONAR
 from planc_runtime.results.scenario_coverage import FOLDER, FileCoverage
 
@@ -50,17 +50,27 @@ class SourceLine:
 
 def write_coverage(run: RunReport, coverage: RunCoverage) -> None:
     """Write all files, unless no line was measured. Raises OSError."""
-    if not coverage.total.files:
+    total = coverage.total
+    if not total.files:
         return
     for plan in (each for each in run.current if each.key in coverage.plans):
         measured, pages = coverage.plans[plan.key], plan.folder / FOLDER
-        write_whole(plan.folder / COBERTURA, coverage_formats.cobertura(measured))
+        if measured.files:
+            write_whole(plan.folder / COBERTURA, coverage_formats.cobertura(measured))
         # A page for every file of the project and every plan would mostly repeat the run's pages.
         paths = [path for path, file in measured.files.items() if file.hit]
         _write_pages(pages, plan.title, measured, paths, coverage.scenarios[plan.key])
-        blobs = {str(measured.root / path): file.blob for path, file in measured.files.items()}
+        others = {
+            path: FileCoverage(lines=file.lines)
+            for path, file in total.files.items()
+            if path not in measured.files
+        }
+        if others:
+            write_whole(
+                pages / OTHER_FILES, coverage_formats.cobertura(Coverage(total.root, others))
+            )
+        blobs = {str(total.root / path): file.blob for path, file in total.files.items()}
         write_whole(pages / SOURCE_VERSIONS, json.dumps(blobs, indent=2))
-    total = coverage.total
     scenarios = {
         f"{key}: {name}": files
         for key, of_plan in coverage.scenarios.items()

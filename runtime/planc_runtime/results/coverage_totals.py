@@ -25,7 +25,7 @@ class Share:
         return percent(self.hit / self.total) if self.total else "–"
 
     def __str__(self) -> str:
-        return f"{self.percent} of {self.total:,} lines"
+        return f"{self.percent} of {self.total:,} lines" if self.total else "not measured"
 
 
 def line_share(files: Iterable[FileCoverage]) -> Share:

@@ -10,6 +10,8 @@ from pathlib import Path
 
 SOURCE_VERSIONS = "sources.json"
 """The file among a plan's coverage pages that has the git blob id of each measured file."""
+OTHER_FILES = "others.xml"
+"""The file beside it with the lines of the run's other source files, for `planc gaps`."""
 
 
 def read_line_coverage(files: Iterable[Path]) -> dict[str, dict[int, bool]]:

@@ -56,6 +56,8 @@ class OmissionKind(StrEnum):
     LOST = "partly lost"
     OUTDATED = "outdated"
     APPROXIMATE = "approximate"
+    UNASSIGNED = "unassigned"
+    """It concerns the report of a plan, which `node` then names, and is never stored."""
 
 
 class Omission(Record):
@@ -82,6 +84,8 @@ class ScenarioCoverage(Record):
     """True if the plan's own clients and checks were measured together with the nodes."""
     files: dict[str, FileCoverage] = Field(default_factory=dict)
     """Every file of the project that the nodes' programs contain or loaded."""
+    by_service: dict[str, set[str]] = Field(default_factory=dict)
+    """The files of each service. It is empty for simulations and earlier releases."""
     go_packages: list[str] = Field(default_factory=list)
     """The main packages of the nodes' Go programs, with or without counters."""
     omissions: list[Omission] = Field(default_factory=list)

@@ -102,11 +102,12 @@ def _coverage_lines(coverage: RunCoverage, reports: Path) -> Iterator[str]:
     if total.files:
         shown = {key: plans[key] for key in plans if len(plans) <= MAX_LISTED_FILES}
         for key, measured in (shown | {RUN_COVERAGE: total}).items():
-            yield f"coverage: {display_path(reports / key / COBERTURA)} ({measured.lines})"
+            place = display_path(reports / key / COBERTURA) if measured.files else key
+            yield f"coverage: {place} ({measured.lines})"
     if count := total.fault_only_lines:
         page = display_path(reports / RUN_COVERAGE / "index.html")
         yield f"coverage: {page} ({count:,} line{'s' * (count > 1)} ran only with faults)"
-    yield from (f"coverage: {note}" for note in total.notes)
+    yield from (f"coverage: {note}" for note in coverage.notes)
 
 
 def status_of(result: RunResult, reports: Path, root: Path | None = None) -> int:

@@ -177,7 +177,8 @@ def _effective_value(name: str, declared: Settings) -> Any:
 
 def _verdict(name: str, old: Any, new: Any) -> Verdict:
     setting = name.rpartition(".")[2]
-    if setting in _NO_VERDICT or old == new:
+    # No gate reads the coverage of a single plan, which is all that `sources` changes.
+    if setting in _NO_VERDICT or name.partition(".")[0] == "sources" or old == new:
         return NEUTRAL
     if setting in ("tags", "severity", "changed-since"):
         return DIFFERENT  # It selects other scenarios.

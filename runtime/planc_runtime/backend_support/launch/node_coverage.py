@@ -59,6 +59,7 @@ def new_journal(launch: Launch, argv: Sequence[str], own: Mapping[str, str]) -> 
         [os.path.realpath(each) for each in hints if each and os.path.isabs(each)],
         is_built=build is not None,
         redirected=_redirected(argv, own),
+        service=launch.service,
     )
 
 

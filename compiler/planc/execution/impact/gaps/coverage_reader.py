@@ -14,7 +14,11 @@ from planc.execution.impact.work_tree import WorkTree
 from planc.project.project import CompiledPlan, CompiledScenario
 from planc_formats.git_blob_hashes import blob_hash
 from planc_runtime.report import find_uninstrumented, read_unconverted
-from planc_runtime.results.line_coverage import read_line_coverage, read_source_versions
+from planc_runtime.results.line_coverage import (
+    OTHER_FILES,
+    read_line_coverage,
+    read_source_versions,
+)
 from planc_runtime.results.scenario_coverage import ScenarioCoverage
 from planc_runtime.results.summary import ScenarioSummary
 
@@ -60,7 +64,8 @@ def read_coverage(tree: WorkTree, reports: Path, keys: Iterable[str]) -> Project
     for folder in folders:
         blobs = read_source_versions(folder)
         called = cache(partial(_called_functions, folder))
-        for name, lines in read_line_coverage([folder / "coverage.xml"]).items():
+        files = (folder / "coverage.xml", folder / "coverage" / OTHER_FILES)
+        for name, lines in read_line_coverage(files).items():
             path = _project_path(tree, existing, name, blobs.get(name))
             if path is None or not path.endswith(_ANALYZED):
                 continue
