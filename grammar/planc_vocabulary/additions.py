@@ -1,6 +1,6 @@
 """Table of the requests that planc sends besides the loads and steps of a scenario.
 
-`planc explain` lists the rows that apply, and the runtime counts each request under its kind.
+`planc show` lists the rows that apply, and the runtime counts each request under its kind.
 """
 
 from __future__ import annotations
@@ -53,6 +53,7 @@ class Setup:
     has_metrics: bool
     may_be_shared: bool
     """Whether it can run on a system that holds the data of earlier runs."""
+    may_stress: bool = True
 
 
 @dataclass(frozen=True, slots=True)
@@ -123,7 +124,7 @@ ADDITIONS = (
         Added.SIDE_PROBE,
         "with stress, operations on each side of a partition, and on a node that returns from one "
         "or from a pause",
-        lambda f, _: has_sides(f),
+        lambda f, s: s.may_stress and has_sides(f),
     ),
     Addition(
         Added.BACKLOG_PROBE,
@@ -149,7 +150,9 @@ ADDITIONS = (
         Added.DISCARDED,
         "the load of a run that is repeated, because the service kept refusing it, turned its "
         "clumps away or had kept the data of the stress run",
-        lambda f, _: bool(f.workloads and f.faults) or Run.STRESS in runs_for(f, stress=True),
+        lambda f, s: (
+            bool(f.workloads and f.faults) or Run.STRESS in runs_for(f, stress=s.may_stress)
+        ),
     ),
     Addition(
         Added.READY_PROBE,

@@ -1,7 +1,7 @@
 """Table of the cases in which planc does not require that a service works again after its faults.
 
 The runtime prints each exemption that applies, `planc diff` reports an edit that introduces one,
-and the manual lists them. None of the three knows an exemption that is not a row here.
+and `planc show` and the manual list them. None knows one that is not a row here.
 """
 
 from __future__ import annotations
@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from enum import Enum, StrEnum, auto
 
 from planc_vocabulary.faults import DAMAGING, FAULTS, FREEZING, HEALED_BY_START
+from planc_vocabulary.implied_checks import Has
 
 
 class Checked(Enum):
@@ -38,6 +39,8 @@ class Scope(StrEnum):
 
 @dataclass(frozen=True, slots=True, eq=False)
 class Exemption:
+    name: str
+    """Its name in `planc show` and `planc explain`."""
     condition: str
     """When it applies, in the words of the manual."""
     reason: str
@@ -46,6 +49,8 @@ class Exemption:
     covers: frozenset[Checked]
     faults: frozenset[str] = frozenset()
     """The kinds of faults that can cause it."""
+    concerns: Has = Has.FAULT
+    """What the service would have to recover from. One of these is enough."""
 
 
 REMOVING = HEALED_BY_START | FREEZING | {"isolate"}
@@ -55,13 +60,15 @@ _LOADS = _UNTAGGED | {Checked.TAGGED_LOAD}
 _EXHAUSTING = frozenset(kind for kind, e in FAULTS.items() if e.may_kill and e.lasts)
 
 LEFT_DOWN = Exemption(
-    "A node stays down until the last load ends. A minority excuses less, as described below.",
+    "left down",
+    "A node stays down until the last load ends. A minority of a cluster excuses less.",
     "{line} leaves {node} down until the load ends",
     Scope.CALLERS,
     _UNTAGGED,
     HEALED_BY_START,
 )
 NEVER_HEALED = Exemption(
+    "never healed",
     "No fault heals before the last load ends.",
     "{line} lasts until the load ends",
     Scope.CALLERS,
@@ -69,6 +76,7 @@ NEVER_HEALED = Exemption(
     frozenset(kind for kind, e in FAULTS.items() if e.lasts) - HEALED_BY_START,
 )
 DAMAGED_FILES = Exemption(
+    "damaged files",
     "`flip bits`, `truncate` or `delete` damages the files of a node.",
     "{line} damages the files of {node}",
     Scope.CALLERS,
@@ -76,6 +84,7 @@ DAMAGED_FILES = Exemption(
     DAMAGING,
 )
 SYNC_IN_DOUBT = Exemption(
+    "sync in doubt",
     "No restart follows a `fail fsync`, so a node cannot know what its disk has kept.",
     "{node} was not restarted after {line} failed its syncs",
     Scope.CALLERS,
@@ -83,6 +92,7 @@ SYNC_IN_DOUBT = Exemption(
     frozenset({"fail_fsync"}),
 )
 EXHAUSTED = Exemption(
+    "exhausted node",
     "A node ran out of disk space, memory or files, or its syncs failed. It may stay read-only.",
     "{node} may stay read-only after {line}",
     Scope.CHANGES,
@@ -90,12 +100,14 @@ EXHAUSTED = Exemption(
     _EXHAUSTING,
 )
 EXITED = Exemption(
+    "exited node",
     "A node has exited, which fails the scenario unless the plan allows it.",
     "{node} has exited",
     Scope.CALLERS,
     _LOADS | {Checked.FLOW},
 )
 EXPECTED_BY_STEP = Exemption(
+    "expected by a step",
     "After the heal, the last `call` or `http` of its kind gets a server error other than 501, "
     "no answer, or the same refusal as the load.",
     "{line} expects an outage",
@@ -103,12 +115,14 @@ EXPECTED_BY_STEP = Exemption(
     _UNTAGGED,
 )
 EXPECTED_BY_MEASURE = Exemption(
+    "expected by a measure",
     "A recovery would violate a measure, such as `availability after heal == 0%`.",
     "{line} expects an outage",
     Scope.MEASURED,
     _UNTAGGED,
 )
 RESTARTED = Exemption(
+    "later restart",
     "A later fault restarts a node while the errors last. After 60 s of errors, that fails.",
     "it still failed when {line} restarted {node}",
     Scope.FAULT,
@@ -116,32 +130,41 @@ RESTARTED = Exemption(
     HEALED_BY_START,
 )
 NEVER_WORKED = Exemption(
+    "never worked",
     "An operation never worked, and either failed before the faults or is only refused. Or the "
     "declared load breaks it without a fault.",
     "it never worked, or it also fails without a fault",
     Scope.OPERATION,
     _LOADS,
+    concerns=Has.FAULT | Has.STRESS,
 )
 USED_UP = Exemption(
+    "used up",
     "A control run without faults ends in the same refusal.",
     "the load ends in the same refusal without a fault, as with a quota that is used up",
     Scope.OPERATION,
     _LOADS,
+    concerns=Has.FAULT | Has.STRESS,
 )
 THROTTLED = Exemption(
+    "throttled",
     "Without a fault, a stress run ends in 429.",
     "a limiter may punish the clumps of the stress run",
     Scope.OPERATION,
     _LOADS,
+    concerns=Has.STRESS,
 )
 DEPENDS_ON_STATE = Exemption(
+    "depends on state",
     "A change that may be refused, such as `acquire`, `enqueue` or `cas`, fails while another "
     "operation works. With the tag, only those that may block are exempt.",
     "it may block or be refused in a healthy service",
     Scope.OPERATION,
     _LOADS,
+    concerns=Has.FAULT | Has.STRESS,
 )
 FINDS_NOTHING = Exemption(
+    "finds nothing",
     "An operation ends with only 404, and has arguments or also got 404 before the faults. An "
     "earlier 404 does not count if its key was also found, and no other operation changes data.",
     "it now finds nothing, which shows a loss only to a check of the data",
@@ -149,28 +172,34 @@ FINDS_NOTHING = Exemption(
     _LOADS,
 )
 FOLLOWER = Exemption(
+    "former leader",
     "A workload's `nodes` have roles, and none of them is the leader any more.",
     "{node} is no leader, and may refuse requests",
     Scope.OPERATION,
     _LOADS,
 )
 NO_SESSION = Exemption(
+    "no session",
     "A repeated request gets 401 or 403, and may lack the session of the load's client.",
     "planc lacks the session of the load's client",
     Scope.OPERATION,
     _LOADS | {Checked.FLOW},
+    concerns=Has.FAULT | Has.STRESS,
 )
 RESULTS_EXPIRE = Exemption(
+    "results expire",
     "The results of a flow expire, or are handed out once, also without a fault.",
     "its results do not last, so planc cannot tell whether interrupted flows lost accepted work",
     Scope.OPERATION,
     frozenset({Checked.FLOW}),
 )
 FAILS_WITHOUT_FAULT = Exemption(
+    "fails without a fault",
     "With `tags serves-again`, a test fails before the first fault.",
     "these tests fail without a fault: {node}",
     Scope.TEST,
     frozenset({Checked.COMMAND}),
+    concerns=Has.COMMAND,
 )
 
 EXEMPTIONS = (

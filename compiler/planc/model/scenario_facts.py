@@ -55,11 +55,23 @@ def _facts_in(plan: m.Plan, parts: list[m.Part]) -> Facts:
     )
 
 
-def marked_reasons(plan: m.Plan, scenario: m.Scenario) -> list[str]:
-    """Return the reasons of the `xfail` marks on the checks that a scenario may evaluate."""
+def with_sent_operations(plan: m.Plan, scenario: m.Scenario) -> list[m.Part]:
+    """Return the parts of a scenario, of its named blocks and of the operations of its loads."""
     parts = list(m.walk_scenario(plan, scenario))
     loads = [load for e in parts if isinstance(e, m.Run) for load in workloads_of(plan, e)]
-    parts += (part for load in loads for part in _sent_parts(plan, load))
+    return [*parts, *(part for load in loads for part in _sent_parts(plan, load))]
+
+
+def services_of(plan: m.Plan, scenario: m.Scenario) -> list[m.Service]:
+    """Return the services that a scenario starts, or to which it upgrades nodes."""
+    clusters = (*map(plan.find, scenario.clusters), *scenario.own_clusters)
+    named = (plan.find(e.service.key) for e in m.walk(clusters) if isinstance(e, m.Nodes))
+    return [*(e for e in named if isinstance(e, m.Service)), *m.upgraded_services(plan, scenario)]
+
+
+def marked_reasons(plan: m.Plan, scenario: m.Scenario) -> list[str]:
+    """Return the reasons of the `xfail` marks on the checks that a scenario may evaluate."""
+    parts = with_sent_operations(plan, scenario)
     return sorted({each.xfail for each in parts if isinstance(each, m.Markable) and each.xfail})
 
 

@@ -10,7 +10,7 @@ from typing import Any
 from planc import model as m
 from planc.model.blocks import inlined
 from planc.model.project_programs import may_run_project_files
-from planc.model.scenario_facts import known_bug_of
+from planc.model.scenario_facts import known_bug_of, services_of
 from planc.source.span import Span
 from planc.vocabulary import FAULTS
 from planc_vocabulary.faults import ON_PORT
@@ -126,10 +126,9 @@ def _services_of(plan: m.Plan, cluster: m.Cluster) -> list[m.Service]:
 
 def _services(plan: m.Plan, scenario: m.Scenario) -> dict[str, list[str]]:
     """Return the services that a scenario starts, each with the programs that it needs."""
-    started = [e for cluster in _clusters(plan, scenario) for e in _services_of(plan, cluster)]
     return {
         service.name: [need.name for need in service.needs if need.form == "binary"]
-        for service in (*started, *m.upgraded_services(plan, scenario))
+        for service in services_of(plan, scenario)
     }
 
 

@@ -24,6 +24,7 @@ from planc_runtime.results.json_record import Record, find_record, read_record, 
 from planc_runtime.results.story import Story
 from planc_vocabulary.additions import Added, describe_added
 from planc_vocabulary.format_versions import SUMMARY
+from planc_vocabulary.implied_checks import NO_EXIT
 from planc_vocabulary.result_kinds import LATE, ResultKind, Routine
 from planc_vocabulary.rolled_back import RolledBack, describe_changes
 from planc_vocabulary.scenario_runs import Run
@@ -31,7 +32,7 @@ from planc_vocabulary.scenario_runs import Run
 FILE_NAME = "summary.json"
 WITHIN_BUDGET = "the run stays within its budget"
 """The text of the implicit expectation that a livelock or a message storm violates."""
-NO_UNEXPECTED_EXIT = "no node ends by itself"
+NO_UNEXPECTED_EXIT = NO_EXIT.name
 """The implicit expectation of every scenario. Stored results identify it by this text."""
 _ROLLBACKS = 5
 

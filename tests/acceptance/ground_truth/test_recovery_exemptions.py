@@ -4,6 +4,7 @@ from dataclasses import dataclass, replace
 
 import pytest
 
+from planc.cli.main import main
 from planc_vocabulary import recovery_exemptions as table
 
 from .recovery_cases import ROLES, WORKS_AGAIN, Case, has_not_recovered, report
@@ -222,7 +223,7 @@ def test_each_exemption_has_an_example():
 
 
 @pytest.mark.parametrize("example", EXAMPLES.values(), ids=EXAMPLES)
-def test_an_exemption_applies_and_is_printed(project, example):
+def test_an_exemption_applies_and_is_printed(project, example, capsys):
     case = example.excused
 
     summary = case.run(project).summary
@@ -230,6 +231,8 @@ def test_an_exemption_applies_and_is_printed(project, example):
     remark = example.remark.format(line=case.line_of(example.cause))
     assert summary.verdict == "passed", report(case, summary)
     assert any(remark in each for each in summary.remarks), report(case, summary)
+    main(["show", str(project / "plans/cell.plan")])
+    assert f"exempts   {example.exemption.name}: " in capsys.readouterr().out
 
 
 @pytest.mark.parametrize(
@@ -240,10 +243,12 @@ def test_an_exemption_applies_and_is_printed(project, example):
         for limit, case in example.beyond.items()
     ],
 )
-def test_an_exemption_is_no_wider_than_its_cause(project, case):
+def test_an_exemption_is_no_wider_than_its_cause(project, case, capsys):
     summary = case.run(project).summary
 
     assert has_not_recovered(summary), report(case, summary)
+    main(["show", str(project / "plans/cell.plan")])
+    assert f"checks    {WORKS_AGAIN}: " in capsys.readouterr().out
 
 
 def test_results_that_expire_excuse_only_the_interrupted_flows(tmp_path):

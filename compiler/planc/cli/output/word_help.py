@@ -17,6 +17,7 @@ from planc.tools.keyword_docs import (
     describe_property,
     fenced,
 )
+from planc.tools.show.checklist_terms import explain_term, name_in
 from planc.vocabulary import FAULTS, FUNCTIONS, HISTORY_PROPERTIES, MEASURES
 from planc_grammar.core import extension_of
 from planc_grammar.keywords import load_keywords
@@ -53,7 +54,15 @@ def known_words() -> list[str]:
     return [PAGE, *keywords, *FUNCTIONS, *MEASURES, *HISTORY_PROPERTIES]
 
 
-def explain_word(word: str) -> str:
+def explain_word(query: str) -> str:
+    """Return Markdown for a word or a line of `planc show`, or "" if it is unknown."""
+    name = name_in(query)
+    keyword, term = _explain_keyword(name), explain_term(name)
+    heading = keyword or f"# {name}\n"
+    return f"{heading}\n{term}" if term else keyword
+
+
+def _explain_keyword(word: str) -> str:
     """Return Markdown for a keyword or a phrase such as `wait until`, or "" if it is unknown."""
     if word == PAGE:
         return resources.files("planc_grammar").joinpath("language.md").read_text("utf-8")

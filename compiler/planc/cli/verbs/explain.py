@@ -45,9 +45,11 @@ def main(arguments: Sequence[str]) -> int:
         _table()
         return CLEAN
     from planc.cli.output.word_help import explain_word, foreign_meanings, known_words
+    from planc.tools.show.checklist_terms import all_terms
 
     # A folder such as `build` or `client` hides the keyword only if it has plans.
-    if (text := explain_word(query)) and not any(Path(query).rglob(f"*{SUFFIX}")):
+    has_plans = os.path.isdir(query) and any(Path(query).rglob(f"*{SUFFIX}"))
+    if not has_plans and (text := explain_word(query)):
         _print(text)
         return CLEAN
     path, mark, scenario = query.partition(f"{SUFFIX}::")
@@ -59,7 +61,7 @@ def main(arguments: Sequence[str]) -> int:
     code = find_code(query) or rules.get(query.lower())
     if code is None:
         known = [name for each in all_codes().values() for name in (each.code, each.name)]
-        known += [*rules, *known_words()]
+        known += [*rules, *known_words(), *(each.name for each in all_terms())]
         meanings = " or ".join(f"`{each}`" for each in foreign_meanings(query))
         raise UsageError(
             f"there is no diagnostic or keyword `{query}`",

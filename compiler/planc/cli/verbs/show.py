@@ -11,7 +11,9 @@ from planc.cli.output.diagnostics import resolve_plans
 from planc.errors import UsageError, suggestion
 from planc.exit_status import CLEAN, FINDINGS
 from planc.project.project import Project
+from planc.tools.diff.revision_snapshot import Revision
 from planc.tools.show import Diagrams, SourceText, build_diagrams
+from planc.tools.show.checklist import with_checklists
 
 if TYPE_CHECKING:
     from planc.model import Plan
@@ -43,7 +45,8 @@ def main(arguments: Sequence[str]) -> int:
     if snapshot is None:
         return FINDINGS
     plans = chosen(list(snapshot.plans.values()), options.scenario)
-    diagrams = [build_diagrams(plan, SourceText(snapshot.sources)) for plan in plans]
+    source_text, revision = SourceText(snapshot.sources), Revision(snapshot)
+    diagrams = [with_checklists(build_diagrams(e, source_text), e, revision) for e in plans]
     sys.stdout.write(_render(diagrams, options.format))
     return CLEAN
 

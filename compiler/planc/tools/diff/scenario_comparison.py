@@ -28,15 +28,10 @@ from planc.tools.diff.revision_snapshot import Snapshot
 from planc.vocabulary import BACKENDS
 from planc.vocabulary.keywords import SEVERITIES
 from planc_vocabulary.hunt_faults import (
-    EVERY_REPLICA,
     HUNT_ADVISORY,
-    IN_ROUNDS,
-    INTERRUPTED_ACTIONS,
-    RESTORED_FILES,
-    SERVES_AGAIN,
 )
-from planc_vocabulary.io_steps import NEIGHBOURING_STEPS
 from planc_vocabulary.simulator_versions import version_for
+from planc_vocabulary.verdict_tags import VERDICT_TAGS
 
 TIMEOUT = 600.0
 """The default timeout of a scenario, in seconds."""
@@ -131,8 +126,8 @@ def compare_tags(
     items: tuple[m.Item | None, m.Item | None],
 ) -> None:
     """Compare tags. Some add a check, or decide whether a scenario guards a merge."""
-    demanding = INTO_CI | {SERVES_AGAIN, IN_ROUNDS, EVERY_REPLICA}
-    lenient = OUT_OF_CI | {NEIGHBOURING_STEPS, INTERRUPTED_ACTIONS, RESTORED_FILES}
+    demanding = INTO_CI | {name for name, tag in VERDICT_TAGS.items() if tag.is_demanding}
+    lenient = OUT_OF_CI | (VERDICT_TAGS.keys() - demanding)
     selecting = _selecting_words(differ.new.snapshot) - lenient - demanding
     others = {*old, *new} - lenient - demanding - selecting
     groups = ((STRONGER, lenient), (WEAKER, demanding), (DIFFERENT, selecting), (NEUTRAL, others))

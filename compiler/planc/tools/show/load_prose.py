@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from planc import model as m
 from planc.analysis.constant_folding import number_of
 from planc.model.blocks import inlined
-from planc.model.scenario_facts import facts_of, workloads_of
+from planc.model.scenario_facts import facts_of, services_of, workloads_of
 from planc.tools.show.text_formatting import join_words, share
 from planc.vocabulary.functions import FUNCTIONS
 from planc_vocabulary.additions import Setup, additions_for
@@ -17,10 +17,10 @@ from planc_vocabulary.scenario_facts import Facts
 from planc_vocabulary.scenario_runs import Run, runs_for
 from planc_vocabulary.simulator_versions import SEEKS_CONDITIONS, STRESS_RUNS, version_for
 
-_RUNS = {
-    Run.DECLARED: "A *declared run* sends the load as written, and judges everything.",
-    Run.STRESS: "A *stress run* sends the declared requests at other times and on other keys, "
-    "and judges no measure.",
+RUNS = {
+    Run.DECLARED: "sends the load as written, and judges everything",
+    Run.STRESS: "sends the declared requests at other times and on other keys, "
+    "and judges no measure",
 }
 
 
@@ -30,9 +30,10 @@ def explain_load(plan: m.Plan, scenario: m.Scenario) -> Iterator[str]:
     runs = runs_for(facts, stress=plan.stress_of(scenario) is not False)
     if facts.workloads:
         yield from ("Declared load:", "", *_loads(plan, scenario), "")
-        yield from ("Runs:", "", *_runs(facts, runs), *_exceptions(plan, scenario, runs), "")
+        limits = (f"- {each}" for each in stress_limits(plan, scenario, runs))
+        yield from ("Runs:", "", *_runs(facts, runs), *limits, "")
     yield from ("planc adds these requests where needed, and the report counts them:", "")
-    for each in additions_for(facts, _setup(plan, scenario, facts)):
+    for each in additions_for(facts, setup_of(plan, scenario, facts)):
         yield f"- *{each.kind}s*: {each.description}"
 
 
@@ -86,7 +87,9 @@ def _mix(plan: m.Plan, load: m.Workload) -> str:
 def _runs(facts: Facts, runs: tuple[Run, ...]) -> Iterator[str]:
     for run in runs:
         rules = rules_for(facts, run)
-        yield f"- {_RUNS[run]}" + (" Where a load has such operations:" if rules else "")
+        yield f"- A *{run} run* {RUNS[run]}." + (
+            " Where a load has such operations:" if rules else ""
+        )
         yield from (f"  - {each.description}" for each in rules)
     if Run.STRESS in runs:
         yield "- The stress run is repeated with pairs if the service turns larger clumps away."
@@ -96,22 +99,22 @@ def _runs(facts: Facts, runs: tuple[Run, ...]) -> Iterator[str]:
         yield "- A *declared run* follows only if the stress run cannot decide an expectation."
 
 
-def _exceptions(plan: m.Plan, scenario: m.Scenario, runs: tuple[Run, ...]) -> Iterator[str]:
+def stress_limits(plan: m.Plan, scenario: m.Scenario, runs: tuple[Run, ...]) -> Iterator[str]:
     stress = plan.stress_of(scenario)
     if stress is False:
-        yield "- `stress off`: no race is provoked."
+        yield "`stress off`: no race is provoked."
     elif stress is None and Run.STRESS in runs:
-        yield "- On `external` and on adopted releases, only `stress on` allows the stress run."
+        yield "On `external` and on adopted releases, only `stress on` allows the stress run."
     is_pinned = scenario.seed is not None or plan.seed is not None
     version = version_for(scenario.simulator or plan.simulator, pinned=is_pinned)
     if version < STRESS_RUNS:
         steered = ", whose load may differ from the declared one" * (version >= SEEKS_CONDITIONS)
-        yield f"- On `sim`, simulator {version} makes a single run instead{steered}."
+        yield f"On `sim`, simulator {version} makes a single run instead{steered}."
 
 
-def _setup(plan: m.Plan, scenario: m.Scenario, facts: Facts) -> Setup:
+def setup_of(plan: m.Plan, scenario: m.Scenario, facts: Facts) -> Setup:
     clients = [each for each in plan.declarations if isinstance(each, m.Client)]
-    services = [each for each in plan.declarations if isinstance(each, m.Service)]
+    services = services_of(plan, scenario)
     clusters = (*map(plan.find, scenario.clusters), *scenario.own_clusters)
     applied = (e.function for e in m.walk_scenario(plan, scenario) if isinstance(e, m.Apply))
     fetches = any(name in FUNCTIONS and FUNCTIONS[name].fetches for name in applied)
@@ -120,5 +123,6 @@ def _setup(plan: m.Plan, scenario: m.Scenario, facts: Facts) -> Setup:
         has_login=any(each.token for each in clients),
         has_status=any(each.status for each in services),
         has_metrics=fetches or METRIC in facts.measures or any(e.metrics for e in services),
+        may_stress=plan.stress_of(scenario) is not False,
         may_be_shared=any(isinstance(e, m.Cluster) and (e.addresses or e.pods) for e in clusters),
     )

@@ -11,6 +11,7 @@ import re
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 
+from planc.markup_escaping import markdown_text
 from planc.tools.show.diagram_model import Diagrams, StateMachine, Topology
 from planc.tools.show.timeline_builder import Bar, Timeline
 
@@ -56,6 +57,8 @@ def render(diagrams: Diagrams) -> str:
     for each in diagrams.timelines:
         parts += [f"### {label(each.title)}", ""]
         parts += fenced(gantt(each)) if each.bars else ["No step of this scenario takes time.", ""]
+        if each.checklist:
+            parts += [*(f"- **{e.role}** {markdown_text(e.text)}" for e in each.checklist), ""]
     for machine in diagrams.machines:
         parts += [f"### State machine {label(machine.name)}", "", *fenced(states(machine))]
     return "\n".join(parts)

@@ -4,6 +4,7 @@ file.
 
 from __future__ import annotations
 
+import textwrap
 from collections.abc import Sequence
 
 from planc.tools.show.diagram_model import Diagrams, Node, StateMachine, Topology
@@ -30,6 +31,7 @@ def render(diagrams: Sequence[Diagrams]) -> str:
             topology(canvas, cluster)
         for timeline in each.timelines:
             scenario(canvas, timeline)
+            checklist(canvas, timeline)
         for machine in each.machines:
             states(canvas, machine)
     return canvas.svg(", ".join(each.title for each in diagrams))
@@ -87,6 +89,16 @@ def _nodes(canvas: Canvas, nodes: list[Node], zone: str, left: float, top: float
 
 
 # --- time ---------------------------------------------------------------------------------------
+
+
+def checklist(canvas: Canvas, timeline: Timeline) -> None:
+    left = _LEFT + 70
+    for entry in timeline.checklist:
+        canvas.text(_LEFT, canvas.y, entry.role, "q m")
+        for line in textwrap.wrap(entry.text, int((_RIGHT - left) / 7.2)):
+            canvas.text(left, canvas.y, line, "q m")
+            canvas.y += 16
+    canvas.y += 12 if timeline.checklist else 0
 
 
 def scenario(canvas: Canvas, timeline: Timeline) -> None:

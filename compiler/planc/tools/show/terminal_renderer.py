@@ -17,6 +17,8 @@ def render(diagrams: Diagrams) -> str:
         lines += [*topology(cluster), ""]
     for each in diagrams.timelines:
         lines += [*timeline(each), ""]
+        if each.checklist:
+            lines += [*(f"  {entry.role:<8}  {entry.text}" for entry in each.checklist), ""]
     for machine in diagrams.machines:
         lines += [*states(machine), ""]
     return "\n".join(visible(line) for line in lines)

@@ -14,6 +14,7 @@ from typing import Literal
 from planc import model as m
 from planc.model.blocks import inlined, places_of, statements_of
 from planc.model.scenario_facts import known_bug_of
+from planc.tools.show.checklist_terms import Entry
 from planc.tools.show.text_formatting import SourceText, seconds
 from planc.vocabulary import FAULTS
 from planc_vocabulary.faults import HEALING_FAULTS
@@ -46,6 +47,7 @@ class Timeline:
     line: int
     bars: list[Bar] = field(default_factory=list)
     certain: bool = True
+    checklist: tuple[Entry, ...] = ()
 
     @property
     def length(self) -> float:
@@ -158,9 +160,11 @@ class _TimelineBuilder:
     def composed(self, part: m.Statement, now: float, until: float | None) -> float:
         match part:
             case m.At(when=when, body=body):
-                offset = self.number(when)
-                self.result.certain &= offset is not None
-                self.steps(body, self.origin + (offset or 0.0), until)
+                if (offset := self.number(when)) is None:
+                    # It can come at any time of its block, as under a `for`.
+                    self.add("step", part, self.origin, until)
+                else:
+                    self.steps(body, self.origin + offset, until)
                 return now
             case m.RepeatTimes(times=times):
                 return self.rounds(part, self.number(times), now, until)

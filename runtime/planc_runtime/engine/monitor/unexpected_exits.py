@@ -20,6 +20,7 @@ from planc_runtime.interfaces.fault_evidence import InjectionStatus, installed
 from planc_runtime.interfaces.node import NodeState
 from planc_runtime.results.summary import ExitSummary
 from planc_vocabulary.faults import FAULTS
+from planc_vocabulary.implied_checks import exit_permission
 
 GRACE_PERIOD = 2.0
 """Seconds after a fault is healed in which it may still explain an exit."""
@@ -187,14 +188,15 @@ class UnexpectedExits:
 
     def _cause(self, node: ClusterNode) -> str:
         """Return the fault that explains an exit, or the setting that allows it."""
-        if node.restarting:
-            return f"the service {node.service.name} says `restart {node.service.restart.when}`"
-        if node.service.job is not None:
+        if node.service.job is not None and not node.restarting:
             return ""
-        if node.service.mortal:
-            return f"the service {node.service.name} is `mortal`"
-        if self._config.declaration.mortal:
-            return "the scenario says `mortal`"
+        if setting := exit_permission(
+            node.service.name,
+            restart=node.service.restart.when if node.restarting else "no",
+            is_mortal=node.service.mortal,
+            in_mortal=self._config.declaration.mortal,
+        ):
+            return setting
         now = self._world.now()
         for fault in self._newest_faults():
             if node in fault.nodes and _can_kill(fault, now):

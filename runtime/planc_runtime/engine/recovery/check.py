@@ -19,6 +19,7 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state.version_switches import seeks_conditions
 from planc_runtime.results.summary import Reason
 from planc_runtime.results.verdict_rule import Ending
+from planc_vocabulary.implied_checks import REST_SERVES, WORKS_AGAIN, Has
 
 if TYPE_CHECKING:
     from planc_runtime.engine.recovery.minorities import Minorities
@@ -57,8 +58,7 @@ class Recovery:
         """Return the check if a run can have one. Rounds and trials have been judged one by one."""
         if self.config.is_in_rounds or self.config.options.points:
             return None
-        nodes = self.healings.topology.nodes()
-        if not (self.lasting_errors.exemptions.unhealed or any(map(has_exited, nodes))):
+        if not REST_SERVES.applies(self._observed()):
             return None
         from planc_runtime.engine.recovery.minorities import Minorities
 
@@ -88,7 +88,7 @@ class Recovery:
         await self.stuck_loads.check([e for e in workloads if not self._was_reached(e.on.name)])
         if minorities := self._minorities():
             await minorities.check_after_heal()
-        if self.healings.applied:
+        if WORKS_AGAIN.applies(self._observed()):
             await self.lasting_errors.check(workloads)
         await self.flows.check()
 
@@ -113,6 +113,14 @@ class Recovery:
     def seconds_taken(self, waited_until: float) -> float:
         """Return the time from the last heal until everything worked and the checks held."""
         return self.extension.seconds_taken(max(waited_until, self.commands.recovered_at))
+
+    def _observed(self) -> Has:
+        has_exit = any(map(has_exited, self.healings.topology.nodes()))
+        return (
+            Has.LOAD.given(self.phases.workloads)
+            | Has.FAULT.given(self.healings.applied)
+            | Has.ABSENCE.given(self.lasting_errors.exemptions.unhealed or has_exit)
+        )
 
     def _was_reached(self, cluster: str) -> bool:
         return self.healings.of(cluster).is_direct

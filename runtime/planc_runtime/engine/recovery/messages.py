@@ -15,10 +15,10 @@ from planc_runtime.engine.state.run_notes import RecoveryBound
 from planc_runtime.engine.verdicts.rejected_load import describe_errors
 from planc_runtime.history.verdict import Result, Verdict
 from planc_vocabulary.hunt_faults import SERVES_AGAIN
+from planc_vocabulary.implied_checks import WORKS_AGAIN
 from planc_vocabulary.result_kinds import ResultKind
 
-TEXT = "every request works again"
-"""Saved findings are recognized by this text."""
+TEXT = WORKS_AGAIN.name
 _WANTED = "requests that worked before the faults work again after them"
 
 

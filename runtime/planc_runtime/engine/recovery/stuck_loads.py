@@ -15,6 +15,7 @@ from planc_runtime.engine.recovery.probes import Outage
 from planc_runtime.engine.recovery.suspects import LoadEnding, Suspect, requests_by_operation
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.entities import Workload
+from planc_vocabulary.implied_checks import NOT_STUCK, Has
 from planc_vocabulary.recovery_exemptions import NEVER_WORKED
 from planc_vocabulary.scenario_runs import Run
 
@@ -27,7 +28,7 @@ class StuckLoads:
         """Judge the workloads that no fault has reached."""
         recorder, probes = self.errors.recorder, self.errors.probes
         suspects = [each for workload in workloads for each in self._suspects(workload)]
-        if recorder.summary.run is not Run.STRESS:
+        if not NOT_STUCK.applies(Has.STRESS.given(recorder.summary.run is Run.STRESS)):
             for each in suspects:
                 subject = messages.subject_of(each.workload.on.name, [each.operation])
                 recorder.notes.outages.setdefault(

@@ -24,9 +24,9 @@ from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.summary import ExpectationSummary
 from planc_runtime.results.verdict_rule import Ending
 from planc_vocabulary.faults import HEALED_BY_START
+from planc_vocabulary.implied_checks import NO_CRASH_LOOP, Has
 from planc_vocabulary.result_kinds import NODE, ResultKind
 
-NO_CRASH_LOOP = "no node is in a crash loop"
 LOOP = 3
 """The number of exits that make a crash loop."""
 RECOVERY, MAX_RECOVERY = 10.0, 60.0
@@ -47,7 +47,11 @@ class CrashLoops:
         """Watch recently restarted nodes until they stay up or loop, and record the outcome."""
         summary = self.recorder.summary
         undecided = self.recorder.notes.ending is Ending.UNDECIDED
-        nodes = [each for each in self.topology.nodes() if each.service.restart.when != "no"]
+        nodes = [
+            each
+            for each in self.topology.nodes()
+            if NO_CRASH_LOOP.applies(Has.RESTART_POLICY.given(each.service.restart.when != "no"))
+        ]
         ended = self.context.now()
         watching = undecided and not (self.recorder.has_failed or self.recorder.has_ended_early)
         while watching and any(self._is_unsettled(node, ended) for node in nodes):
@@ -125,7 +129,7 @@ class CrashLoops:
             0,
             ExpectationSummary(
                 line=str(locate_scenario(self.config.declaration)),
-                text=NO_CRASH_LOOP,
+                text=NO_CRASH_LOOP.name,
                 result=Result.FAILED,
                 kind=ResultKind.CRASH_LOOP,
                 symptom=last.symptom,

@@ -11,11 +11,8 @@ from planc_runtime.interfaces.external_nodes import HandsBack, SidecarExits
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary
+from planc_vocabulary.implied_checks import HEALTHY_AFTERWARDS, NO_SIDECAR_LOOP, UNDISTURBED
 from planc_vocabulary.result_kinds import ResultKind
-
-HEALTHY_AFTERWARDS = "the release is healthy afterwards"
-NO_SIDECAR_LOOP = "no sidecar keeps exiting"
-UNDISTURBED = "only the scenario changes the release"
 
 
 async def check_hand_back(
@@ -32,7 +29,7 @@ async def check_hand_back(
                 0,
                 ExpectationSummary(
                     line=line,
-                    text=NO_SIDECAR_LOOP,
+                    text=NO_SIDECAR_LOOP.name,
                     result=Result.FAILED,
                     kind=ResultKind.CRASH_LOOP,
                     measured=f"{each.sidecar} {each.description}",
@@ -40,17 +37,17 @@ async def check_hand_back(
                     evidence=["the last lines of its log:", *each.last_lines],
                 ),
             )
-    for text, result, problems, wanted in (
-        (HEALTHY_AFTERWARDS, Result.FAILED, state.unhealthy, "every pod is ready again"),
-        (UNDISTURBED, Result.INCONCLUSIVE, state.disturbances, "no one else replaces a pod"),
+    for check, problems, wanted in (
+        (HEALTHY_AFTERWARDS, state.unhealthy, "every pod is ready again"),
+        (UNDISTURBED, state.disturbances, "no one else replaces a pod"),
     ):
         if problems:
             measured = "; ".join(problems)
             summary.expectations.append(
                 ExpectationSummary(
                     line=line,
-                    text=text,
-                    result=result,
+                    text=check.name,
+                    result=Result.FAILED if check.can_fail else Result.INCONCLUSIVE,
                     concern=Concern.LIVENESS,
                     kind=ResultKind.HAND_BACK,
                     measured=measured,

@@ -29,6 +29,7 @@ from planc_runtime.plan.actions import Fault
 from planc_runtime.results.summary import FaultSummary, Reason
 from planc_runtime.workloads import LoadStats
 from planc_vocabulary.faults import CLOCK_SHIFTS
+from planc_vocabulary.implied_checks import FAULTS_WORK, LOAD_IS_ON_TIME, LOAD_IS_SERVED, Has
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_facts import Feature
 
@@ -62,8 +63,12 @@ class InconclusiveReasons:
         yield from self._omissions()
         if not self.recorder.notes.is_partial:
             yield from self._nothing_evaluated()
-        yield from self.fault_reasons()
-        yield from self._unanswered_workloads()
+        has_load = any(block.loads for block in self.phases.blocks)
+        has = Has.LOAD.given(has_load) | Has.FAULT.given(self.faults.all)
+        if FAULTS_WORK.applies(has):
+            yield from self.fault_reasons()
+        if LOAD_IS_SERVED.applies(has):
+            yield from self._unanswered_workloads()
         # A function of the plan that reads the history may expect every request to be refused.
         is_judged = {Feature.HISTORY, Feature.PYTHON} <= self.config.declaration.facts.features
         if not is_judged and self.rejected_load.tested_nothing(self.recorder.summary.expectations):
@@ -74,9 +79,10 @@ class InconclusiveReasons:
             yield Reason(kind=ResultKind.KEY_NEVER_FOUND, text=text)
         for text in undecodable_bodies(self.recorder, self.oplog, self.phases):
             yield Reason(kind=ResultKind.UNDECODABLE, text=text)
-        yield from self.slow_generators(
-            [block for block in self.phases.blocks if not block.lag_checked]
-        )
+        if LOAD_IS_ON_TIME.applies(has):
+            yield from self.slow_generators(
+                [block for block in self.phases.blocks if not block.lag_checked]
+            )
         yield from self._idle_faults()
 
     def fault_reasons(self) -> Iterator[Reason]:

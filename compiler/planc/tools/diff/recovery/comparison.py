@@ -76,7 +76,7 @@ def _overlap(one: Span | None, other: Span) -> bool:
 def _new_causes(
     sides: Sides, old: LocatedScenario, new: LocatedScenario
 ) -> Iterator[tuple[Exemption, Cause]]:
-    for rows in _paired_rows(_rows(sides[0], old.scenario), _rows(sides[1], new.scenario)):
+    for rows in _paired_rows(rows_of(sides[0], old.scenario), rows_of(sides[1], new.scenario)):
         before, after = (
             TracedTest(side, each.plan, each.scenario, trace(side, each.scenario, row))
             for side, each, row in zip(sides, (old, new), rows, strict=True)
@@ -110,7 +110,7 @@ def _degrees(group: list[Cause]) -> list[float]:
     return sorted([*single, *(each.degree for each in group if each.adds_up)], reverse=True)
 
 
-def _rows(side: Revision, scenario: m.Scenario) -> list[Env]:
+def rows_of(side: Revision, scenario: m.Scenario) -> list[Env]:
     """Return the values of the table and the loops for each test of a scenario."""
     canon, cases = Canonicalizer(side), scenario.cases
     choices: list[list[dict[str, Form]]] = []

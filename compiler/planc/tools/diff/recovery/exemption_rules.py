@@ -18,6 +18,8 @@ from planc_vocabulary.recovery_exemptions import Checked, Exemption
 
 _ANY_FAULT: Form = ("any fault",)
 _ANY_HEAL: Form = ("any heal",)
+_REPEAT: Form = ("repeat",)
+"""No revision contains it, because the last of several equal faults is still checked."""
 _BEFORE_THE_HEAL = ("before faults", "during faults")
 
 
@@ -209,7 +211,9 @@ def _restarted(test: TracedTest, exemption: Exemption) -> Iterator[Cause]:
     for restart in _faults(test, exemption):
         for each in earliest.values():
             is_repeat = (each.kind, each.all_targets) == (restart.kind, restart.all_targets)
-            if each.start < restart.start and not is_repeat:
+            if each.start < restart.start and is_repeat:
+                yield Cause(_REPEAT, restart.lines, _REPEAT)
+            elif each.start < restart.start:
                 earlier = (each.kind, each.target)
                 yield Cause((earlier, restart.target), restart.lines, earlier)
 

@@ -1,0 +1,110 @@
+"""The names on the checklist of `planc show`, and what `planc explain` says about each."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from enum import StrEnum
+from typing import NamedTuple
+
+from planc_vocabulary.additions import ADDITIONS
+from planc_vocabulary.implied_checks import IMPLIED_CHECKS
+from planc_vocabulary.recovery_exemptions import EXEMPTIONS
+from planc_vocabulary.verdict_tags import VERDICT_TAGS
+
+
+class Role(StrEnum):
+    """The first word of a line."""
+
+    CHECKS = "checks"
+    REQUIRES = "requires"
+    RUNS = "runs"
+    ADDS = "adds"
+    TAG = "tag"
+    EXEMPTS = "exempts"
+
+
+class Entry(NamedTuple):
+    role: Role
+    name: str
+    """A name that `planc explain` knows."""
+    detail: str
+
+    @property
+    def text(self) -> str:
+        return f"{self.name}: {self.detail}"
+
+
+class Term(NamedTuple):
+    name: str
+    text: str
+    page: str
+
+
+NESTED_CHECK = Term(
+    "nested check",
+    "A check that the timeline does not draw, as in `steps`, a `fault` or the flow of a client. "
+    "It counts like a line of the scenario.",
+    "meaning.md#blocks",
+)
+ALLOWED_EXIT = Term(
+    "allowed exit",
+    "A node may exit if its service or its scenario is `mortal`, if its policy restarts it, or "
+    "under a fault that can kill it, such as a full disk. `mortal` also allows a crash loop.",
+    "services.md",
+)
+KNOWN_BUG = Term(
+    "known bug",
+    "A scenario or a check with `xfail` is expected to fail, and fails the run once it passes.",
+    "README.md",
+)
+ALLOWED_HARM = Term(
+    "allowed harm",
+    "An `allow` in `explore together` accepts one kind of finding for one call.",
+    "statements.md#explore-together",
+)
+IDLE_FAULTS = Term(
+    "idle faults",
+    "With `allow idle-faults`, a scenario can pass although a fault had no effect.",
+    "faults.md",
+)
+LESS_STRESS = Term(
+    "no stress",
+    "`stress off` removes the stress run, and so does a seed of an early simulator. On a system "
+    "that planc has not started, that run needs `stress on`.",
+    "passes.md#the-stress-run",
+)
+SKIPPED_BACKEND = Term(
+    "skipped backend",
+    "`only on` and `skip on` keep a scenario from running on some backends.",
+    "README.md",
+)
+
+
+def all_terms() -> Iterator[Term]:
+    yield from (NESTED_CHECK, ALLOWED_EXIT, KNOWN_BUG, ALLOWED_HARM)
+    yield from (IDLE_FAULTS, LESS_STRESS, SKIPPED_BACKEND)
+    for check in IMPLIED_CHECKS:
+        otherwise = "fails" if check.can_fail else "is inconclusive"
+        text = f"planc checks this by itself: {check.rule}. Otherwise the scenario {otherwise}."
+        yield Term(check.name, text, check.page)
+    for added in ADDITIONS:
+        text = f"planc adds these requests where needed: {added.description}."
+        yield Term(f"{added.kind}s", text, "passes.md#how-planc-gathers-evidence")
+    for each in EXEMPTIONS:
+        text = f"{each.condition} The check of the recovery then leaves out {each.scope}."
+        yield Term(each.name, text, "recovery.md#lasting-errors")
+    for name, tag in VERDICT_TAGS.items():
+        yield Term(name, f"With `tags {name}`, {tag.effect}.", tag.page)
+
+
+def name_in(line: str) -> str:
+    """Return the name in a line of the checklist, or in a phrase such as `tags serves-again`."""
+    words = line.partition(":")[0].split()
+    has_role = len(words) > 1 and words[0] in (*Role, "tags")
+    return " ".join(words[has_role:])
+
+
+def explain_term(name: str) -> str:
+    """Return a paragraph of Markdown, or "" for an unknown name."""
+    found = next((each for each in all_terms() if each.name in (name, f"{name}s")), None)
+    return f"{found.text} See docs/reference/{found.page}.\n" if found else ""
