@@ -149,7 +149,7 @@ class _Checklist:
     def causes(self, exemption: Exemption) -> Iterator[str]:
         """Yield what is exempt and why. Without a rule, only the service's answers decide that."""
         condition = _as_clause(exemption.condition.partition(". ")[0])
-        effect = f"recovery is not required of {exemption.scope}"
+        effect = f"the check of recovery leaves out {exemption.scope}"
         for test in (each for each in self.tests if each.checked & exemption.covers):
             if exemption not in RULES:
                 yield f"if {condition}, {effect}"

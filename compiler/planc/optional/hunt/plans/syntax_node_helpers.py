@@ -20,7 +20,7 @@ CALLS = (n.ClientCall, n.HttpCall, n.ExecCall, n.PythonCall)
 CHECKS = (n.Expect, n.Eventually, n.Always, n.Never, n.Stays)
 """The statements that a finding can violate."""
 WATCHES = (n.Always, n.Never, n.Abort)
-"""The statements that stay in force while later ones run."""
+"""The statements that stay active while later ones run."""
 UPGRADE_KINDS = VERSION_CHANGES & kinds_of("node")
 
 

@@ -34,7 +34,7 @@ class Load:
     seconds: float | None
     """None if the load ends after a number of operations."""
     rate: n.Expr | None
-    invariants: tuple[n.Always | n.Never, ...]
+    invariants: tuple[n.Node, ...]
 
 
 Step = n.Node | Load
