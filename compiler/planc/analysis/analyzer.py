@@ -17,6 +17,7 @@ from planc.analysis.changing_values import (
 from planc.analysis.client_resolver import client
 from planc.analysis.cluster_resolver import cluster
 from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.implied_declarations import imply_clusters, imply_workloads
 from planc.analysis.mock_resolver import mock
 from planc.analysis.preflight import check_declarations, check_plan
 from planc.analysis.project_loader import Project, SourceTree
@@ -111,11 +112,13 @@ class Analyzer:
         extensions = [node for node in file.tree.declarations if isinstance(node, n.Extend)]
         for stack in file.stacks:
             optional_parts.declare_stack(self.resolver.names, file_symbols, stack)
+        imply_clusters(file_symbols, file.tree, self.registry)
         if extensions:
             from planc.analysis.extension_resolver import declare_extension
 
             for extension in extensions:
                 declare_extension(self.resolver, file_symbols, extension)
+        imply_workloads(file_symbols, file.tree, self.registry)
         return file_symbols
 
     def import_groups(self, file: FileSymbols, node: n.Use, library: FileSymbols) -> None:
@@ -139,7 +142,7 @@ class Analyzer:
 
     def declare(self, file: FileSymbols, node: Declared) -> None:
         symbol = Symbol(node.name.id, node, file, self.problems, self.declaration)
-        if (earlier := file.symbols.get(symbol.name)) is not None:
+        if (earlier := file.rival(symbol.name, symbol.kind)) is not None:
             self.problems.report(
                 "duplicate-name",
                 symbol.span,
@@ -147,7 +150,8 @@ class Analyzer:
                 first=earlier.span,
             )
             return
-        file.symbols[symbol.name] = symbol
+        symbol.label = file.label_for(symbol.name, symbol.kind)
+        file.symbols[symbol.label] = symbol
         self.registry[symbol.key] = symbol
 
     def name_library(self, file: FileSymbols, alias: n.Name, library: FileSymbols) -> None:
@@ -159,8 +163,9 @@ class Analyzer:
 
     def import_names(self, file: FileSymbols, node: n.Use, library: FileSymbols) -> None:
         """Import a library's names, and report those that are already in use."""
-        for name, symbol in library.symbols.items():
-            earlier = file.find(name)
+        for symbol in library.symbols.values():
+            name = symbol.name
+            earlier = file.rival(name, symbol.kind)
             if earlier is None or earlier.gives_way or symbol.gives_way:
                 continue
             if earlier.origin != symbol.origin:
@@ -202,7 +207,8 @@ class Analyzer:
             case n.Service():
                 return service(resolver, symbol)
             case n.Cluster():
-                return cluster(resolver, node, symbol.key, Scope(symbol.file), own=False)
+                resolved = cluster(resolver, node, symbol.key, Scope(symbol.file), own=False)
+                return resolved.changed(is_implied=symbol.is_implied)
             case n.Client():
                 return client(resolver, symbol)
             case n.Workload():

@@ -11,6 +11,7 @@ from planc import model as m
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.form_resolver import with_form
 from planc.analysis.hidden_field_checks import FieldScope
+from planc.analysis.implied_declarations import home_of
 from planc.analysis.member_access_resolver import HTTP_STATUS
 from planc.analysis.operator_type_rules import check_pattern
 from planc.analysis.port_checks import check_published_port
@@ -87,7 +88,7 @@ class CallResolver:
         """Resolve a call in a scenario or a fault."""
         match node:
             case n.ClientCall():
-                return self.client_call(node, scope)
+                return self.with_home(self.client_call(node, scope), node, scope)
             case n.HttpCall():
                 self.check_url(node)
                 return self.http(node, scope)
@@ -161,6 +162,20 @@ class CallResolver:
             on=on,
             origin=self.origin(node.origin, scope),
         )
+
+    def with_home(
+        self, call: m.ClientCall | None, node: n.ClientCall, scope: Scope
+    ) -> m.ClientCall | None:
+        """Send a call without `on` to its client's own cluster, if another one could get it."""
+        if call is None or call.on is not None or any(e.in_after_ready for e in scope.chain()):
+            return call
+        names, home = self.resolver.names, list(home_of(node.client.id, scope.file).values())
+        if len(home) != 1 or len(scope.file.all_clusters()) == 1:
+            return call
+        on, client = names.reference(home[0], node.client.span), names.model(call.client.key)
+        assert isinstance(client, m.Client)
+        self.check_client_port(client, names.services(on), node.client.span)
+        return call.changed(on=on)
 
     def origin(self, node: n.Expr | None, scope: Scope) -> m.Expression | None:
         """Resolve the origin after `from`."""

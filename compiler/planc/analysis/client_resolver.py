@@ -19,6 +19,7 @@ from planc.analysis.dialogue_resolver import dialogue
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.flow_resolver import flow, with_setup_copies
 from planc.analysis.http_status_resolver import declared_statuses
+from planc.analysis.implied_declarations import check_port, port_of
 from planc.analysis.operation_checks import check_verbs_and_roles
 from planc.analysis.operation_role_inference import infer_semantics, shape, unique_parameters
 from planc.analysis.operator_type_rules import condition
@@ -49,6 +50,7 @@ def _positions(line: n.Operation, request: m.Action | m.Flow | None) -> Paramete
 
 def client(resolver: ExpressionResolver, symbol: Symbol) -> m.Client:
     assert isinstance(symbol.node, n.Client)
+    check_port(symbol)
     return _ClientResolver(resolver, symbol, symbol.node).model()
 
 
@@ -86,7 +88,8 @@ class _ClientResolver:
             name=self.symbol.name,
             folder=self.symbol.file.folder,
             over=node.protocol,
-            port=node.port.id if node.port else None,
+            has_over=node.has_over,
+            port=port_of(self.symbol),
             python=self.python(),
             program=self.program(),
             operations=operations,

@@ -84,9 +84,7 @@ class _ClusterResolver:
         """Resolve the steps, which can name the cluster itself and its nodes."""
         scope = self.scope.inner()
         scope.nodes = {
-            name: [self.key]
-            for name in cluster.node_names
-            if (symbol := scope.file.find(name)) is None or symbol.kind == "service"
+            name: [self.key] for name in cluster.node_names if scope.file.is_free_for_node(name)
         }
         unfinished, key = (
             self.resolver.names.unfinished,

@@ -12,6 +12,7 @@ from typing import Any
 from planc import model as m
 from planc.analysis import constant_folding
 from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.implied_declarations import ports_in, ports_of
 from planc.analysis.scope import Scope
 from planc.analysis.service_resolver import service
 from planc.analysis.settings_reader import SettingsBlock
@@ -20,6 +21,7 @@ from planc.analysis.target_resolver import with_target
 from planc.model.base import Part, fields
 from planc.source.span import Span
 from planc.syntax import nodes as n
+from planc.syntax.traversal import written_name
 from planc_vocabulary.limits import LOCAL_NODES
 
 _BORROWED = ("ports", "params", "status", "metrics", "roles", "hooks")
@@ -42,6 +44,9 @@ def declare_extension(resolver: ExpressionResolver, file: FileSymbols, node: n.E
     name, target = n.Name(node.target.span, base.name), node.target
     qualifier = getattr(target.value, "id", "") if isinstance(target, n.Attribute) else ""
     label = base.label if base.file is file else f"{qualifier}.{base.name}".lstrip(".")
+    if base.file is not file:
+        label = file.label_for(label, "cluster")
+    like = file.exactly(written_name(node.like), "service") if node.like else None
     extension = _Extension(resolver, node, base)
     new_service = Symbol(
         base.name,
@@ -62,10 +67,12 @@ def declare_extension(resolver: ExpressionResolver, file: FileSymbols, node: n.E
         stack=base.stack,
         hosts=base.hosts,
         parent=base,
+        ports=base.ports | (ports_of(like) if like else {}) | ports_in(node.body),
     )
     # In the file of the older version, the new symbols take over its keys.
     extension.replaced = names.registry.get(new_service.key)
     names.registry |= {new_service.key: new_service, group.key: group}
+    file.groups |= {origin: group for origin, each in file.groups.items() if each is base}
     file.groups[group.origin] = group
     file.extension_services.append(new_service)
 
@@ -129,6 +136,7 @@ class _Extension:
         cluster = base.changed(
             span=self.node.span,
             key=symbol.key,
+            is_implied=False,
             members=members,
             node_names=names,
             node_services=(new_service.key,) * len(names),

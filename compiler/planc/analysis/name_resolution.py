@@ -9,11 +9,12 @@ from planc.analysis import constant_folding
 from planc.analysis.diagnostic_sink import MAX_DIAGNOSTICS, DiagnosticSink
 from planc.analysis.expression_checks import ExpressionChecks
 from planc.analysis.scope import Scope
-from planc.analysis.symbol_tables import OWN_NODES_HELP, FileSymbols, Symbol
+from planc.analysis.symbol_tables import OWN_NODES_HELP, STAND_INS, FileSymbols, Symbol
 from planc.diagnostics import Edit
 from planc.model.changes import has_choice, reads_system
 from planc.source.span import Span
 from planc.syntax import nodes as n
+from planc.syntax.traversal import written_name
 from planc_vocabulary.limits import CONSTANT_SIZE
 from planc_vocabulary.measures import MEASURES
 
@@ -124,8 +125,7 @@ class NameResolver:
             return 1
         return size
 
-    def node(self, node: n.Name, owners: list[str], scope: Scope) -> m.Expression:
-        """Resolve a node name that is not qualified with its cluster."""
+    def check_one_owner(self, node: n.Name, owners: list[str]) -> None:
         if len(owners) > 1:
             names = [self.short(owner) for owner in owners]
             listed = " and ".join(f"`{name}`" for name in names)
@@ -135,6 +135,10 @@ class NameResolver:
                 f"{listed} each have a node `{node.id}`",
                 help=f"qualify it with a cluster: `{names[0]}.{node.id}`",
             )
+
+    def node(self, node: n.Name, owners: list[str], scope: Scope) -> m.Expression:
+        """Resolve a node name that is not qualified with its cluster."""
+        self.check_one_owner(node, owners)
         cluster = m.Reference(
             span=node.span,
             type="cluster",
@@ -186,10 +190,11 @@ class NameResolver:
         if symbol is None:
             return None
         if symbol.kind != kind:
+            written = "service" if symbol.is_implied else symbol.kind
             self.problems.report(
                 "wrong-kind",
                 node.span,
-                f"`{symbol.name}` is a {symbol.kind}, not a {kind}",
+                f"`{symbol.name}` is a {written}, not a {kind}",
                 help=_nearest_of_kind(scope.file, kind),
             )
             return None
@@ -208,9 +213,10 @@ class NameResolver:
     def symbol(self, node: n.Name | n.Attribute, scope: Scope, kind: str) -> Symbol | None:
         if isinstance(node, n.Attribute):
             return resolve_qualified(self.problems, node, scope, kind)
-        symbol = scope.file.find(node.id)
+        symbol = scope.file.find(node.id, kind)
         if symbol is None and not scope.file.incomplete and not scope.is_incomplete():
             known, message = scope.file.of_kind(kind), f"there is no {kind} `{node.id}`"
+            known = known or scope.file.of_kind(STAND_INS.get(kind, kind))
             if kind == "cluster" and _report_host_name(
                 self.problems, "unknown-cluster", node, message, scope.file
             ):
@@ -297,7 +303,7 @@ def _busy_members(cluster: Symbol) -> list[n.Nodes]:
         for line in getattr(cluster.node, "body", ())
         if isinstance(line, n.Nodes)
         and isinstance(line.service, n.Name)
-        and (service := cluster.file.find(line.service.id)) is not None
+        and (service := cluster.file.find(line.service.id, "service")) is not None
         and service.busy
     ]
 
@@ -341,13 +347,14 @@ def resolve_qualified(
                 help='name a library with `use "path" as name`',
             )
         return None
-    symbol = library.symbols.get(node.name)
+    symbol = scope.file.find(written_name(node), kind)
     if symbol is None and not library.incomplete:
         name = n.Name(name_span(node), node.name)
         message = f"`{library.path}` does not declare `{name.id}`"
         if not _report_host_name(problems, "unknown-name", name, message, library):
-            problems.unknown("unknown-name", name.span, message, name.id, library.symbols)
-    return symbol and scope.file.newest(symbol)
+            known = dict.fromkeys(each.name for each in library.symbols.values())
+            problems.unknown("unknown-name", name.span, message, name.id, known)
+    return symbol
 
 
 def name_span(node: n.Attribute) -> Span:

@@ -15,7 +15,7 @@ from planc.analysis.image_resolver import has_configured_image
 from planc.analysis.scenario_dependencies import dependencies_of
 from planc.analysis.scenario_workers import ScenarioWorkers
 from planc.analysis.settings_reader import SettingsBlock
-from planc.analysis.symbol_tables import FileSymbols
+from planc.analysis.symbol_tables import FileSymbols, Symbol
 from planc.diagnostics import Severity
 from planc.model.blocks import inlined
 from planc.syntax import nodes as n
@@ -74,6 +74,7 @@ class _ScenarioChecker:
             clusters = self.with_stacks(clusters + self.workers_of(clusters))
         if not self.has_syntax_errors:
             self.check_programs(clusters)
+            self.check_bare_nodes()
             self.check_catches(clusters)
             self.check_time()
             self.check_marks()
@@ -145,10 +146,30 @@ class _ScenarioChecker:
         # Any node may listen on a number that it does not declare.
         if any(map(has_port, self.with_stacks(used))) or (used and port.isdecimal()):
             return []
-        declared = (symbol.model for symbol in self.file.clusters)
-        fitting = [each.key for each in declared if isinstance(each, m.Cluster) and has_port(each)]
+        implied = [each for each in self.file.all_clusters().values() if each.is_implied]
+        fitting = self.with_port(port, self.file.clusters)
+        if not fitting and not port.isdecimal():
+            fitting = self.with_port(port, implied)
         started = dependencies_of(fitting, names.registry) if len(fitting) == 1 else []
         return [each for each in started if isinstance(each, m.Cluster)]
+
+    def with_port(self, port: str, clusters: list[Symbol]) -> list[str]:
+        models = (each.model for each in clusters)
+        return [e.key for e in models if isinstance(e, m.Cluster) and self.has_port(port, e)]
+
+    def check_bare_nodes(self) -> None:
+        """Report a bare node of a declared cluster that could mean a lone service as well."""
+        if not any(isinstance(each, m.Cluster) and each.is_implied for each in self.needed):
+            return
+        parts, names = list(m.walk(self.scenario)), self.resolver.names
+        named = filter(None, (names.cluster(e) for e in parts if isinstance(e, m.Reference)))
+        lone = {each.name: each for each in named if each.is_implied}
+        for node in parts:
+            if isinstance(node, m.NodeReference) and node.span == node.cluster.span:
+                others = [e for e in lone.values() if e.name != node.cluster.name]
+                owners = [node.cluster.key, *(e.key for e in others if node.name in e.node_names)]
+                if not self.problems.has_errors([node.span.path]):
+                    names.check_one_owner(n.Name(node.span, node.name), owners)
 
     def has_port(self, port: str, cluster: m.Cluster) -> bool:
         services = (self.resolver.names.model(member.service.key) for member in cluster.members)

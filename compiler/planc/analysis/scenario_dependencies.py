@@ -19,9 +19,10 @@ def mentioned_clusters(node: n.Node, file: FileSymbols) -> list[str]:
     be referred to by bare names such as `n1`.
     """
     found: dict[str, None] = {}
-    for name in _used_names(node, file):
-        if symbol := file.find(name):
-            if symbol.kind == "cluster":
+    for name, kind in _used_names(node, file):
+        if symbol := file.find(name, kind):
+            # Beside declared clusters, a service's name may mean the service, as after `upgrade`.
+            if symbol.kind == "cluster" and (not symbol.is_implied or symbol in file.clusters):
                 found.setdefault(symbol.key)
             elif symbol.kind in ("workload", "machine"):
                 model = symbol.model
@@ -31,6 +32,7 @@ def mentioned_clusters(node: n.Node, file: FileSymbols) -> list[str]:
         return [file.clusters[0].key]
     # An extension replaces the cluster that a library's workload refers to.
     replaced = {old.key: each.key for each in file.groups.values() for old in each.versions()}
+    replaced |= {origin: each.key for origin, each in file.groups.items()}
     stacks = [each.key for each in file.clusters if each.stack]
     return list(dict.fromkeys((*(replaced.get(key, key) for key in found), *stacks)))
 
@@ -40,17 +42,20 @@ def has_sides(fault: n.Fault) -> bool:
     return len(fault.targets) > 1 or bool(fault.links and fault.links.b)
 
 
-def _used_names(node: n.Node, file: FileSymbols) -> Iterator[str]:
-    """Yield the names used in a subtree, including `others` where it is not the keyword."""
+def _used_names(node: n.Node, file: FileSymbols) -> Iterator[tuple[str, str]]:
+    """Yield the names in a subtree with their kinds, and `others` where it is not the keyword."""
+    workload_ids: set[int] = set()
     keyword_node_ids: set[int] = set()
     declared = file.find(OTHERS) is not None
     for part in walk(node):
         if isinstance(part, n.Name):
-            yield part.id
+            yield part.id, "workload" if id(part) in workload_ids else ""
+        elif isinstance(part, n.Run):
+            workload_ids.update(map(id, part.workloads))
         elif declared and isinstance(part, n.Fault) and has_sides(part):
             keyword_node_ids.update(map(id, walk(part)))
         elif declared and isinstance(part, n.Others) and id(part) not in keyword_node_ids:
-            yield OTHERS
+            yield OTHERS, ""
 
 
 def bare_nodes(
@@ -72,11 +77,8 @@ def bare_nodes(
                 ).append(cluster.key)
     for owners in direct_nodes.values():
         owners.sort(key=keys.index)
-    # A service is never a value in a scenario, so a node can share its name.
     return {
-        name: owners
-        for name, owners in indirect_nodes.items()
-        if (symbol := file.find(name)) is None or symbol.kind == "service"
+        name: owners for name, owners in indirect_nodes.items() if file.is_free_for_node(name)
     } | direct_nodes
 
 

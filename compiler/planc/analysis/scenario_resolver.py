@@ -9,6 +9,7 @@ from planc import model as m
 from planc.analysis import constant_folding
 from planc.analysis.cluster_resolver import cluster
 from planc.analysis.expression_resolver import ExpressionResolver
+from planc.analysis.implied_declarations import check_own_clusters
 from planc.analysis.known_bug_resolver import reason_of
 from planc.analysis.scenario_checks import check_scenario
 from planc.analysis.scenario_dependencies import bare_nodes, mentioned_clusters
@@ -55,9 +56,14 @@ class _ScenarioResolver:
         for line in lines:
             key = f"{self.position}/{line.name.id}"
             symbol = Symbol(line.name.id, line, own, self.problems, self.own_cluster, label=key)
-            own.symbols[line.name.id] = symbol
+            own.symbols[own.label_for(line.name.id, "cluster")] = symbol
             self.resolver.names.registry[symbol.key] = symbol
+        check_own_clusters(self.node, own)
         return own
+
+    def own_symbols(self) -> list[Symbol]:
+        labels = (self.file.label_for(e.name.id, "cluster") for e in self.body.every(n.Cluster))
+        return [self.file.symbols[each] for each in labels]
 
     def own_cluster(self, symbol: Symbol) -> m.Cluster | None:
         assert isinstance(symbol.node, n.Cluster)
@@ -67,7 +73,7 @@ class _ScenarioResolver:
 
     def model(self) -> m.Scenario:
         loops, cases = self.loops(), self.cases()
-        own = [self.file.symbols[line.name.id].model for line in self.body.every(n.Cluster)]
+        own = [each.model for each in self.own_symbols()]
         self.scope.nodes = self.node_names()
         steps = tuple(line for line in self.node.body if not isinstance(line, _SETTINGS))
         resolved = m.Scenario(
@@ -106,9 +112,7 @@ class _ScenarioResolver:
 
     def node_names(self) -> dict[str, list[str]]:
         """Return the nodes of the clusters that the scenario mentions, by their bare names."""
-        own = {
-            line.name.id: self.file.symbols[line.name.id].key for line in self.body.every(n.Cluster)
-        }
+        own = {each.name: each.key for each in self.own_symbols()}
         names = self.resolver.names
         keys = [
             key

@@ -15,7 +15,6 @@ from planc.analysis.diagnostic_sink import DiagnosticSink
 from planc.analysis.used_stack import UsedStack
 from planc.source.span import Span
 from planc.syntax import nodes as n
-from planc_host import bundled_libraries
 from planc_host.bundled_libraries import is_bundled
 
 Declared = (
@@ -42,12 +41,26 @@ KINDS: dict[type[n.Node], str] = {
     n.Schedule: "schedule",
 }
 
+SHARING_KINDS = ("cluster", "client", "workload", "service")
+"""The kinds that can have the same name, in the order in which an expression prefers them."""
+STAND_INS = {"cluster": "service", "workload": "client"}
+"""The kinds that have a default, each with the kind that implies it."""
+
 MAX_DEPTH = 50
 
 OWN_NODES_HELP = (
     "in a service's command, variables and files, `{first.ip}` is the address of its cluster's "
     'first node, and `{peers "{ip}" join " "}` lists all nodes'
 )
+
+
+def can_share_name(kind: str, other: str) -> bool:
+    return kind != other and kind in SHARING_KINDS and other in SHARING_KINDS
+
+
+def shared_label(name: str, kind: str) -> str:
+    """Return the label of a declaration whose name an earlier one of its file has too."""
+    return f"{name}-{kind}"
 
 
 @dataclass(eq=False)
@@ -69,6 +82,10 @@ class Symbol:
     """The DNS names of a Compose service, spelled as names in a plan."""
     parent: Symbol | None = None
     """The version of the cluster that this one extends."""
+    ports: dict[str, int] = field(default_factory=dict)
+    """The ports that a Compose file or an extension gives a cluster."""
+    is_implied: bool = False
+    """Whether it is a default, which no plan spells out."""
     _model: m.Declaration | None = None
     _links: tuple[str, ...] | None = None
     _state: str = "new"
@@ -94,9 +111,13 @@ class Symbol:
         return found
 
     @property
+    def is_bundled(self) -> bool:
+        return is_bundled(self.file.path)
+
+    @property
     def gives_way(self) -> bool:
         """Whether a plan may use its name too. A new incident in a release must break no plan."""
-        return isinstance(self.node, n.FaultDeclaration) and is_bundled(self.file.path)
+        return isinstance(self.node, n.FaultDeclaration) and self.is_bundled
 
     def includes(self, other: Symbol) -> bool:
         """Return whether this version of a cluster has all the extensions of another one."""
@@ -157,6 +178,7 @@ class FileSymbols:
 
     path: str
     symbols: dict[str, Symbol] = field(default_factory=dict)
+    """The file's own symbols by their names, or by `shared_label` where that name is taken."""
     used: list[FileSymbols] = field(default_factory=list)
     aliases: dict[str, FileSymbols] = field(default_factory=dict)
     incomplete: bool = False
@@ -166,6 +188,15 @@ class FileSymbols:
     stacks: dict[str, UsedStack] = field(default_factory=dict)
     """The stacks of this file and of its transitive libraries, by their first Compose file."""
     extension_services: list[Symbol] = field(default_factory=list)
+    implied: dict[tuple[str, str], Symbol] = field(default_factory=dict)
+    """The default clusters and workloads, by their name in this file and their kind."""
+    placed_services: set[str] = field(default_factory=set)
+    """The keys of the services that a cluster of this file or of its libraries runs."""
+
+    def label_for(self, name: str, kind: str) -> str:
+        """Return the place in `symbols` of a declaration."""
+        first = self.symbols.get(name)
+        return shared_label(name, kind) if first and can_share_name(first.kind, kind) else name
 
     def own(self) -> list[Symbol]:
         """Return the newest versions of the symbols that this file declares."""
@@ -176,42 +207,82 @@ class FileSymbols:
     def folder(self) -> str:
         return self.path.rpartition("/")[0]
 
-    def find(self, name: str) -> Symbol | None:
-        """Find a name of this file, a name imported from a library, or `library.name`."""
-        found = self._find(name)
-        return found and self.newest(found)
+    def find(self, name: str, kind: str = "") -> Symbol | None:
+        """Find a name of this file, a name imported from a library, or `library.name`.
+
+        Of the declarations that share a name, `kind` selects one. Without it, the name is a value.
+        """
+        found = self._declared(name)
+        if not found:
+            return None
+        if found[0].kind in SHARING_KINDS:
+            for wanted in (kind, *SHARING_KINDS):
+                declared = (each for each in found if each.kind == wanted and not each.gives_way)
+                if symbol := next(declared, None) or self.implied.get((name, wanted)):
+                    return self.newest(symbol)
+        return found[0]
+
+    def exactly(self, name: str, kind: str) -> Symbol | None:
+        """Find a name only if it has this kind."""
+        found = self.find(name, kind)
+        return found if found and found.kind == kind else None
+
+    def rival(self, name: str, kind: str) -> Symbol | None:
+        """Return the declaration that prevents another one of this kind from having its name."""
+        rivals = (each for each in self._declared(name) if not can_share_name(each.kind, kind))
+        return next(map(self.newest, rivals), None)
+
+    def is_free_for_node(self, name: str) -> bool:
+        """A service is never a value, so a node can share its name."""
+        return self.find(name) is None or self.exactly(name, "service") is not None
 
     def newest(self, symbol: Symbol) -> Symbol:
         """Return the version of a declaration that has all extensions that this file sees."""
         return self.groups.get(symbol.origin, symbol) if self.groups else symbol
 
-    def _find(self, name: str) -> Symbol | None:
-        if name in self.symbols:
-            return self.symbols[name]
+    def _declared(self, name: str) -> list[Symbol]:
+        """Return the declarations with a name, the nearest first."""
         alias, dot, inner = name.partition(".")
         if dot:
-            library = self.aliases.get(alias)
-            return library.symbols.get(inner) if library else None
-        imported = (file.symbols[name] for file in self.used if name in file.symbols)
-        return min(imported, key=lambda each: each.gives_way, default=None)
+            return self.aliases[alias]._own_named(inner) if alias in self.aliases else []
+        imported = (each for file in self.used for each in file._own_named(name))
+        return [*self._own_named(name), *sorted(imported, key=lambda each: each.gives_way)]
+
+    def _own_named(self, name: str) -> list[Symbol]:
+        if name not in self.symbols:
+            return []
+        labels = (name, *(shared_label(name, kind) for kind in SHARING_KINDS))
+        return [self.symbols[each] for each in labels if each in self.symbols]
 
     def visible(self) -> list[Symbol]:
-        """Return the symbols that are visible without an alias, the file's own first."""
-        found = dict(self.symbols)
+        """Return the declared symbols that are visible without an alias, the file's own first."""
+        found = own = self._by_namespace()
         for file in self.used:
-            found = {**file.symbols, **found}
-        own = self.symbols
-        imported = (symbol for name, symbol in found.items() if name not in own)
-        return [self.newest(symbol) for symbol in (*own.values(), *imported)]
+            found = file._by_namespace() | found
+        return [self.newest(symbol) for symbol in (own | found).values()]
+
+    def _by_namespace(self) -> dict[tuple[str, str], Symbol]:
+        return {
+            (each.name, each.kind if each.kind in SHARING_KINDS else ""): each
+            for each in self.symbols.values()
+        }
+
+    def all_clusters(self) -> dict[str, Symbol]:
+        """Return the declared and the implied clusters, by their names in this file."""
+        implied = (name for name, kind in self.implied if kind == "cluster")
+        names = (*self.of_kind("cluster"), *implied)
+        return {name: each for name in names if (each := self.exactly(name, "cluster"))}
 
     @cached_property
     def clusters(self) -> list[Symbol]:
         """The clusters that are visible without an alias.
 
-        Those of bundled libraries count only if the project declares or extends no cluster.
+        Those of bundled libraries count only if the project declares or extends no cluster, and
+        the implied ones only if none is declared at all.
         """
-        found = [symbol for symbol in self.visible() if symbol.kind == "cluster"]
-        return [each for each in found if not bundled_libraries.is_bundled(each.file.path)] or found
+        found = [each for name, each in self.all_clusters().items() if "." not in name]
+        found = [each for each in found if not each.is_implied] or found
+        return [each for each in found if not each.is_bundled] or found
 
     def of_kind(self, kind: str) -> list[str]:
         """Return the names of all symbols of one kind, qualified with an alias where needed."""

@@ -9,6 +9,7 @@ from planc.analysis import constant_folding
 from planc.analysis.call_resolver import CallResolver
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.generator_source_resolver import resolve_value_source
+from planc.analysis.implied_declarations import is_port_ambiguous
 from planc.analysis.operation_checks import check_workload_settings
 from planc.analysis.scope import Scope
 from planc.analysis.settings_reader import SettingsBlock
@@ -71,6 +72,7 @@ class _WorkloadResolver:
             span=self.node.span,
             key=self.symbol.key,
             name=self.symbol.name,
+            is_implied=self.symbol.is_implied,
             cluster=cluster,
             client=client,
             rate=rate,
@@ -164,7 +166,12 @@ class _WorkloadResolver:
         reference: m.Reference,
         cluster: m.Reference,
     ) -> None:
-        if client.port is None and get_protocol(client.over).needs_port:
+        # An ambiguous default has been reported at the client.
+        if (
+            client.port is None
+            and not is_port_ambiguous(self.resolver.names.registry[client.key])
+            and get_protocol(client.over).needs_port
+        ):
             ambiguous_service = next(
                 (each for each in services if not each.has_default_port()), None
             )

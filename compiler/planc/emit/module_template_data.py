@@ -20,7 +20,14 @@ from planc.emit.prerequisite_collector import (
     user_code,
 )
 from planc.emit.pretty_printer import Statement, fits, lay_out, spread
-from planc.emit.python_names import Names, identifier, name_all, name_tests, name_with_libraries
+from planc.emit.python_names import (
+    Names,
+    identifier,
+    is_defined_with,
+    name_all,
+    name_tests,
+    name_with_libraries,
+)
 from planc.emit.python_tree import (
     Argument,
     Call,
@@ -86,7 +93,7 @@ def view(
     # The module of a used plan holds its tests, so its declarations are inlined.
     inlined = {plan.path, *(path for path in plan.uses if not place(path))}
     names, libraries = name_with_libraries(inlined, plan.declarations, shared=False)
-    own = tuple(each for each in plan.declarations if each.span.path in inlined)
+    own = tuple(each for each in plan.declarations if is_defined_with(inlined, each))
     module = _PlanModule(plan, names, own, states_facts, load_libraries(libraries, place))
     return module.view(name_tests(names, plan.scenarios))
 
@@ -94,7 +101,7 @@ def view(
 def view_library(library: m.Library, place: LibraryPathOf) -> ModuleView:
     """Lower the declarations of a library."""
     names, libraries = name_with_libraries({library.path}, library.declarations, shared=True)
-    own = tuple(each for each in library.declarations if each.span.path == library.path)
+    own = tuple(each for each in library.declarations if is_defined_with({library.path}, each))
     return ModuleBuilder(
         library.path, f"Library {library.title}", names, own, load_libraries(libraries, place)
     ).build_view()

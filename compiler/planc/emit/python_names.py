@@ -123,6 +123,15 @@ def name_all(plan: m.Plan) -> tuple[Names, tuple[str, ...]]:
     return names, name_tests(names, plan.scenarios)
 
 
+def is_defined_with(paths: Container[str], declaration: m.AnyDeclaration) -> bool:
+    """Return whether the module of some files defines a declaration that it uses.
+
+    A library cannot know whether a plan needs the default cluster of its service.
+    """
+    is_default = isinstance(declaration, m.Cluster) and declaration.is_implied
+    return is_default or declaration.span.path in paths
+
+
 def name_with_libraries(
     paths: Container[str], declarations: Iterable[m.AnyDeclaration], *, shared: bool
 ) -> tuple[Names, dict[str, str]]:
@@ -134,7 +143,7 @@ def name_with_libraries(
     names, libraries = Names(), {}
     others = []
     for declaration in declarations:
-        if declaration.span.path not in paths:
+        if not is_defined_with(paths, declaration):
             others.append(declaration)
         else:
             name = _label(declaration)

@@ -246,6 +246,8 @@ class NodeAlias(Item):
 
 class Cluster(Declaration):
     kind: Literal["cluster"] = "cluster"
+    is_implied: bool = False
+    """Whether it is the default cluster of a service."""
     members: tuple[Nodes, ...]
     settings: tuple[tuple[str, Expression], ...] = ()
     links: NormalLinks | None = None
@@ -312,6 +314,8 @@ class Client(Declaration):
     kind: Literal["client"] = "client"
     folder: str
     over: str
+    has_over: bool = True
+    """Whether the plan spells out the protocol."""
     port: str | None = None
     python: str | None = None
     operations: tuple[Operation, ...] = ()
@@ -384,6 +388,8 @@ class Subscribers(Item):
 
 class Workload(Declaration):
     kind: Literal["workload"] = "workload"
+    is_implied: bool = False
+    """Whether it is the default workload of a client."""
     cluster: Reference
     client: Reference
     clients: Expression | None = None

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from typing import Any, TypeVar
 
-from planc.syntax.nodes import Node
+from planc.syntax.nodes import Attribute, Name, Node
 
 N = TypeVar("N", bound=Node)
 
@@ -25,6 +25,13 @@ def walk(root: object) -> Iterator[Node]:
             pending.extend(fields(current).values())
         elif type(current) is tuple:
             pending.extend(current)
+
+
+def written_name(name: Node) -> str:
+    """Return a name as written, such as `lib.kv`, or "" for another expression."""
+    if isinstance(name, Attribute):
+        return f"{written_name(name.value)}.{name.name}"
+    return name.id if isinstance(name, Name) else ""
 
 
 def with_fields(node: N, **changes: Any) -> N:

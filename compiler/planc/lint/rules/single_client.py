@@ -55,9 +55,18 @@ def check(plan: Subject) -> Iterator[Finding]:
                     statement.span,
                     f"`{expectation.property}` is checked with one client, so no operations "
                     "overlap",
-                    help="use several clients: clients 8",
+                    help=_help(load.workload),
                     related=(Related(setting.span, "one client"),),
                 )
+
+
+def _help(workload: m.Workload) -> str:
+    if not workload.is_implied:
+        return "use several clients: clients 8"
+    return (
+        f"declare `workload {workload.name} on {workload.cluster.name}`, with the lines "
+        f"`client {workload.client.name}` and `clients 8`"
+    )
 
 
 def _has_single_client(timeline: StaticTimeline, expectation: m.ExpectHistory) -> bool:

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 
+from planc import model as m
 from planc.analysis.symbol_tables import Declared
 from planc.diagnostics import Edit
 from planc.lint.name_usage import deletion_span, used_names
@@ -39,13 +40,16 @@ from planc.lint.rule_inputs import Subject
     """,
 )
 def check(plan: Subject) -> Iterator[Finding]:
-    implied = {
-        key for scenario in plan.plan.scenarios for key in (*scenario.clusters, *scenario.mocks)
-    }
+    keys = {key for each in plan.plan.scenarios for key in (*each.clusters, *each.mocks)}
+    # A default cluster or workload uses a declaration without a line that names it.
+    for each in plan.plan.declarations:
+        if isinstance(each, m.Cluster | m.Workload) and each.is_implied:
+            keys.update(m.references(each))
+    implied = {each.span for each in plan.plan.declarations if each.key in keys}
     uses = [used_names([node]) for node in plan.file.tree.declarations]
     use_counts = Counter(name for names in uses for name in names)
     for node, own in zip(plan.file.tree.declarations, uses, strict=True):
-        if not isinstance(node, Declared) or f"{plan.plan.path}#{node.name.id}" in implied:
+        if not isinstance(node, Declared) or node.span in implied:
             continue
         if use_counts[node.name.id] == (node.name.id in own):
             kind = type(node).__name__.removesuffix("Declaration").lower()

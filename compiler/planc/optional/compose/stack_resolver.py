@@ -50,9 +50,10 @@ def declare_stack(names: NameResolver, file: FileSymbols, used: LoadedStack) -> 
         file.aliases[node.alias.id] = FileSymbols(used.files[0], groups)
         return
     for name, symbol in groups.items():
-        earlier = file.find(name)
+        # A Compose service is a service as well as a cluster.
+        earlier = file.rival(name, "cluster") or file.rival(name, "service")
         if earlier is None or earlier.origin == symbol.origin:
-            file.symbols[name] = symbol
+            file.symbols[file.label_for(name, "cluster")] = symbol
         else:
             problems.report(
                 "name-clash",
@@ -103,7 +104,8 @@ class _StackDeclarer:
                 self.file,
                 problems,
                 partial(self.cluster, each, service),
-                label=label,
+                label=self.file.label_for(label, "cluster"),
+                ports=dict(self.stack.port_names[each.name]),
                 group=self.origin(each.name),
                 stack=self.used.files[0],
                 hosts=tuple(map(plan_name, host_names(each))),

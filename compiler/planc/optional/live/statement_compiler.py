@@ -9,6 +9,7 @@ from typing import NamedTuple, get_args
 
 from planc import model as m
 from planc.analysis.scenario_dependencies import dependencies_of
+from planc.analysis.symbol_tables import FileSymbols
 from planc.cache import Inputs
 from planc.diagnostics import Diagnostic, Diagnostics, Severity
 from planc.diagnostics.render import render
@@ -85,7 +86,7 @@ class PlanSnapshot:
     def starting(self, clusters: Sequence[str], settings: str = "") -> StatementCompiler:
         """Return the compiler for a scenario that starts some clusters, by default all."""
         symbols = self._build.analyzer.files[self.path]
-        if not (known := symbols.of_kind("cluster")):
+        if not (known := list(symbols.all_clusters())):
             raise UsageError(
                 f"`{self.path}` has no cluster outside its scenarios",
                 "declare one: cluster NAME { nodes 1 of SERVICE }",
@@ -94,10 +95,19 @@ class PlanSnapshot:
             if name not in known:
                 advice = suggestion(name, known, f"it has {', '.join(known)}")
                 raise UsageError(f"`{self.path}` has no cluster `{name}`", advice)
-        names = clusters or [each.name for each in symbols.clusters] or known
+        names = clusters or self._default_clusters(symbols) or known
         # A scenario starts the clusters that it mentions.
         lines = (f"wait until count(nodes({name})) >= 0 within 60s\n" for name in names)
         return self._compiler('scenario "up" {\n' + settings + "".join(lines))
+
+    def _default_clusters(self, symbols: FileSymbols) -> list[str]:
+        """Beside declared clusters, a lone service starts only if the plan uses its cluster."""
+        return [
+            name
+            for name, each in symbols.all_clusters().items()
+            if each in symbols.clusters
+            or (each.is_implied and self.model and self.model.find(each.key))
+        ]
 
     def _compiler(self, scenario: str) -> StatementCompiler:
         text, header = self._text, self._tree.header

@@ -62,7 +62,10 @@ def names_for(
         yield from ((word, what, what) for word in _FIXED_CHOICES[what])
     elif what in _DECLARATION_KINDS:
         yield from _declared(project, document, what)
+        if what == "workload" and not any(_of_kind(project, document, what)):
+            yield from _declared(project, document, "client")
         if what == "cluster":
+            yield from ((name, what, "service") for name, _, _ in project.lone_services(document))
             names = positioned.chunk.names.visible(cursor.end)
             yield from ((each.name, "cluster", "cluster") for each in names
                         if each.kind == "cluster")  # fmt: skip
@@ -86,7 +89,7 @@ def _of_kind(
 
 def operations_of(project: Project, document: Document, client: str) -> Iterator[NameInfo]:
     """Yield the operations of a client, with their parameters."""
-    found = project.lookup(document, client)
+    found = project.lookup(document, client, "client")
     for each in found[1].declaration.node.body if found else ():
         if isinstance(each, n.Operation):
             listed = ", ".join(parameter.id for parameter in each.parameters)
@@ -98,7 +101,7 @@ def _operation_of_client(
 ) -> Iterator[NameInfo]:
     """Yield the operations of the enclosing workload's or state machine's client."""
     name = cursor.blocks[-1][1].text if cursor.blocks and len(cursor.blocks[-1]) > 1 else ""
-    found = document.symbols.get(name)
+    found = document.find(name, "workload")
     for each in getattr(found.declaration.node, "body", ()) if found else ():
         if isinstance(each, n.Setting) and each.word == "client":
             yield from operations_of(project, document, qualified_name(each.arguments[0]))
@@ -161,7 +164,7 @@ def _plants(
     project: Project, document: Document, positioned: PositionedChunk, cursor: Cursor
 ) -> Iterator[NameInfo]:
     for each in project.reach(document.path):
-        for found in each.symbols.values():
+        for _, found in each.declarations():
             for line in getattr(found.declaration.node, "body", ()):
                 if isinstance(line, n.Plant):
                     sentence = "".join(x for x in line.sentence.parts if isinstance(x, str))
@@ -209,6 +212,9 @@ def _nodes(
     for _, declaration in _of_kind(project, document, "cluster"):
         for name in node_names(declaration.node):
             yield name, "node", f"node of {declaration.node.name.id}"
+    for name, _, _ in project.lone_services(document):
+        yield name, "cluster", "service"
+        yield "n1", "node", f"node of {name}"
 
 
 def node_names(cluster: n.Cluster) -> list[str]:

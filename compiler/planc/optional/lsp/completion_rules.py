@@ -24,7 +24,7 @@ _RATES = _measures(lambda row: row.type == "rate")
 
 _TABLE: tuple[tuple[str, str, str], ...] = (
     ("", r"^CLIENT NAME OVER$", "protocol"),
-    ("", r"^CLIENT NAME OVER NAME.* PORT$", "any port"),
+    ("", r"^CLIENT NAME .* PORT$", "any port"),
     ("", r"^WORKLOAD NAME ON$", "cluster"),
     ("", r"^EXTEND$", "cluster"),
     ("", r"^EXTEND .* LIKE$", "service"),

@@ -36,9 +36,9 @@ class Values:
         self.file = self.analyzer.project.load(document.path)
         self.symbols = self.analyzer.symbols(self.file)
 
-    def declaration(self, name: str) -> m.Declaration | None:
+    def declaration(self, name: str, kind: str = "") -> m.Declaration | None:
         """Return the model of a declaration, with defaults applied."""
-        symbol = self.symbols.find(name)
+        symbol = self.symbols.find(name, kind)
         return symbol.model if symbol else None
 
     def scenario(self, positioned: PositionedChunk) -> tuple[m.Scenario, Timeline] | None:

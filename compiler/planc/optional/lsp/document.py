@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from functools import cached_property
 
+from planc.analysis.symbol_tables import STAND_INS
 from planc.optional.lsp.name_index import Declaration, LocalName, Occurrence
 from planc.optional.lsp.parsed_chunks import Chunk, chunk_starts
 from planc.source import SourceFile
@@ -39,6 +40,12 @@ class DeclarationSite:
     def start(self) -> int:
         return self.positioned.start + self.declaration.start
 
+    def rank(self, kind: str) -> int:
+        """Return how well it fits a place that expects a kind, or a value for "". 0 is best."""
+        preferred = (kind, STAND_INS.get(kind), "cluster", "service")
+        own = self.declaration.kind
+        return preferred.index(own) if own in preferred else len(preferred)
+
 
 class Document:
     """One version of a file. It reuses the unchanged chunks of the previous version."""
@@ -65,13 +72,19 @@ class Document:
         return self.positioned[max(index, 0)]
 
     @cached_property
-    def symbols(self) -> dict[str, DeclarationSite]:
-        """The declarations by name. For a duplicate name, the first one wins."""
-        found: dict[str, DeclarationSite] = {}
+    def symbols(self) -> dict[str, list[DeclarationSite]]:
+        """The declarations by name, in source order. A service and its client can share one."""
+        found: dict[str, list[DeclarationSite]] = {}
         for positioned in self.positioned:
             for name, declaration in positioned.chunk.names.declared.items():
-                found.setdefault(name, DeclarationSite(positioned, declaration))
+                found.setdefault(name, []).append(DeclarationSite(positioned, declaration))
         return found
+
+    def declarations(self) -> Iterator[tuple[str, DeclarationSite]]:
+        return ((name, each) for name, sites in self.symbols.items() for each in sites)
+
+    def find(self, name: str, kind: str) -> DeclarationSite | None:
+        return min(self.symbols.get(name, ()), key=lambda each: each.rank(kind), default=None)
 
     @cached_property
     def header(self) -> n.Header | None:

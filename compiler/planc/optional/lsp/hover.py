@@ -114,7 +114,7 @@ def _member(project: Project, resolved: ResolvedSymbol) -> str:
 
 def _declared(project: Project, resolved: ResolvedSymbol) -> str:
     document = project.document(resolved.path)
-    found = document.symbols.get(resolved.name)
+    found = document.find(resolved.name, resolved.kind)
     if resolved.kind == "alias" or found is None:
         paths = [path for path, alias in project.used(document).items() if alias == resolved.name]
         return f"library `{paths[0]}`" if paths else ""
@@ -125,7 +125,7 @@ def _declared(project: Project, resolved: ResolvedSymbol) -> str:
     text = found.positioned.chunk.text[node.span.start : node.span.end].splitlines()
     more = ["  ..."] if len(text) > _MAX_DECLARATION_LINES else []
     parts.append(fenced("\n".join([*text[:_MAX_DECLARATION_LINES], *more])))
-    model = Values(project, document).declaration(resolved.name)
+    model = Values(project, document).declaration(resolved.name, resolved.kind)
     if fact := _describe_model(model):
         parts.append(fact)
     return "\n\n".join(parts)
@@ -139,6 +139,8 @@ def _describe_model(model: m.Declaration | None) -> str:
         case m.Cluster(node_names=names) if names:
             many = len(names) > 8
             return f"nodes: {', '.join(names[:8])}{', ...' if many else ''} ({len(names)})"
+        case m.Client(has_over=False, port=str() as port):
+            return f"over http on port {port}"
         case m.Workload(rate=m.Rate(start=start)):
             return (
                 f"an open loop at {format_constant(start)}"

@@ -38,6 +38,8 @@ def fields_of(
     before = [each.kind for each in tokens[-4:-1]]
     if before[-1:] == ["CALL"] or before == ["XFAIL", "DASHED", "BY"]:
         yield from operations_of(project, document, name)
+        if project.lookup(document, name):
+            return  # A cluster may have the client's name.
     local = _visible(positioned, cursor, name)
     if local is not None:
         yield from _local_members(local)
@@ -109,13 +111,15 @@ def _service_members(positioned: PositionedChunk, word: str) -> Iterator[NameInf
 def _declared_members(project: Project, document: Document, name: str) -> Iterator[NameInfo]:
     for path, alias in project.used(document).items():
         if alias == name:
-            for inner, found in project.document(path).symbols.items():
+            for inner, found in project.document(path).declarations():
                 yield inner, found.declaration.kind, found.declaration.kind
             return
     symbol = project.lookup(document, name)
     node = symbol[1].declaration.node if symbol else None
     if isinstance(node, n.Cluster):
         yield from _cluster_members(node)
+    elif any(lone == name for lone, _, _ in project.lone_services(document)):
+        yield "n1", "node", f"node of {name}"
     elif isinstance(node, n.Mock):
         yield from _fields(MOCK_FIELDS, "a mock")
     elif _may_be_nodes(node, name):

@@ -27,6 +27,8 @@ class Declared:
     """A top-level name, or `alias.name` for a declaration in an aliased library."""
 
     name: str
+    kind: str = ""
+    """The kind that its place expects, which selects among declarations that share the name."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,6 +44,8 @@ class Alias:
 
 
 Owner = Declared | Local
+OWNER_KINDS = {"operation": "client"} | dict.fromkeys(("param", "port", "role", "plant"), "service")
+"""The kind that declares each group of members, for the kinds that can share a name."""
 
 
 @dataclass(frozen=True, slots=True)

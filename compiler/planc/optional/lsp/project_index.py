@@ -12,11 +12,13 @@ from pathlib import Path
 from planc.analysis import Analyzer
 from planc.analysis import Project as Analysed
 from planc.analysis.file_path_resolver import ResolvedPath, resolve_library
+from planc.analysis.implied_declarations import placed_services
 from planc.config import CONFIGS, Config, ConfigError, load_config
 from planc.config.coverage_catalogue_reader import read_catalogue
 from planc.diagnostics import Diagnostic
 from planc.optional.lsp.document import DeclarationSite, Document, PositionedChunk
 from planc.optional.lsp.name_index import (
+    OWNER_KINDS,
     Alias,
     Declaration,
     Declared,
@@ -197,39 +199,52 @@ class Project:
 
     # --- names ----------------------------------------------------------------------------------
 
-    def lookup(self, document: Document, name: str) -> tuple[Document, DeclarationSite] | None:
-        """Find a declaration by plain or qualified name, in the file first and then its
-        libraries.
-        """
+    def lookup(
+        self, document: Document, name: str, kind: str = ""
+    ) -> tuple[Document, DeclarationSite] | None:
+        """Find a declaration by plain or qualified name. `kind` selects among namesakes."""
+        return min(self._namesakes(document, name), key=lambda e: e[1].rank(kind), default=None)
+
+    def _namesakes(
+        self, document: Document, name: str
+    ) -> Iterator[tuple[Document, DeclarationSite]]:
+        """Yield the declarations with a name, in the file first and then in its libraries."""
         alias, dot, inner = name.partition(".")
-        if not dot and name in document.symbols:
-            return document, document.symbols[name]
+        yield from ((document, each) for each in document.symbols.get(name, ()))
         for path, library_alias in self.used(document).items():
             library = self.document(path)
             wanted = (
                 inner if dot and library_alias == alias else name if not library_alias else None
             )
-            if wanted and wanted in library.symbols:
-                return library, library.symbols[wanted]
-        return None
+            yield from ((library, each) for each in library.symbols.get(wanted or "", ()))
 
     def declared(self, document: Document) -> Iterator[tuple[str, Document, DeclarationSite]]:
         """Yield each declaration that is visible in a file, with the name that it has there."""
-        for name, found in document.symbols.items():
+        for name, found in document.declarations():
             yield name, document, found
         for path, alias in self.used(document).items():
             library = self.document(path)
-            for name, found in library.symbols.items():
+            for name, found in library.declarations():
                 yield f"{alias}.{name}" if alias else name, library, found
 
+    def lone_services(self, document: Document) -> Iterator[tuple[str, Document, DeclarationSite]]:
+        """Yield the services that are their own clusters."""
+        trees = (each.tree() for each in self.reach(document.path))
+        placed = {name for tree in trees for name in placed_services(tree)}
+        for name, file, found in self.declared(document):
+            if found.declaration.kind == "service" and placed.isdisjoint(
+                (name, found.declaration.node.name.id)
+            ):
+                yield name, file, found
+
     def owner(
-        self, document: Document, positioned: PositionedChunk, owner: Owner
+        self, document: Document, positioned: PositionedChunk, owner: Owner, group: str
     ) -> tuple[Document, Declaration] | None:
         """Return the declaration that owns a member."""
         if isinstance(owner, Local):
             local = document.local(positioned, owner.start)
             return (document, Declaration("cluster", local.node, owner.start)) if local else None
-        found = self.lookup(document, owner.name)
+        found = self.lookup(document, owner.name, owner.kind or OWNER_KINDS.get(group, ""))
         return (found[0], found[1].declaration) if found else None
 
     def member(
@@ -241,7 +256,7 @@ class Project:
                 document, positioned, owner, target.group
             ):
                 name = declaration.node.name.id
-                symbol = found.symbols.get(name)
+                symbol = found.find(name, declaration.kind)
                 names = symbol.positioned.chunk.names if symbol else None
                 if names and (name, target.group, target.name) in names.members:
                     return found, name
@@ -250,7 +265,7 @@ class Project:
     def _candidate_owners(
         self, document: Document, positioned: PositionedChunk, owner: Owner, group: str
     ) -> Iterator[tuple[Document, Declaration]]:
-        found = self.owner(document, positioned, owner)
+        found = self.owner(document, positioned, owner, group)
         if found is None:
             return
         yield found
@@ -258,14 +273,16 @@ class Project:
         if isinstance(node, n.Workload) and group == "operation":
             for each in node.body:
                 if isinstance(each, n.Setting) and each.word == "client":
-                    yield from self._named(inner, each.arguments[0])
+                    yield from self._named(inner, each.arguments[0], "client")
         elif isinstance(node, n.Cluster):
             for line in node.body:
                 if isinstance(line, n.Nodes):
-                    yield from self._named(inner, line.service)
+                    yield from self._named(inner, line.service, "service")
 
-    def _named(self, document: Document, node: n.Node) -> Iterator[tuple[Document, Declaration]]:
-        if found := self.lookup(document, qualified_name(node)):
+    def _named(
+        self, document: Document, node: n.Node, kind: str
+    ) -> Iterator[tuple[Document, Declaration]]:
+        if found := self.lookup(document, qualified_name(node), kind):
             yield found[0], found[1].declaration
 
     def resolve_symbol(
@@ -277,8 +294,10 @@ class Project:
                 local = document.local(positioned, start)
                 name = local.name if local else ""
                 return ResolvedSymbol(kind, document.path, f"{positioned.index}:{start}", name)
-            case Declared(name=name) | Free(name=name):
-                return self._declared(document, name)
+            case Declared(name=name, kind=kind):
+                return self._declared(document, name, kind)
+            case Free(name=name):
+                return self._declared(document, name, "")
             case Alias(name=name):
                 known = name in self.used(document).values() or any(
                     node.alias and node.alias.id == name for _, node in document.uses
@@ -292,8 +311,8 @@ class Project:
             case Undeclared(group=group, name=name):
                 return ResolvedSymbol(group, "", "", name)
 
-    def _declared(self, document: Document, name: str) -> ResolvedSymbol | None:
-        if found := self.lookup(document, name):
+    def _declared(self, document: Document, name: str, expected: str) -> ResolvedSymbol | None:
+        if found := self.lookup(document, name, expected):
             kind = found[1].declaration.kind
             return ResolvedSymbol(kind, found[0].path, "", found[1].declaration.node.name.id)
         owner, dot, field = name.partition(".")
@@ -303,7 +322,7 @@ class Project:
 
     def _plant(self, document: Document, name: str) -> ResolvedSymbol | None:
         for each in self.reach(document.path):
-            for owner, found in each.symbols.items():
+            for owner, found in each.declarations():
                 if (owner, "plant", name) in found.positioned.chunk.names.members:
                     return ResolvedSymbol("plant", each.path, owner, name)
         return None
@@ -323,7 +342,8 @@ class Project:
             index, start = map(int, resolved.owner.split(":"))
             at = document.positioned[index].start + start
             return document, at, at + len(resolved.name)
-        symbol = document.symbols.get(resolved.owner or resolved.name)
+        kind = OWNER_KINDS.get(resolved.kind, resolved.kind)
+        symbol = document.find(resolved.owner or resolved.name, kind)
         if symbol is None:
             return None
         if not resolved.owner:

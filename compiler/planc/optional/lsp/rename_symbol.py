@@ -9,7 +9,9 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 
+from planc.analysis.implied_declarations import home_of
 from planc.optional.lsp.document import Document
+from planc.optional.lsp.name_index import OWNER_KINDS
 from planc.optional.lsp.navigation import symbol_at
 from planc.optional.lsp.project_index import Project, ResolvedSymbol, Site
 from planc.syntax import nodes as n
@@ -64,7 +66,7 @@ def prepare(project: Project, path: str, offset: int) -> Site:
 
 def _check_operation(project: Project, resolved: ResolvedSymbol, to: str = "") -> None:
     """Reject an operation whose name is significant to checkers or to Python code."""
-    found = project.document(resolved.path).symbols.get(resolved.owner)
+    found = project.document(resolved.path).find(resolved.owner, "client")
     client = found.declaration.node if found else None
     if isinstance(client, n.Client) and client.protocol == "python":
         raise RenameError("the operations of this client are Python methods")
@@ -94,6 +96,7 @@ def rename(project: Project, path: str, offset: int, to: str) -> dict[str, list[
         files.setdefault(each.document.path, []).append(each)
     _check_unparsed(project, resolved)
     _check_unique(project, resolved, to)
+    _check_home(project, resolved)
     _verify_rename(project, resolved, files, to)
     return files
 
@@ -149,6 +152,17 @@ def _check_unique(project: Project, resolved: ResolvedSymbol, to: str) -> None:
             raise RenameError(f"in `{document.path}`, `{to}` is already the name of a {kind}")
 
 
+def _check_home(project: Project, resolved: ResolvedSymbol) -> None:
+    """Reject a rename after which a client would no longer know its cluster among several."""
+    if resolved.kind not in ("client", "service", "cluster"):
+        return
+    analyzer, name = project.analyzer(), resolved.name
+    for document in project.documents_in_scope(resolved):
+        file = analyzer.symbols(analyzer.project.load(document.path))
+        if file.exactly(name, "client") and home_of(name, file) and len(file.all_clusters()) > 1:
+            raise RenameError(f"the client `{name}` finds its cluster by this name")
+
+
 def _conflict_message(document: Document, index: int) -> str:
     positioned, occurrence = list(document.occurrences())[index]
     line = document.source.line_and_column(positioned.start + occurrence.start)[0]
@@ -183,6 +197,7 @@ def _after_rename(
     if each is None:
         return None
     is_owner = not resolved.owner and each.path == resolved.path and each.owner == resolved.name
+    is_owner &= OWNER_KINDS.get(each.kind, resolved.kind) == resolved.kind
     owner = to if is_owner else each.owner
     name = to if each == resolved else each.name
     return ResolvedSymbol(each.kind, each.path, owner, name)

@@ -183,6 +183,15 @@ class SyntaxPrinter:
                 return f"wait until {text(condition)} within {text(within)}"
             case n.Eventually(within=within, condition=condition):
                 return f"eventually within {text(within)} {text(condition)}"
+            case n.Cluster(name=cluster, body=lines):
+                return "\n".join((f"cluster {text(cluster)} {{", *map(text, lines), "}"))
+            case n.Nodes(count=count, service=service, label=None, zone=None, spare=False):
+                return f"nodes {text(count)} of {text(service)}"
+            case n.Workload(name=workload, cluster=loaded, body=settings):
+                head = f"workload {text(workload)} on {text(loaded)} {{"
+                return "\n".join((head, *map(text, settings), "}"))
+            case n.Setting(word="client", arguments=(client,)):
+                return f"client {text(client)}"
             case n.Setting(word="set", arguments=(parameter, value)):
                 return f"set {text(parameter)} = {text(value)}"
         raise TypeError(f"cannot print the generated node {node!r}")

@@ -30,6 +30,8 @@ _IGNORED = {
     "node_names",
     "node_services",
     "counted",
+    "is_implied",
+    "has_over",
     "is_http_status",
 }
 _UNORDERED = {

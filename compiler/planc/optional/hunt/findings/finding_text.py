@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
+from planc.analysis.symbol_tables import KINDS, SHARING_KINDS, can_share_name
 from planc.optional.hunt.plans.syntax_node_helpers import declared_name, names_in, unused_name
 from planc.source.load import from_text
 from planc.syntax import nodes as n
@@ -94,16 +95,16 @@ def fit_beside(
     scenario. Names determine random choices, so the result may no longer fail.
     """
     taken: Mapping[object, n.Node] = dict(e for other in others for e in _meanings(other, library))
-    names = {*map(str, taken), *names_in(plan.tree.declarations)}
+    names = {*filter(None, map(declared_name, taken.values())), *names_in(plan.tree.declarations)}
     edits: list[tuple[int, int, str]] = []
     scenario = plan.tree.declarations[-1]
     assert isinstance(scenario, n.Scenario)
     for node in plan.declarations:
-        if taken.get(declared_name(node), node) == node:
+        if all(taken.get(each, node) == node for each in _claims(node)):
             continue
         if isinstance(node, n.Workload):
             new = unused_name(node.name.id, names)
-            spans = {each.span for each in walk(plan.tree.declarations) if each == node.name}
+            spans = {each.span for each in _workload_names(plan.tree) if each == node.name}
             edits += ((each.start, each.end, new) for each in spans)
         elif isinstance(node, n.Cluster):
             start = scenario.body[0].span.start
@@ -133,5 +134,21 @@ def _meanings(plan: ScenarioPlan, library: Library) -> Iterator[tuple[object, n.
         if use.alias is None:
             nodes += library(literal(use.path))
     for node in nodes:
-        if (name := declared_name(node)) is not None:
-            yield name, node
+        yield from ((each, node) for each in _claims(node))
+
+
+def _claims(node: n.Node) -> list[tuple[str, str]]:
+    """Return the name of a declaration with each kind that can no longer have that name."""
+    name, kind = declared_name(node), KINDS.get(type(node), "")
+    return [(name, each) for each in SHARING_KINDS if name and not can_share_name(kind, each)]
+
+
+def _workload_names(tree: n.File) -> Iterator[n.Name]:
+    """Yield the names that mean a workload, and not a client or a cluster of the same name."""
+    for node in walk(tree):
+        if isinstance(node, n.Workload):
+            yield node.name
+        elif isinstance(node, n.Run):
+            yield from node.workloads
+        elif isinstance(name := getattr(node, "workload", None), n.Name):
+            yield name

@@ -16,7 +16,7 @@ from planc.analysis.file_path_resolver import ResolvedPath, resolve
 from planc.analysis.scenario_dependencies import bare_nodes, mentioned_clusters
 from planc.analysis.symbol_tables import FileSymbols, Symbol
 from planc.optional.hunt.plans.syntax_node_helpers import (
-    group,
+    GENERATED,
     name,
     names_in,
     unused_name,
@@ -27,7 +27,7 @@ from planc.optional.hunt.scenarios.fault_model import FaultModel, clusters_of
 from planc.pipeline.build import Build
 from planc.syntax import nodes as n
 from planc.syntax.printer.generated_nodes import text
-from planc.syntax.traversal import substitute, walk
+from planc.syntax.traversal import substitute, walk, with_fields
 from planc.vocabulary.keywords import TARGET_WORDS
 
 
@@ -56,8 +56,10 @@ class PlanNamespace:
         """The names that no variable may hide."""
         return {*self._file.known(), *self.clusters, *self._nodes}
 
-    def symbols_in(self, nodes: Sequence[n.Node]) -> Iterator[Symbol]:
-        return filter(None, (_symbol_at(each, self._file) for each in walk(tuple(nodes))))
+    def workloads_in(self, nodes: Sequence[n.Node]) -> Iterator[Symbol]:
+        return filter(
+            None, (_symbol_at(each, self._file, "workload") for each in walk(tuple(nodes)))
+        )
 
     def name_of(self, symbol: Symbol) -> str:
         written = self._visible_name(symbol) or self._import(symbol)
@@ -75,6 +77,10 @@ class PlanNamespace:
                     assert isinstance(found, ResolvedPath)
                     moved = text(found.path, *pointer)
                     return substitute(node, lambda each: moved if each is old else None)
+                case n.Setting(word="client", arguments=(written,)):
+                    client = _symbol_at(written, library, "client")
+                    assert client is not None
+                    return with_fields(node, arguments=(name(self.name_of(client)),))
             symbol = _symbol_at(node, library)
             # A service is never a value, so a node can have its name.
             return name(self.name_of(symbol)) if symbol and symbol.kind != "service" else None
@@ -95,11 +101,12 @@ class PlanNamespace:
     ) -> Iterator[FaultModel]:
         """Replace the names in a run by those that are valid beside the `kept` statements."""
         own = {each.name: self._symbol(each.key) for each in self._scenario.own_clusters}
-        file = replace(self._file, symbols=self._file.symbols | own)
+        labelled = {self._file.label_for(e.name, "cluster"): e for e in own.values()}
+        file = replace(self._file, symbols=self._file.symbols | labelled)
         names = (each for each in walk(tuple(kept)) if isinstance(each, n.Name))
         # A trial may see other clusters than the plan does, so none counts as the only one.
         file.clusters = [each for each in self._original.clusters if each.stack]
-        mentioned = mentioned_clusters(group(*names), file)
+        mentioned = mentioned_clusters(n.Run(GENERATED, tuple(names), None, None, ()), file)
         keys = [own.get(self._symbol(key).name, self._symbol(key)).key for key in mentioned]
         keys += (each.key for each in own.values())
         bare = bare_nodes(dict.fromkeys(keys), file, self._build.analyzer.registry)
@@ -146,7 +153,7 @@ class PlanNamespace:
 
     def _visible_name(self, symbol: Symbol) -> str | None:
         for written in (symbol.name, *(f"{alias}.{symbol.name}" for alias in self._file.aliases)):
-            if (found := self._file.find(written)) and found.origin == symbol.origin:
+            if (found := self._file.find(written, symbol.kind)) and found.origin == symbol.origin:
                 return written
         return None
 
@@ -180,10 +187,19 @@ class PlanNamespace:
         )
 
 
-def _symbol_at(node: n.Node, file: FileSymbols) -> Symbol | None:
+def printable(symbol: Symbol) -> n.Node:
+    """Return the syntax of a declaration. The spans of an implied one do not hold its text."""
+    return _as_generated(symbol.node) if symbol.is_implied else symbol.node
+
+
+def _as_generated(node: n.Node) -> n.Node:
+    return with_fields(substitute(node, _as_generated), span=GENERATED)
+
+
+def _symbol_at(node: n.Node, file: FileSymbols, kind: str = "") -> Symbol | None:
     match node:
         case n.Name(id=written):
-            return file.find(written)
+            return file.find(written, kind)
         case n.Attribute(value=n.Name(id=alias), name=inner):
-            return file.find(f"{alias}.{inner}")
+            return file.find(f"{alias}.{inner}", kind)
     return None

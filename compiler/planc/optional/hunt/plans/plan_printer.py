@@ -100,7 +100,9 @@ class _PlanPrinter:
             yield f"use {path}{use.options}" + (f" as {use.alias}" if use.alias else "")
         yield ""
         for declaration in declarations:
-            yield from (*self._step(declaration), "")
+            # The workload of a library's client, as in `run lib.kv`, can only be implied.
+            if "." not in (declared_name(declaration) or ""):
+                yield from (*self._step(declaration), "")
 
         body = [*map(text, covers), f"catches {trial.planted_bug}" if trial.planted_bug else ""]
         tags = [SERVES_AGAIN] if trial.must_serve or base.suites else []

@@ -35,6 +35,8 @@ class Load:
     """None if the load ends after a number of operations."""
     rate: n.Expr | None
     invariants: tuple[n.Node, ...]
+    planned_rate: n.Expr | None = field(default=None, compare=False)
+    """The plan's own rate, if a trial has scaled `rate`."""
 
 
 Step = n.Node | Load

@@ -16,7 +16,7 @@ from pathlib import Path
 from planc import model as m
 from planc.analysis.scenario_resolver import resolve_suppressions
 from planc.errors import UsageError
-from planc.optional.hunt.plans.plan_namespace import PlanNamespace
+from planc.optional.hunt.plans.plan_namespace import PlanNamespace, printable
 from planc.optional.hunt.plans.plan_printer import FINDING_TITLE_PREFIX
 from planc.optional.hunt.plans.syntax_node_helpers import (
     GENERATED,
@@ -274,7 +274,11 @@ class _PlanLoader:
         invariants = self._facts.invariants.for_clusters(clusters, names.clusters)
         selected = [each for each in select_statements(node, has_faults) if each not in invariants]
         runs = [each for each in selected if isinstance(each, n.Run)]
-        named = {each.id: self._symbols.find(each.id) for run in runs for each in run.workloads}
+        named = {
+            each.id: self._symbols.find(each.id, "workload")
+            for run in runs
+            for each in run.workloads
+        }
         suites = [name for name, e in named.items() if e and isinstance(e.model, m.Suite)]
         target = max(
             load_candidates(runs, suites),
@@ -291,7 +295,7 @@ class _PlanLoader:
         selected[:0] = retaining
         own_clusters = [each for each in node.body if isinstance(each, n.Cluster)]
         roots = (*own_clusters, *(part for each in selected for part in retained_parts(each)))
-        declarations = self._needed_declarations(roots)
+        declarations = self._needed_declarations(roots, plan)
         services = [*services_of(plan, clusters), *m.upgraded_services(plan, scenario)]
         workloads = list(workloads_of(plan, scenario))
         header = self._file.tree.header.body if self._file.tree.header else ()
@@ -335,7 +339,7 @@ class _PlanLoader:
                 getattr(plan.declaration(each.client.key), "route", "") == "any"
                 for each in workloads
             ),
-            is_rate_limited=all(each.rate for each in workloads),
+            is_rate_limited=all(e.rate or (e.is_implied and target.rate) for e in workloads),
             own_schedule=tuple(self._own_schedule(target)),
             upgrades=upgrade_entry(target),
             actions=tuple(finder.actions_in(target, kept)),
@@ -402,22 +406,28 @@ class _PlanLoader:
                 body = (with_fields(fault, span=GENERATED, duration=None),) if seconds else body
             yield ScheduledFault(int(at * 1000), int(seconds * 1000), body, from_scenario=True)
 
-    def _needed_declarations(self, roots: Sequence[n.Node]) -> tuple[n.Node, ...]:
+    def _needed_declarations(self, roots: Sequence[n.Node], plan: m.Plan) -> tuple[n.Node, ...]:
         """Return the plan's declarations that some nodes depend on, in source order."""
-        declared = {declared_name(each): each for each in self._file.tree.declarations}
+        declarations = [*self._file.tree.declarations, *self._implied_declarations(plan)]
         extensions = [each for each in self._file.tree.declarations if isinstance(each, n.Extend)]
         needed: set[str] = set()
         pending = [*roots, *extensions]
         while pending:
             for name in names_in(pending.pop()):
-                if name in declared and name not in needed:
+                if name not in needed:
                     needed.add(name)
-                    pending.append(declared[name])
+                    pending += (each for each in declarations if declared_name(each) == name)
         return tuple(
             each
-            for each in self._file.tree.declarations
+            for each in declarations
             if isinstance(each, n.Extend) or declared_name(each) in needed
         )
+
+    def _implied_declarations(self, plan: m.Plan) -> Iterator[n.Node]:
+        """Spell out the plan's defaults, so that a trial can vary them."""
+        for symbol in self._symbols.implied.values():
+            if symbol.file is self._symbols and plan.find(symbol.key):
+                yield printable(symbol)
 
 
 class _Steps:

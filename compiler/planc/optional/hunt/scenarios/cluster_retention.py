@@ -20,7 +20,7 @@ def retaining_steps(
 ) -> Iterator[n.WaitUntil]:
     """Yield a step that names each cluster which the `kept` statements would not start."""
     clusters = clusters_of(plan, scenario)
-    started = _closure(plan, (each.key for each in names.symbols_in(kept)))
+    started = _closure(plan, (each.key for each in names.workloads_in(kept)))
     own = {each.name for each in scenario.own_clusters}
     # A cluster is declared after its dependencies, which start with it.
     for cluster in reversed(clusters):

@@ -13,7 +13,7 @@ from planc import model as m
 from planc.analysis.symbol_tables import FileSymbols
 from planc.optional.hunt.plans.syntax_node_helpers import CHECKS, WATCHES, is_fault
 from planc.syntax import nodes as n
-from planc.syntax.traversal import walk
+from planc.syntax.traversal import walk, written_name
 
 
 def own_block(call: n.Node, file: FileSymbols) -> n.FaultDeclaration | None:
@@ -76,12 +76,6 @@ def calls_in(statements: Sequence[n.Node], file: FileSymbols) -> Iterator[n.Faul
         yield call
         if (block := own_block(call, file)) and steps_of(call, file, is_set_up=False) is None:
             yield from calls_in(block.body, file)
-
-
-def written_name(name: n.Node) -> str:
-    if isinstance(name, n.Attribute):
-        return f"{written_name(name.value)}.{name.name}"
-    return name.id if isinstance(name, n.Name) else ""
 
 
 def _is_repair(step: n.Node) -> bool:

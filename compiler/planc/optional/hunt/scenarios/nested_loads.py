@@ -147,7 +147,9 @@ class _Unwrapper:
         same as the next such load. The blocks of checks between its faults then follow it.
         """
         self._is_before_load = False
-        models = (getattr(self._file.find(each.id), "model", None) for each in run.workloads)
+        models = (
+            getattr(self._file.find(each.id, "workload"), "model", None) for each in run.workloads
+        )
         if run.duration or not any(isinstance(e, m.Workload) and not e.operations for e in models):
             yield run
             return

@@ -17,7 +17,7 @@ from planc.optional.hunt.plans.syntax_node_helpers import (
     quantity,
     words_in,
 )
-from planc.optional.hunt.scenarios.base_scenario import BaseScenario
+from planc.optional.hunt.scenarios.base_scenario import BaseScenario, Load, Step
 from planc.optional.hunt.schedules.fault_schedule import ScheduledFault
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk, with_fields
@@ -62,6 +62,18 @@ def scale_workloads(
             return with_fields(node, body=tuple(map(edit_item, node.body)))
         return node
 
+    # A default workload has no rate of its own.
+    implied = {each.name for each in base.planned_workloads if each.span == GENERATED}
+
+    def edit_step(step: Step) -> Step:
+        if isinstance(step, Load) and step.rate and implied.issuperset(step.workloads):
+            return replace(
+                step, rate=scaled(step.rate), planned_rate=step.planned_rate or step.rate
+            )
+        return step
+
+    if amount == "rate":
+        base = replace(base, steps=tuple(map(edit_step, base.steps)))
     return _edit_declarations(base, edit)
 
 

@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from planc import model as m
 from planc.analysis.operation_checks import uses_keys, writes_values
 from planc.analysis.symbol_tables import FileSymbols, Symbol
+from planc.optional.hunt.plans.plan_namespace import printable
 from planc.pipeline.build import Build
 from planc.syntax import nodes as n
 from planc.syntax.printer import SyntaxPrinter
@@ -52,7 +53,7 @@ def sent_operations(
     build: Build, plan: m.Plan, run: n.Run, translate: Translate
 ) -> Iterator[SentOperation]:
     for reference in run.workloads:
-        symbol = build.analyzer.files[plan.path].find(reference.id)
+        symbol = build.analyzer.files[plan.path].find(reference.id, "workload")
         assert symbol is not None
         if isinstance(symbol.model, m.Workload):
             yield from _of_workload(build, plan, symbol, reference.id, translate)
@@ -61,7 +62,7 @@ def sent_operations(
 def _of_workload(
     build: Build, plan: m.Plan, symbol: Symbol, written: str, translate: Translate
 ) -> Iterator[SentOperation]:
-    node, workload, own_name = symbol.node, symbol.model, symbol.name
+    node, workload, own_name = printable(symbol), symbol.model, symbol.name
     assert isinstance(node, n.Workload)
     assert isinstance(workload, m.Workload)
     client = plan.declaration(workload.client.key)

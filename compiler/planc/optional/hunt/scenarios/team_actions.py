@@ -18,11 +18,11 @@ from planc.optional.hunt.plans.syntax_node_helpers import (
     duration,
     seconds_of,
 )
-from planc.optional.hunt.scenarios.fault_blocks import has_inner_times, written_name
+from planc.optional.hunt.scenarios.fault_blocks import has_inner_times
 from planc.optional.hunt.schedules.fault_schedule import ScheduledFault
 from planc.syntax import nodes as n
 from planc.syntax.fault_loops import is_fault_loop, passes
-from planc.syntax.traversal import walk
+from planc.syntax.traversal import walk, written_name
 from planc.vocabulary import incident_library
 from planc_host import bundled_libraries
 from planc_vocabulary.faults import DOWN_KINDS, HEALING_FAULTS, POWER_CUTS
@@ -50,7 +50,9 @@ class ActionFinder:
         self._own_statements = {each.span for each in walk(scenario)}
         self._has_spares = any(each.spare for cluster in clusters for each in cluster.members)
         runs = (each for each in self._parts(scenario.body) if isinstance(each, n.Run))
-        symbols = filter(None, (file.find(each.id) for run in runs for each in run.workloads))
+        symbols = filter(
+            None, (file.find(each.id, "workload") for run in runs for each in run.workloads)
+        )
         loads = (each.model for each in symbols if isinstance(each.model, m.Workload))
         self._load_clients = {each.client.key for each in loads}
 
@@ -121,7 +123,9 @@ class ActionFinder:
         return False
 
     def _may_operate(self, call: n.Node) -> bool:
-        if not isinstance(call, n.ClientCall) or not (client := self._file.find(call.client.id)):
+        if not isinstance(call, n.ClientCall) or not (
+            client := self._file.find(call.client.id, "client")
+        ):
             return True
         if client.key not in self._load_clients or not isinstance(client.model, m.Client):
             return True

@@ -11,7 +11,7 @@ from functools import partial
 from random import Random
 
 from planc.optional.hunt.plans.syntax_node_helpers import GENERATED, call, name
-from planc.optional.hunt.scenarios.base_scenario import COUNTED_LOAD_SECONDS, BaseScenario
+from planc.optional.hunt.scenarios.base_scenario import COUNTED_LOAD_SECONDS, BaseScenario, Load
 from planc.optional.hunt.scenarios.fault_model import FaultModel
 from planc.optional.hunt.scenarios.parameter_variation import (
     NODES,
@@ -252,9 +252,13 @@ def with_more_load(trial: Trial) -> Trial:
         planned.get(each.name.id, each) if isinstance(each, n.Workload) else each
         for each in trial.base.declarations
     )
+    steps = tuple(
+        replace(e, rate=e.planned_rate) if isinstance(e, Load) and e.planned_rate else e
+        for e in trial.base.steps
+    )
     return replace(
         trial,
-        base=replace(trial.base, declarations=declarations),
+        base=replace(trial.base, declarations=declarations, steps=steps),
         schedule=tuple(replace(each, at=each.at + _LEAD) for each in trial.schedule),
         load_duration=trial.load_duration and trial.load_duration + _LEAD + _TAIL,
     )

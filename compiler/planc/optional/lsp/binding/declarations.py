@@ -56,8 +56,9 @@ class DeclarationBinder(StatementBinder):
                 if alias:
                     self.name(alias, Alias(alias.id), True)
             case n.Extend(target=target, like=like, body=body):
-                for each in filter(None, (target, like)):
-                    self.declared(each)
+                self.declared(target)
+                if like is not None:
+                    self.declared(like, "service")
                 owner = n.Name(
                     target.span, target.id if isinstance(target, n.Name) else target.name
                 )
@@ -69,7 +70,7 @@ class DeclarationBinder(StatementBinder):
                 self.scenario(node)
             case _:
                 if isinstance(name, n.Name):
-                    self.name(name, Declared(name.id), True)
+                    self.name(name, Declared(name.id, KINDS.get(type(node), "")), True)
                 self.declaration(node)
         self.close()
         self.service, self.words, self.workloads = None, (), ()
@@ -143,7 +144,7 @@ class DeclarationBinder(StatementBinder):
         for each in node.body:
             if isinstance(each, n.Nodes):
                 self.visit_all(each.count)
-                if found := self.declared(each.service):
+                if found := self.declared(each.service, "service"):
                     services.append(found)
                 if each.label:
                     self.name(each.label, Undeclared("label", each.label.id))
@@ -163,7 +164,7 @@ class DeclarationBinder(StatementBinder):
         for each in body:
             match each:
                 case n.Setting(word="client", arguments=(n.Name() as name,)):
-                    client = self.declared(name)
+                    client = self.declared(name, "client")
         for each in body:
             match each:
                 case n.Setting(word="client"):
@@ -171,7 +172,7 @@ class DeclarationBinder(StatementBinder):
                 case n.Setting(word="env", arguments=(_, value)):
                     self.visit(value)
                 case n.Subscribers(operation=operation):
-                    owner = self.declared(each.client) if each.client else client
+                    owner = self.declared(each.client, "client") if each.client else client
                     owners = (owner,) if owner else ()
                     self.name(operation, Member(owners, "operation", operation.id))
                     if each.on is not None:
@@ -186,12 +187,12 @@ class DeclarationBinder(StatementBinder):
                     self.visit(each)
 
     def of_machine(self, node: n.Machine) -> None:
-        self.declared(node.of)
+        self.declared(node.of, "" if node.on_cluster else "service")
         client: Owner | None = None
         for each in node.body:
             match each:
                 case n.Setting(word="client", arguments=(n.Name() as name,)):
-                    client = self.declared(name)
+                    client = self.declared(name, "client")
                 case n.Setting(word="state", arguments=(value,)):
                     self.words = _SERVICE_BUILTINS
                     self.visit_all(value)
@@ -285,7 +286,7 @@ def _workloads_in(body: Any) -> Iterable[Owner]:
     while pending:
         current = pending.pop(0)
         if isinstance(current, n.Run):
-            yield from (Declared(each.id) for each in current.workloads)
+            yield from (Declared(each.id, "workload") for each in current.workloads)
         if isinstance(current, n.Node):
             pending += [getattr(current, field, ()) for field in ("body", "otherwise", "choices")]
         elif isinstance(current, tuple):

@@ -60,26 +60,26 @@ class ScopeRecorder:
     def find(self, name: str) -> Local | None:
         return next((scope[name] for scope in reversed(self.scopes) if name in scope), None)
 
-    def declared(self, node: n.Node) -> Owner | None:
+    def declared(self, node: n.Node, kind: str = "") -> Owner | None:
         """Record a reference to a declaration, which can be qualified as `library.name`."""
         if isinstance(node, n.Attribute) and isinstance(node.value, n.Name):
             self.name(node.value, Alias(node.value.id))
-            target = Declared(f"{node.value.id}.{node.name}")
+            target = Declared(f"{node.value.id}.{node.name}", kind)
             self.add(node.span.end - len(node.name), node.span.end, node.name, target)
             return target
         if not isinstance(node, n.Name):
             return None
-        if found := self.find(node.id):
+        if not kind and (found := self.find(node.id)):
             self.name(node, found)
             return found
         alias, dot, inner = node.id.partition(".")
         if dot:
             start, end = node.span.start, node.span.end
             self.add(start, start + len(alias), alias, Alias(alias))
-            self.add(end - len(inner), end, inner, Declared(node.id))
+            self.add(end - len(inner), end, inner, Declared(node.id, kind))
         else:
-            self.name(node, Declared(node.id))
-        return Declared(node.id)
+            self.name(node, Declared(node.id, kind))
+        return Declared(node.id, kind)
 
     def search(self, word: str, pattern: str, start: int, end: int) -> int | None:
         """Find the offset of a word that has no span in the syntax tree."""

@@ -75,7 +75,7 @@ class StatementBinder(ScopeRecorder):
         """Visit a statement with a block."""
         self.visit_children(node, "body", "otherwise", "workloads")
         for workload in getattr(node, "workloads", ()):
-            self.declared(workload)
+            self.declared(workload, "workload")
         self.block(getattr(node, "body", ()), node.span.end)
         self.block(getattr(node, "otherwise", None) or (), node.span.end)
 
@@ -115,7 +115,7 @@ class StatementBinder(ScopeRecorder):
         self.visit_all(node.arguments)
 
     def client_call(self, node: n.ClientCall | n.KnownHarm) -> None:
-        owner = self.declared(node.client)
+        owner = self.declared(node.client, "client")
         owners = (owner,) if owner else ()
         self.name(node.operation, Member(owners, "operation", node.operation.id))
         self.visit_children(node, "client", "operation", "harm")
@@ -146,13 +146,13 @@ class StatementBinder(ScopeRecorder):
 
     def play(self, node: n.Play) -> None:
         self.declared(node.schedule)
-        self.declared(node.client)
+        self.declared(node.client, "client")
         self.visit_children(node, "schedule", "client")
 
     def measure(self, node: n.Measure) -> None:
         owners = self.workloads
         if node.workload is not None:
-            found = self.declared(node.workload)
+            found = self.declared(node.workload, "workload")
             owners = (found,) if found else ()
         if node.of is not None:
             at = self.search(node.of, r"\bof\s+({})\b", node.span.start, node.span.end)
@@ -163,14 +163,14 @@ class StatementBinder(ScopeRecorder):
 
     def history(self, node: n.ExpectHistory) -> None:
         if node.workload is not None:
-            self.declared(node.workload)
+            self.declared(node.workload, "workload")
         self.visit_children(node, "workload")
 
     def selection(self, node: n.OperationSelection) -> None:
-        owner = self.declared(node.client)
+        owner = self.declared(node.client, "client")
         self.name(node.operation, Member((owner,) if owner else (), "operation", node.operation.id))
         if node.workload is not None:
-            self.declared(node.workload)
+            self.declared(node.workload, "workload")
 
     def agrees(self, node: n.ExpectAgrees) -> None:
         self.visit_children(node, "first", "second", "variable")
@@ -190,7 +190,7 @@ class StatementBinder(ScopeRecorder):
         self.visit_children(node, "when")
 
     def version(self, node: n.Version) -> None:
-        service = self.declared(node.service) if node.service is not None else None
+        service = self.declared(node.service, "service") if node.service is not None else None
         for each in node.settings:
             if each.word == "param" and isinstance(param := each.arguments[0], n.Name):
                 self.name(param, Member((service,) if service else (), "param", param.id))
