@@ -36,6 +36,7 @@ SIMULATED = {
     "docs/how-to/read-a-report.md",
     "docs/how-to/recipes.md",
     "docs/mutation.md",
+    "docs/reference/defaults.md",
     "docs/reference/faults.md",
     "docs/tutorial.md",
 }
@@ -104,7 +105,7 @@ def test_the_fix_and_the_third_verdict_are_as_the_readme_says(tmp_path: Path) ->
     launch.planc("init", "demo", cwd=tmp_path, check=True)
     demo, sync = tmp_path / "demo", "os.fsync(os.open(self.file.parent, os.O_RDONLY))"
     (demo / file).write_text(re.sub(rf"{call}\(.*", rf"\g<0>; {sync}", (demo / file).read_text()))
-    too_short = 'scenario "short" {\n run traffic for 1s\n expect p99 latency < 1s\n}\n'
+    too_short = 'scenario "short" {\n run kv for 1s at 50/s\n expect p99 latency < 1s\n}\n'
     (demo / "plans/power.plan").write_text(plan + too_short)
 
     output = launch.pytest("plans/power.plan", cwd=demo).stdout

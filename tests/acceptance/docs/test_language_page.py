@@ -17,7 +17,7 @@ from planc_grammar.reference import read_pages
 from support.core_keywords import keywords_in, keywords_in_fragment
 
 PAGE = explain_word("language")
-PLAN = PAGE.split("```")[1].removeprefix("plan\n")
+PLAN, SMALL_PLAN = (each.removeprefix("plan\n") for each in PAGE.split("```")[1::2])
 CORE_PART, _, EXTENSIONS_PART = PAGE.partition("## Extensions")
 LINES = [
     (place, code)
@@ -85,6 +85,7 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     (tmp_path / "planc.yaml").touch()
     (tmp_path / "server.py").write_text(SERVER.format(folder=str(tmp_path / "shared")))
     (tmp_path / "plans/page.plan").write_text(PLAN)
+    (tmp_path / "plans/small.plan").write_text(SMALL_PLAN)
     monkeypatch.chdir(tmp_path)
     return tmp_path
 
@@ -147,7 +148,7 @@ def test_the_plan_passes(project: Path, capfd: pytest.CaptureFixture[str]) -> No
     status = main(["run", "--on", "local"])
 
     out = capfd.readouterr().out
-    assert (status, "2 passed" in out) == (0, True), out
+    assert (status, "3 passed" in out) == (0, True), out
 
 
 def test_every_keyword_has_a_meaning_and_an_example(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -191,7 +191,8 @@ class SyntaxPrinter:
                 head = f"workload {text(workload)} on {text(loaded)} {{"
                 return "\n".join((head, *map(text, settings), "}"))
             case n.Setting(word="client", arguments=(client,)):
-                return f"client {text(client)}"
+                # Without indentation, it would be parsed as the plan's next declaration.
+                return f"  client {text(client)}"
             case n.Setting(word="set", arguments=(parameter, value)):
                 return f"set {text(parameter)} = {text(value)}"
         raise TypeError(f"cannot print the generated node {node!r}")

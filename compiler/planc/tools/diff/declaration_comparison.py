@@ -32,6 +32,7 @@ from planc.tools.diff.change_collector import Differ, Scope
 from planc.tools.diff.compose_comparison import compare_compose_services
 from planc.tools.diff.mock_comparison import compare_mock_routes
 from planc.tools.diff.revision_snapshot import Revision
+from planc.tools.diff.spelled_defaults import without_defaults
 from planc.tools.diff.state_machine_comparison import compare_transitions
 
 EMPTY_SCOPE = Scope()
@@ -46,6 +47,7 @@ def compare(
 
     For a cluster that is declared in a scenario, `scope` holds that scenario's names.
     """
+    old, new = without_defaults(old, new, differ.new), without_defaults(new, old, differ.old)
     if type(old) is not type(new):
         differ.add(DIFFERENT, new.kind, f"the {new.kind} `{new.name}`", old, new)
     elif not isinstance(new, m.Let) and not differ.same(old, new, scope):

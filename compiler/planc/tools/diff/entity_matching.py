@@ -182,6 +182,8 @@ class _DeclarationMatcher:
             moved = f"{self.files.get(path, path)}#{name}"
             if moved in unmatched.new and unmatched.new[moved].kind == each.kind:
                 self.take(key, moved)
+        # The key of a shared name depends on the order of its declarations.
+        self.after(lambda: unmatched.by(lambda each, new: (self.place(each, new), each.name)))
         self.after(lambda: unmatched.by(lambda each, _: (each.kind, each.name)))
         for _ in range(2):  # A renamed declaration may refer to another one.
             self.after(self.by_meaning)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import dataclass
 
 from planc import model as m
@@ -69,6 +70,8 @@ class Diagrams:
     clusters: tuple[Topology, ...]
     timelines: tuple[Timeline, ...]
     machines: tuple[StateMachine, ...]
+    defaults: tuple[str, ...] = ()
+    """What the plan leaves out, as the lines that would spell it out."""
 
 
 def build_diagrams(plan: m.Plan, source_text: SourceText) -> Diagrams:
@@ -85,7 +88,21 @@ def build_diagrams(plan: m.Plan, source_text: SourceText) -> Diagrams:
         tuple(_topology(plan, each, source_text) for each in [*shared, *own]),
         tuple(timeline(plan, each, source_text) for each in plan.scenarios),
         tuple(_machine(each) for each in plan.declarations if isinstance(each, m.StateMachine)),
+        tuple(_defaults(plan)),
     )
+
+
+def _defaults(plan: m.Plan) -> Iterator[str]:
+    declarations = [each for each in plan.declarations if each.key not in plan.superseded]
+    for each in declarations:
+        if isinstance(each, m.Cluster) and each.is_implied:
+            yield f"cluster {each.name} {{ nodes 1 of {each.name} }}"
+    for each in declarations:
+        if isinstance(each, m.Client) and not each.has_over:
+            port = f" on port {each.port}" if each.port else ""
+            yield f"client {each.name} over {each.over}{port}"
+        elif isinstance(each, m.Workload) and each.is_implied:
+            yield f"workload {each.name} on {each.cluster.name} {{ client {each.client.name} }}"
 
 
 def _topology(plan: m.Plan, cluster: m.Cluster, source_text: SourceText) -> Topology:
@@ -112,6 +129,8 @@ def _count(member: m.Nodes, cluster: m.Cluster, source_text: SourceText) -> int:
 
 
 def _pace(workload: m.Workload, source_text: SourceText) -> str:
+    if workload.is_implied:
+        return "1 client, equal mix, 10 keys"
     clients = source_text.of(workload.clients.span) if workload.clients else "1"
     rate = (
         source_text.of(workload.rate.span).removeprefix("rate ") if workload.rate else "closed loop"

@@ -54,6 +54,8 @@ def render(diagrams: Diagrams) -> str:
     parts = [f"## {label(diagrams.title)}", ""]
     if diagrams.clusters:
         parts += ["### Clusters", "", *fenced(topologies(diagrams.clusters))]
+    if diagrams.defaults:
+        parts += ["### Defaults", "", *(f"- `{each}`" for each in diagrams.defaults), ""]
     for each in diagrams.timelines:
         parts += [f"### {label(each.title)}", ""]
         parts += fenced(gantt(each)) if each.bars else ["No step of this scenario takes time.", ""]

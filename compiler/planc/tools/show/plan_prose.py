@@ -85,7 +85,9 @@ class _PlanDescriber(StatementDescriber):
     def cluster(self, cluster: m.Cluster) -> str:
         members = []
         for each in cluster.members:
-            count = str(len(cluster.node_names)) if cluster.stack else self.text(each.count)
+            # The count of a default cluster has no text of its own, even after an `extend`.
+            is_written = not cluster.stack and each.count.span != each.span
+            count = self.text(each.count) if is_written else str(len(cluster.node_names))
             where = f" in zone {each.zone}" if each.zone else ""
             spare = "spare " if each.spare else ""
             noun = "node" if count == "1" else "nodes"
@@ -138,7 +140,9 @@ class _PlanDescriber(StatementDescriber):
         clients = self.text(load.clients) if load.clients else "one"
         noun = "client" if clients in ("1", "one") else "clients"
         subject = f"`{load.name}` runs {clients} {noun} against `{load.cluster.name}`"
-        if load.rate is None:
+        if load.is_implied:
+            pace = "at the rate of its `run`, or else one request after another"
+        elif load.rate is None:
             pace = "each waiting for a response before it sends the next request"
         elif load.rate.end is None:
             pace = f"sending requests at {self.text(load.rate.start)} regardless of responses"

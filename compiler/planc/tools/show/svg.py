@@ -29,6 +29,9 @@ def render(diagrams: Sequence[Diagrams]) -> str:
         canvas.y += 36
         for cluster in each.clusters:
             topology(canvas, cluster)
+        for default in each.defaults:
+            canvas.text(_LEFT, canvas.y, truncate(f"default: {default}", WIDTH - 48, 7.2), "q m")
+            canvas.y += 18
         for timeline in each.timelines:
             scenario(canvas, timeline)
             checklist(canvas, timeline)

@@ -15,6 +15,8 @@ def render(diagrams: Diagrams) -> str:
     lines = [f"{diagrams.path}  {diagrams.title}", ""]
     for cluster in diagrams.clusters:
         lines += [*topology(cluster), ""]
+    if diagrams.defaults:
+        lines += ["defaults", *(f"  {each}" for each in diagrams.defaults), ""]
     for each in diagrams.timelines:
         lines += [*timeline(each), ""]
         if each.checklist:

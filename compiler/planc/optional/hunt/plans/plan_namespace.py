@@ -187,15 +187,6 @@ class PlanNamespace:
         )
 
 
-def printable(symbol: Symbol) -> n.Node:
-    """Return the syntax of a declaration. The spans of an implied one do not hold its text."""
-    return _as_generated(symbol.node) if symbol.is_implied else symbol.node
-
-
-def _as_generated(node: n.Node) -> n.Node:
-    return with_fields(substitute(node, _as_generated), span=GENERATED)
-
-
 def _symbol_at(node: n.Node, file: FileSymbols, kind: str = "") -> Symbol | None:
     match node:
         case n.Name(id=written):

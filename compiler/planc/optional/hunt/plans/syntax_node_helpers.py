@@ -7,11 +7,12 @@ from __future__ import annotations
 import re
 from collections.abc import Container, Iterator
 
+from planc.analysis.symbol_tables import Symbol
 from planc.syntax import nodes as n
 from planc.syntax.printer.generated_nodes import GENERATED as GENERATED
 from planc.syntax.printer.generated_nodes import call as call
 from planc.syntax.printer.generated_nodes import name as name
-from planc.syntax.traversal import walk
+from planc.syntax.traversal import substitute, walk, with_fields
 from planc_vocabulary.faults import VERSION_CHANGES, kinds_of
 from planc_vocabulary.units import UNITS
 
@@ -76,6 +77,15 @@ def is_fault(node: n.Node) -> bool:
 
 def has_upgrade(root: object) -> bool:
     return any(isinstance(each, n.Fault) and each.kind in UPGRADE_KINDS for each in walk(root))
+
+
+def printable(symbol: Symbol) -> n.Node:
+    """Return the syntax of a declaration. The spans of an implied one do not hold its text."""
+    return _as_generated(symbol.node) if symbol.is_implied else symbol.node
+
+
+def _as_generated(node: n.Node) -> n.Node:
+    return with_fields(substitute(node, _as_generated), span=GENERATED)
 
 
 def declared_name(node: n.Node) -> str | None:

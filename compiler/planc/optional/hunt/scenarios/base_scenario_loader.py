@@ -16,7 +16,7 @@ from pathlib import Path
 from planc import model as m
 from planc.analysis.scenario_resolver import resolve_suppressions
 from planc.errors import UsageError
-from planc.optional.hunt.plans.plan_namespace import PlanNamespace, printable
+from planc.optional.hunt.plans.plan_namespace import PlanNamespace
 from planc.optional.hunt.plans.plan_printer import FINDING_TITLE_PREFIX
 from planc.optional.hunt.plans.syntax_node_helpers import (
     GENERATED,
@@ -25,6 +25,7 @@ from planc.optional.hunt.plans.syntax_node_helpers import (
     has_upgrade,
     is_fault,
     names_in,
+    printable,
     quantity,
     seconds_of,
 )

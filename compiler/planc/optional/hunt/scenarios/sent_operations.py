@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from planc import model as m
 from planc.analysis.operation_checks import uses_keys, writes_values
 from planc.analysis.symbol_tables import FileSymbols, Symbol
-from planc.optional.hunt.plans.plan_namespace import printable
+from planc.optional.hunt.plans.syntax_node_helpers import printable
 from planc.pipeline.build import Build
 from planc.syntax import nodes as n
 from planc.syntax.printer import SyntaxPrinter
