@@ -306,7 +306,7 @@ def test_each_spelling_has_the_same_history_under_bare_pytest(capsys):
     modules = (f"generated/test_{name}.py" for name in plans)
     output = launch.pytest(*modules, cwd=Path("demo").absolute()).stdout
 
-    histories = [each.read_bytes() for each in Path("demo/reports").glob("*/**/history.jsonl")]
+    histories = [next(Path("demo/reports", e).rglob("history.jsonl")).read_bytes() for e in plans]
     assert "3 failed" in output
     assert "acknowledged writes lost" in output
-    assert histories == histories[:1] * 3 != []
+    assert histories == histories[:1] * 3

@@ -298,7 +298,8 @@ class _ClientResolver:
                 "wrong-action",
                 line.span,
                 f"an operation over {protocol} must be {self.protocol.operation}",
-                help=f"for example, {self.protocol.example}",
+                help=f"for example, {self.protocol.example}"
+                + ("" if self.node.has_over else "; for another protocol, add `over PROTOCOL`"),
             )
             return None
         if action is None:
