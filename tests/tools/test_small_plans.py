@@ -119,6 +119,7 @@ def with_lines(text, lines):
 @pytest.mark.parametrize("shape", SHAPES)
 def test_a_shape_starts_one_cluster_and_a_hunt_keeps_it(shape):
     assert started(SHAPES[shape]) == ["store"]
+    assert main(["lint", "a.plan", "--select", "shadowed-name"]) == 0
 
     [base] = load_base_scenarios(Project.find(), ["a.plan"])
 
@@ -226,6 +227,13 @@ def test_a_spare_service_leaves_a_declared_cluster_the_only_one():
     declared = STORE + service("v2") + KV + "cluster old { nodes 1 of store }\n"
 
     assert started(declared + scenario('call kv.read("a")', "upgrade n1 to v2")) == ["old"]
+
+
+def test_a_plan_that_uses_another_one_keeps_its_defaults():
+    own = 'use "service.plan"\n' + service("own") + KV + power_cut("kv", "own")
+    Path("own.plan").write_text(f'plan "own"\n{own}')
+
+    assert started('use "own.plan"\nuse "service.plan"\n' + power_cut("kv", "n1")) == ["own"]
 
 
 def test_a_client_can_share_the_name_of_a_compose_service():

@@ -182,6 +182,9 @@ def _names_after_run(root: n.Node) -> list[n.Name]:
 
 def _workload_of(client: Symbol, name: n.Name, file: FileSymbols) -> Symbol:
     targets, span = _targets(client, name.id, file), name.span
+    inherited = file.implied.get((name.id, "workload"))
+    if inherited and _still_applies(inherited, targets, file):
+        return inherited
     cluster = n.Name(span, next(iter(targets), ""))
     node = n.Workload(span, name, cluster, (n.Setting(span, "client", (name,)),))
     label = shared_label(name.id, "workload")
@@ -192,8 +195,15 @@ def _workload_of(client: Symbol, name: n.Name, file: FileSymbols) -> Symbol:
         if not file.incomplete and not is_port_ambiguous(client):
             _report_targets(client.problems, name, list(targets))
         return replace(symbol, analyse=lambda _: None)
-    inherited = file.implied.get((name.id, "workload"))
-    return inherited if inherited and inherited.node == node else symbol
+    return symbol
+
+
+def _still_applies(workload: Symbol, targets: _Clusters, file: FileSymbols) -> bool:
+    """Return whether a file keeps the choice of one that it uses, as a hunt's finding must."""
+    assert isinstance(workload.node, n.Workload)
+    chosen = workload.file.find(written_name(workload.node.cluster))
+    others = [each for each in targets.values() if not chosen or each is not file.newest(chosen)]
+    return all(each.file is not file and (each.is_implied or each.is_bundled) for each in others)
 
 
 def _targets(client: Symbol, name: str, file: FileSymbols) -> _Clusters:
