@@ -11,6 +11,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import replace
 
+from planc.analysis.symbol_tables import KINDS, SHARING_KINDS
 from planc.diagnostics import Related
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import Subject
@@ -56,6 +57,7 @@ _DECLARES = (
 def check(plan: Subject) -> Iterator[Finding]:
     declared = _declared(plan)
     # A scenario's cluster replaces the plan's cluster, also for workloads, so it shadows nothing.
+    # It can share the name of a service, a client or a workload.
     without_clusters = _declared(plan, clusters=False)
     nodes = (node for file in plan.files.values() for node in file.tree.declarations)
     lets = {node.name.span for node in nodes if isinstance(node, n.Let)}
@@ -81,7 +83,7 @@ def _declared(plan: Subject, *, clusters: bool = True) -> dict[str, Span]:
         node.name.id: node.name.span
         for path in sorted(unaliased)
         for node in plan.files[path].tree.declarations
-        if isinstance(node, _DECLARES) and (clusters or not isinstance(node, n.Cluster))
+        if isinstance(node, _DECLARES) and (clusters or KINDS[type(node)] not in SHARING_KINDS)
     }
 
 
