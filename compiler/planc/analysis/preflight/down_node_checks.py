@@ -180,8 +180,15 @@ def _function(part: m.Part | None) -> str:
 
 
 def _is_quantified(read: m.Part, whole: m.Part | None) -> bool:
-    quantifiers = (each for each in m.walk(whole) if _function(each) in ("all", "any"))
-    return any(part is read for each in quantifiers for part in m.walk(each))
+    """Only its fields remember a list's absent nodes, so `all(distinct(...))` does not count."""
+    for part in m.walk(whole):
+        match part:
+            case m.Apply(function="all" | "any", arguments=(items,)):
+                while items is not read and isinstance(items, m.Member):
+                    items = items.value
+                if items is read:
+                    return True
+    return False
 
 
 def _allows_absence(part: m.Part) -> bool:
