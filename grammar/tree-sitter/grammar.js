@@ -693,6 +693,7 @@ module.exports = grammar({
       $.setting_mortal,
       $.setting_xfail,
       $.cases,
+      $.cases_from,
       $.cluster,
       $.allow,
       $._statement,
@@ -710,9 +711,16 @@ module.exports = grammar({
 
     cases: $ => seq('cases', $.case_columns, repeat($.case_row)),
 
+    cases_from: $ => seq('cases', 'from', $.text),
+
     case_columns: $ => seq($._row, repeat1(seq($.name, '|'))),
 
-    case_row: $ => seq($._row, repeat1(seq($._expr, '|'))),
+    case_row: $ => seq($._row, repeat1(seq($._expr, '|')), repeat($._row_mark)),
+
+    _row_mark: $ => choice(
+      $.ids_tags,
+      $.known_bug,
+    ),
 
     _statement: $ => choice(
       $.let,

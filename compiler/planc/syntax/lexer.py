@@ -53,6 +53,8 @@ _NAME_FOLLOWS = re.compile(r"[ \t]+\w")
 """What distinguishes `set total = 1` from the use of `steps` named `set`."""
 _OPERAND_FOLLOWS = re.compile(r'[ \t]*["\w{]')
 """What distinguishes a part or a clean-up from the use of `steps` named `steps` or `after`."""
+_MARK_FOLLOWS = re.compile(r'[ \t]*"|[ \t]+(?!(?:and|or|in|contains|matches)(?![\w-]))\w')
+"""What distinguishes the mark of a row from a cell that begins with the name `tags` or `xfail`."""
 _COUNT_ENDS = re.compile(r"[ \t]*(?:times[ \t]*\{|[+*/.]|-[ \t])")
 """What distinguishes `repeat until times { }`, with a variable named `until`, from a condition."""
 _DASHED = re.compile(_PATTERNS["DASHED"])
@@ -205,6 +207,8 @@ class Lexer:
         """Return whether a keyword is a name, as it can be in plans of earlier releases."""
         if kind in ("STEPS", "AFTER") and self.kind in ("_NL", "LBRACE") and "TOGETHER" in row:
             return not _OPERAND_FOLLOWS.match(self.text, end)
+        if kind in ("TAGS", "XFAIL") and self.kind == "BAR":
+            return not _MARK_FOLLOWS.match(self.text, end)
         if kind == "SET":
             return not _NAME_FOLLOWS.match(self.text, end)
         return kind == "UNTIL" and self.kind == "REPEAT" and bool(_COUNT_ENDS.match(self.text, end))

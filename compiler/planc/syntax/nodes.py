@@ -990,6 +990,10 @@ class Transition(Node):
 class Cases(Node):
     columns: tuple[Name, ...]
     rows: tuple[tuple[Expr, ...], ...]
+    marks: tuple[tuple[Ids | KnownBug, ...], ...] = ()
+    """The `tags` and `xfail` after each row."""
+    path: Text | None = None
+    """The file of `cases from`. Only the analysis reads its columns and rows."""
 
 
 class Allow(Node):

@@ -302,10 +302,12 @@ class Declarations(Statements):
 
     def cases(self, span: Span, children: Children) -> n.Cases:
         columns, *rows = children
-        valid_rows = []
-        for row in rows:
+        valid_rows, marks = [], []
+        for items in rows:
+            row = tuple(each for each in items if not isinstance(each, n.Ids | n.KnownBug))
             if len(row) == len(columns):
                 valid_rows.append(row)
+                marks.append(items[len(row) :])
                 continue
             place = row[0].span.to(row[-1].span)
             self.report(
@@ -315,7 +317,10 @@ class Declarations(Statements):
                 label=f"expected {len(columns)} cells",
                 help="write one value for each column",
             )
-        return n.Cases(span, columns, tuple(valid_rows))
+        return n.Cases(span, columns, tuple(valid_rows), tuple(marks))
+
+    def cases_from(self, span: Span, children: Children) -> n.Cases:
+        return n.Cases(span, (), (), path=children[0])
 
 
 def _setting(word: str) -> Any:

@@ -154,6 +154,7 @@ def _rest(line: Line, lines: Sequence[Line]) -> str:
 
 
 def _cells(tokens: Sequence[Token]) -> list[str]:
+    """Return the cells of a row, followed by the text of its marks."""
     cells: list[list[Token]] = [[]]
     depth = 0
     for token in tokens[1:]:
@@ -163,15 +164,13 @@ def _cells(tokens: Sequence[Token]) -> list[str]:
             cells.append([])
         else:
             cells[-1].append(token)
-    return [join_tokens(cell) for cell in cells[:-1]]
+    return [join_tokens(cell) for cell in cells]
 
 
 def _table(rows: list[list[str]]) -> list[str]:
     widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
     return [
-        "| "
-        + " | ".join(f"{cell:<{width}}" for cell, width in zip(row, widths, strict=True))
-        + " |"
+        "".join(f"| {cell:<{width}} " for cell, width in zip(row, widths, strict=True)).rstrip()
         for row in rows
     ]
 
