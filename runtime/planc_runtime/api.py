@@ -289,6 +289,7 @@ from planc_runtime.plan.scenario import Timeline as Timeline
 from planc_runtime.plan.scenario import cases as cases
 from planc_runtime.plan.scenario import facts as facts
 from planc_runtime.plan.scenario import for_values as for_values
+from planc_runtime.plan.scenario import marked_row as marked_row
 from planc_runtime.plan.scenario import scenario as scenario
 from planc_runtime.plan.target_builders import pods as pods
 from planc_runtime.plan.target_builders import release as release

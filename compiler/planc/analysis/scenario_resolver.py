@@ -152,24 +152,55 @@ class _ScenarioResolver:
         table = self.body.only(n.Cases)
         if table is None:
             return None
-        self.body.unique(table.columns, "the table has the column")
-        for column in table.columns:
+        cases = self.stored_cases(table, table.path) if table.path else self.inline_cases(table)
+        if cases is None:
+            self.scope.incomplete = True
+            return None
+        columns = table.columns or [n.Name(table.span, each) for each in cases.columns]
+        self.body.unique(columns, "the table has the column")
+        for column in columns:
             if column.id in self.scope.names:
                 self.body.unique(
                     [n.Name(self.node.span, column.id), column], "the scenario declares"
                 )
+        for index, column in enumerate(columns):
+            cells = [row[index] for row in cases.rows]
+            kinds = {cell.type for cell in cells}
+            kind = kinds.pop() if len(kinds) == 1 else "any"
+            self.scope.names[column.id] = self.local("column", column, kind, cells)
+        return cases
+
+    def stored_cases(self, table: n.Cases, path: n.Text) -> m.Cases | None:
+        from planc.analysis.case_file_loader import load_cases
+
+        cases = load_cases(self.resolver, table.span, path)
+        # A reader of the plan does not see the columns, so none may replace a name that it shows.
+        for column in cases.columns if cases else ():
+            if self.file.find(column) is not None:
+                message = f"the file's column `{column}` hides a name of the plan"
+                self.problems.report("bad-case-file", path.span, message, help="rename one of them")
+        return cases
+
+    def inline_cases(self, table: n.Cases) -> m.Cases:
         if not table.rows:
             self.problems.report(
                 "no-cases", table.span, "the table has no rows, so the scenario has no tests"
             )
-        rows = tuple(tuple(self.cell(cell) for cell in row) for row in table.rows)
-        for index, column in enumerate(table.columns):
-            cells = [row[index] for row in rows if len(row) > index]
-            kinds = {cell.type for cell in cells}
-            kind = kinds.pop() if len(kinds) == 1 else "any"
-            self.scope.names[column.id] = self.local("column", column, kind, cells)
         return m.Cases(
-            span=table.span, columns=tuple(column.id for column in table.columns), rows=rows
+            span=table.span,
+            columns=tuple(column.id for column in table.columns),
+            rows=tuple(tuple(self.cell(cell) for cell in row) for row in table.rows),
+            details=tuple(map(self.row_details, table.rows, table.marks)),
+        )
+
+    def row_details(
+        self, row: tuple[n.Expr, ...], marks: tuple[n.Ids | n.KnownBug, ...]
+    ) -> m.RowDetails:
+        reasons = (reason_of(self.resolver, e.reason) for e in marks if isinstance(e, n.KnownBug))
+        return m.RowDetails(
+            span=row[0].span.to(row[-1].span),
+            tags=tuple(name.id for each in marks if isinstance(each, n.Ids) for name in each.ids),
+            xfail="; ".join(reasons),
         )
 
     def cell(self, cell: n.Expr) -> m.Expression:

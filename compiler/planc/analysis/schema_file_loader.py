@@ -6,7 +6,6 @@ The schema is embedded in the generated module, so a change to the file is a cha
 from __future__ import annotations
 
 import json
-import math
 import re
 from collections.abc import Mapping
 from functools import partial
@@ -15,6 +14,7 @@ from typing import Any, cast, get_args
 from urllib.parse import quote, unquote
 
 from planc import model as m
+from planc.analysis.data_files import NotJson, find_data_file, literal_of
 from planc.analysis.file_path_resolver import PathError, resolve
 from planc.analysis.resolver_base import ResolverBase
 from planc.diagnostics import Severity
@@ -42,24 +42,12 @@ _DIRECTIONS = get_args(Direction)
 def schema_file(resolver: ResolverBase, node: n.Call) -> m.Expression:
     span = node.arguments[0].span
     text = resolver.plain(node.arguments[0], "the path")
-    if resolver.modules is None or span.path not in resolver.modules.project.files:
-        return resolver.placeholder(node.span)  # The span is in an editor buffer that has no file.
     name, _, pointer = text.partition("#")
-    project = resolver.modules.project
-    tried = project.files[span.path].tried
-    found = resolve(project.root, span.path, name)
-    tried.update(found.tried)
-    if isinstance(found, PathError):
-        help = (
-            "a path is relative to this file or to the project root, and must stay inside "
-            "the project"
-        )
-        resolver.problems.report(
-            "missing-file", span, f"`{name}` is not a file in this project", help=help
-        )
+    if resolver.modules is None or (path := find_data_file(resolver, name, span)) is None:
         return resolver.placeholder(node.span)
+    project = resolver.modules.project
     try:
-        document = load_document(project.root, found.path, tried)
+        document = load_document(project.root, path, project.files[span.path].tried)
         contents = document.contents
         if not pointer and isinstance(contents, dict) and {"openapi", "swagger"} & set(contents):
             raise BadSchema("the file describes a whole API", _schema_hint(name, contents))
@@ -156,20 +144,8 @@ def parse_yaml(data: bytes) -> Any:
     return yaml.load(data, Loader)
 
 
-def _literal(value: Any, span: Span) -> m.Expression:
-    match value:
-        case Mapping():
-            fields = tuple((str(name), _literal(each, span)) for name, each in value.items())
-            return m.RecordOf(span=span, type="record", fields=fields)
-        case list():
-            items = tuple(_literal(each, span) for each in value)
-            return m.ListOf(span=span, type="list", items=items)
-        case None:
-            return m.Constant(span=span, type="none", value=None)
-        case bool():
-            return m.Constant(span=span, type="bool", value=value)
-        case str():
-            return m.Constant(span=span, type="text", value=value)
-        case int() | float() if abs(value) < math.inf:
-            return m.Constant(span=span, type="number", value=value)
-    raise BadSchema(f"{value!r} is not a JSON value")
+def _literal(schema: Any, span: Span) -> m.Expression:
+    try:
+        return literal_of(schema, span)
+    except NotJson as error:
+        raise BadSchema(str(error)) from None

@@ -272,9 +272,15 @@ class _PlanModule(ModuleBuilder):
             found.append(planc("for_values", name, self.exprs.lower(loop.values)))
         if node.cases is not None:
             names = strings(tuple(parameters[each] for each in node.cases.columns))
-            rows = [row_of(positional(*map(self.exprs.lower, row))) for row in node.cases.rows]
+            rows = map(self.row, node.cases.rows, node.cases.details)
             found.append(planc("cases", names, spread(List(positional(*rows)))))
         return found
+
+    def row(self, cells: tuple[m.Expression, ...], details: m.RowDetails) -> Code:
+        values = positional(*map(self.exprs.lower, cells))
+        marks = [keyword("tags", strings(details.tags))] if details.tags else []
+        marks += constants({"xfail": details.xfail or None})
+        return planc("marked_row", *values, *marks) if marks else row_of(values)
 
 
 class _TitleExpressions(Expressions):

@@ -114,7 +114,9 @@ from planc.model.plan import Cases as Cases
 from planc.model.plan import Library as Library
 from planc.model.plan import Loop as Loop
 from planc.model.plan import Plan as Plan
+from planc.model.plan import RowDetails as RowDetails
 from planc.model.plan import Scenario as Scenario
+from planc.model.plan import StoredRow as StoredRow
 from planc.model.plan import Suppression as Suppression
 from planc.model.statements import Abort as Abort
 from planc.model.statements import Always as Always

@@ -11,9 +11,30 @@ from planc.model.expressions import Expression
 from planc.model.statements import Statement
 
 
+class StoredRow(Part):
+    """The origin of a row of `cases from`."""
+
+    place: str
+    """The file and the line: "plans/orders.csv:3"."""
+    json: str
+    """Its values by column."""
+
+
+class RowDetails(Item):
+    """What a row of a table has besides its values."""
+
+    tags: tuple[str, ...] = ()
+    xfail: str = ""
+    stored: StoredRow | None = None
+
+
 class Cases(Item):
     columns: tuple[str, ...]
     rows: tuple[tuple[Expression, ...], ...]
+    details: tuple[RowDetails, ...] = ()
+    """One for each row."""
+    file: str = ""
+    """The file of `cases from`, relative to the project root."""
 
 
 class Loop(Item):

@@ -77,7 +77,12 @@ def marked_reasons(plan: m.Plan, scenario: m.Scenario) -> list[str]:
 
 def known_bug_of(plan: m.Plan, scenario: m.Scenario) -> str:
     """Return the reasons of all `xfail` marks that concern a scenario, in one line."""
-    return "; ".join(filter(None, (scenario.xfail, *marked_reasons(plan, scenario))))
+    of_rows = dict.fromkeys(row.xfail for row in row_details(scenario))
+    return "; ".join(filter(None, (scenario.xfail, *of_rows, *marked_reasons(plan, scenario))))
+
+
+def row_details(scenario: m.Scenario) -> tuple[m.RowDetails, ...]:
+    return scenario.cases.details if scenario.cases else ()
 
 
 def workloads_of(plan: m.Plan, run: m.Run) -> list[m.Workload]:

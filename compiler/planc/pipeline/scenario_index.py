@@ -10,7 +10,7 @@ from typing import Any
 from planc import model as m
 from planc.model.blocks import inlined
 from planc.model.project_programs import may_run_project_files
-from planc.model.scenario_facts import known_bug_of, services_of
+from planc.model.scenario_facts import known_bug_of, row_details, services_of
 from planc.source.span import Span
 from planc.vocabulary import FAULTS
 from planc_vocabulary.faults import ON_PORT
@@ -90,9 +90,16 @@ def _scenario(plan: m.Plan, scenario: m.Scenario, test: str) -> dict[str, Any]:
         "skip_on": dict(scenario.skip_on),
         "known_bug": known_bug_of(plan, scenario),
         **_explored(plan, scenario),
+        **_row_tags(scenario),
         "parameters": _parameters(scenario),
         "cases": _cases(plan, scenario),
     }
+
+
+def _row_tags(scenario: m.Scenario) -> dict[str, list[list[str]]]:
+    """Return an entry with the distinct tag lists of its rows, if any row has a tag."""
+    distinct = sorted({row.tags for row in row_details(scenario)})
+    return {"row_tags": [list(each) for each in distinct]} if any(distinct) else {}
 
 
 def _explored(plan: m.Plan, scenario: m.Scenario) -> dict[str, list[list[str]]]:

@@ -45,6 +45,13 @@ class CompiledScenario:
     """The length of its blocks and waits, as far as the plan states it."""
     explored: tuple[frozenset[str], ...] = ()
     """The calls of each `explore together`, as CLIENT.OPERATION."""
+    row_tags: tuple[tuple[str, ...], ...] = ()
+    """The distinct tag lists of its rows."""
+
+    @property
+    def all_tags(self) -> tuple[str, ...]:
+        """The tags that at least one of its tests has."""
+        return tuple(dict.fromkeys(tag for tags in (self.tags, *self.row_tags) for tag in tags))
 
     def explores(self, calls: Sequence[str]) -> bool:
         return any(each.issuperset(calls) for each in self.explored)
@@ -223,6 +230,7 @@ def _plan(result: Result, plan: PlanResult) -> CompiledPlan:
             known_bug=row.get("known_bug", ""),
             has_fixed_names=not row["parameters"] and "{" not in row["title"],
             seconds=row.get("seconds", 0.0),
+            row_tags=tuple(map(tuple, row.get("row_tags", ()))),
             explored=tuple(map(frozenset, row.get("explored", ()))),
         )
         for row in index["scenarios"]

@@ -42,6 +42,13 @@ from planc_vocabulary.module_header import generated_from
 from planc_vocabulary.scenario_facts import Facts, Feature, facts_in
 
 
+class MarkedRow(tuple[Any, ...]):
+    """The values of a row that has its own tags or known bug."""
+
+    tags: tuple[str, ...]
+    xfail: str
+
+
 @dataclass(frozen=True, eq=False)
 class ScenarioDeclaration:
     plan: Plan
@@ -102,6 +109,12 @@ class ScenarioDeclaration:
             if each.kind in (each.POSITIONAL_OR_KEYWORD, each.KEYWORD_ONLY)
             if each.default is each.empty and each.name not in self.columns
         ]
+
+    def for_row(self, row: Sequence[Any]) -> ScenarioDeclaration:
+        """Return the scenario as if it had the marks of one of its rows."""
+        if not isinstance(row, MarkedRow):
+            return self
+        return replace(self, tags=(*self.tags, *row.tags), xfail=row.xfail or self.xfail)
 
     def with_fixtures(self, values: Mapping[str, Any]) -> ScenarioDeclaration:
         fixtures = {name: values[name] for name in self.fixture_names}
@@ -470,7 +483,15 @@ def _as_test(declaration: ScenarioDeclaration) -> Any:
 
 def cases(names: Sequence[str], rows: Sequence[Sequence[Any]]) -> Callable[[Body], Body]:
     """Run the scenario once for each row of a table."""
-    return _parametrized(tuple(names), tuple(tuple(row) for row in rows))
+    kept = tuple(row if isinstance(row, MarkedRow) else tuple(row) for row in rows)
+    return _parametrized(tuple(names), kept)
+
+
+def marked_row(*values: Any, tags: Sequence[str] = (), xfail: str = "") -> MarkedRow:
+    """Make a row of `cases` whose tests have further tags, or a known bug."""
+    row = MarkedRow(values)
+    row.tags, row.xfail = tuple(tags), xfail
+    return row
 
 
 def for_values(name: str, values: Any) -> Callable[[Body], Body]:

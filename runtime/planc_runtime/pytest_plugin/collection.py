@@ -12,7 +12,7 @@ from hashlib import sha256
 from importlib.util import module_from_spec, spec_from_file_location
 from pathlib import Path
 from types import FunctionType, ModuleType
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import pytest
 
@@ -30,6 +30,9 @@ from planc_runtime.pytest_plugin.session import request_of
 from planc_runtime.session_request import JUNIT_VARIABLE, SessionRequest
 from planc_vocabulary.format_versions import UnsupportedVersion
 from planc_vocabulary.module_header import generated_from
+
+if TYPE_CHECKING:
+    from planc_runtime.plan.scenario import ScenarioDeclaration
 
 _LONGEST_ID = 40
 _TAGS = pytest.StashKey[set[str]]()
@@ -132,12 +135,21 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     if declaration is None:
         return
     for names, rows in declaration.parameters:
-        metafunc.parametrize(names, rows, ids=[_case_id(row) for row in rows])
+        cases = [_case(metafunc.config, declaration, row) for row in rows]
+        metafunc.parametrize(names, cases, ids=[_case_id(row) for row in rows])
     repeat = metafunc.config.getoption("planc_repeat")
     if repeat > 1:
         metafunc.fixturenames.append(REPEAT)
         ids = [f"{REPEAT}{number}" for number in range(repeat)]
         metafunc.parametrize(REPEAT, range(repeat), indirect=True, ids=ids)
+
+
+def _case(config: pytest.Config, declaration: ScenarioDeclaration, row: tuple[Any, ...]) -> object:
+    """Give the tests of a marked row their own declaration, which `declaration_of` finds."""
+    if (own := declaration.for_row(row)) is declaration:
+        return row
+    register_tag(config, DECLARATION)
+    return pytest.param(*row, marks=getattr(pytest.mark, DECLARATION)(own))
 
 
 def _case_id(row: Iterable[Any]) -> str:

@@ -29,6 +29,7 @@ from planc_runtime.pytest_plugin.scenario_items import (
     declaration_of,
     parameters_of,
     repetition_of,
+    row_declaration,
     test_name,
 )
 from planc_runtime.pytest_plugin.session import (
@@ -91,7 +92,7 @@ def imported_declaration(item: pytest.Function) -> ScenarioDeclaration:
     """Return the whole declaration. Until its setup, a test may have only that of an index."""
     parent: Any = item.parent
     declaration: ScenarioDeclaration = getattr(getattr(parent.obj, item.originalname), DECLARATION)
-    return declaration
+    return row_declaration(item) or declaration
 
 
 def folder_of(item: pytest.Function) -> Path:

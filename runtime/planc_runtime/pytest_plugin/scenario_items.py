@@ -12,7 +12,7 @@ if TYPE_CHECKING:
     from planc_runtime.pytest_plugin.report_folders import PlanInProject
 
 DECLARATION = "planc_scenario"
-"""The attribute of the function that holds the scenario."""
+"""The attribute of the function that holds the scenario, and the mark that holds that of a row."""
 REPEAT = "planc_repeat"
 """The parameter that numbers the repetitions of a scenario."""
 NOTE = "planc"
@@ -86,7 +86,13 @@ def repetition_of(item: pytest.Item) -> int:
 
 def declaration_of(item: object) -> ScenarioDeclaration | None:
     """Return the scenario of a test, or None for any other test."""
-    return getattr(getattr(item, "function", None), DECLARATION, None)
+    return row_declaration(item) or getattr(getattr(item, "function", None), DECLARATION, None)
+
+
+def row_declaration(item: object) -> ScenarioDeclaration | None:
+    """Return the scenario with the tags and the `xfail` of a test's row, if that has any."""
+    marks = getattr(item, "own_markers", ())
+    return next((mark.args[0] for mark in marks if mark.name == DECLARATION), None)
 
 
 def may_be_skipped(item: pytest.Item) -> bool:

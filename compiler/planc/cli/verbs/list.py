@@ -113,7 +113,7 @@ def _show(compiled: Compiled) -> None:
             console.print(Text(f"  {scenario.line:>4}  {scenario.title}"), soft_wrap=True)
             for name, values in (
                 ("tests", (f"{scenario.test} ({scenario.cases} cases)",) if scenario.cases else ()),
-                ("tags", scenario.tags),
+                ("tags", scenario.all_tags),
                 ("covers", scenario.covers),
                 ("catches", scenario.catches),
                 ("xfail", (sanitize(scenario.known_bug),) if scenario.known_bug else ()),

@@ -13,15 +13,15 @@ def matches_any(
 ) -> bool:
     """Return whether `-k` and `-m` select one of these scenarios, which rules out a typo."""
 
-    def matches(each: UnaffectedScenario) -> bool:
-        marks = {*each.plan.tags, *each.scenario.tags}
+    def matches(each: UnaffectedScenario, of_row: Sequence[str]) -> bool:
+        marks = {*each.plan.tags, *each.scenario.tags, *of_row}
         identifiers = (each.scenario.title, each.scenario.test, each.plan.module.name)
         words = " ".join((*identifiers, *marks)).lower()
         return _evaluate(tags, marks.__contains__) and _evaluate(
             names, lambda w: w.lower() in words
         )
 
-    return any(map(matches, scenarios))
+    return any(matches(each, row) for each in scenarios for row in each.scenario.row_tags or [()])
 
 
 def _evaluate(expression: str | None, matches_term: Callable[[str], bool]) -> bool:

@@ -116,7 +116,9 @@ def initialized(server: Server, _: lsp.InitializedParams) -> None:
     session.folder = os.path.abspath(root)
     session.checks.prepare()
     if server.can("workspace", "did_change_watched_files", "dynamic_registration"):
-        watcher = lsp.FileSystemWatcher("**/{*.plan,*.yaml,*.yml,*.env,.env*,*Dockerfile*}")
+        watcher = lsp.FileSystemWatcher(
+            "**/{*.plan,*.yaml,*.yml,*.?sv,*json,*.jsonl,*.env,.env*,*Dockerfile*}"
+        )
         options = lsp.DidChangeWatchedFilesRegistrationOptions([watcher])
         registration = lsp.Registration("files", lsp.WORKSPACE_DID_CHANGE_WATCHED_FILES, options)
         server.client_register_capability(lsp.RegistrationParams([registration]))

@@ -24,6 +24,7 @@ Env = Mapping[str, Form]
 _IGNORED = {
     "span",
     "written",
+    "stored",
     "key",
     "folder",
     "capability",

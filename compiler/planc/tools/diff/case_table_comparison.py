@@ -11,7 +11,10 @@ from planc.tools.diff.canonical_form import Form
 from planc.tools.diff.change import DIFFERENT, STRONGER, WEAKER, Verdict, by_set
 from planc.tools.diff.change_collector import Differ, Scope
 from planc.tools.diff.control_flow_comparison import by_values
+from planc.tools.diff.known_bug_comparison import compare_known_bugs
+from planc.tools.diff.revision_snapshot import Revision
 from planc.tools.diff.statement_pairing import pair
+from planc.tools.diff.tag_comparison import compare_tags
 
 RowComparator = Callable[[list[tuple[dict[str, Form], dict[str, Form]]]], Verdict]
 """Compares different values of variables by their effect on the scenario."""
@@ -152,12 +155,32 @@ def compare_cases(
         differ.add(
             compare_rows([(one, other)]),
             "cases",
-            "a row of the table",
+            _subject(new.details[j]),
             old.rows[i],
             new.rows[j],
+            texts=(_text(differ.old, old, i), _text(differ.new, new, j)),
             caveat=_REPLACED_VALUE_CAVEAT,
         )
+    for i, j in (*found.same, *found.changed):
+        _compare_marks(differ, old.details[i], new.details[j])
     for i in found.removed:
-        differ.add(WEAKER, "cases", "a row of the table", old.rows[i], None)
+        texts = (_text(differ.old, old, i), "")
+        differ.add(WEAKER, "cases", _subject(old.details[i]), old.rows[i], None, texts=texts)
     for j in found.added:
-        differ.add(STRONGER, "cases", "a row of the table", None, new.rows[j])
+        texts = ("", _text(differ.new, new, j))
+        differ.add(STRONGER, "cases", _subject(new.details[j]), None, new.rows[j], texts=texts)
+
+
+def _compare_marks(differ: Differ, old: m.RowDetails, new: m.RowDetails) -> None:
+    compare_known_bugs(differ, old, new, f"the expected result of {_subject(new)}")
+    if old.tags != new.tags:
+        compare_tags(differ, old.tags, new.tags, (old, new), f"the tags of {_subject(new)}")
+
+
+def _subject(row: m.RowDetails) -> str:
+    return f"the row at {row.stored.place}" if row.stored else "a row of the table"
+
+
+def _text(side: Revision, table: m.Cases, index: int) -> str:
+    row = table.details[index]
+    return row.stored.json if row.stored else side.text(row.span)

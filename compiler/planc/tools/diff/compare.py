@@ -44,10 +44,10 @@ from planc.tools.diff.scenario_comparison import (
     compare_severities,
     compare_simulators,
     compare_stress,
-    compare_tags,
     text_of_seed,
 )
 from planc.tools.diff.scenario_comparison import compare_scenario as compare_scenarios
+from planc.tools.diff.tag_comparison import compare_tags
 
 
 @dataclass(frozen=True)

@@ -146,6 +146,9 @@ class Repository:
         )
         for path in included & {*others}:
             _write(folder, path, self.content(others[path]))
+        for path in included & {*other_links}:
+            if (target := _target(path, self.content(other_links[path]))) in others:
+                _write(folder, path, self.content(others[target]))
         if (rows := _catalogue(folder)) in others:
             _write(folder, rows, next(self._contents([others[rows]])))
         plans = {

@@ -152,9 +152,9 @@ def possible_references(data: bytes, folder: str) -> set[CodeReference]:
 
 
 def included_files(data: bytes, folder: str) -> set[str]:
-    """Return the candidate paths of the files that a plan copies to nodes or loads as schemas."""
+    """Return the candidate paths of the files that a plan copies to nodes or loads as data."""
     # These constructs contain one of these words, so most plans need not be parsed.
-    names = _included_names(data) if b"file" in data or b"grpc" in data else ()
+    names = _included_names(data) if re.search(rb"file|grpc|cases\s+from", data) else ()
     paths = {
         posixpath.normpath(posixpath.join(base, name)) for name in names for base in (folder, "")
     }
@@ -170,10 +170,13 @@ def _included_names(data: bytes) -> tuple[str, ...]:
             case (
                 n.FileLine(source=n.Text(parts=(str(path),)))
                 | n.Client(protocol="grpc", reference=n.Text(parts=(str(path),)))
+                | n.Cases(path=n.Text(parts=(str(path),)))
                 | n.GrpcCall(file=n.Text(parts=(str(path),)))
             ):
                 names.append(path)
-            case n.Call(function=n.Name(id="schema_file"), arguments=(n.Text(parts=(str(path),)),)):
+            case n.Call(
+                function=n.Name(id="schema_file"), arguments=(n.Text(parts=(str(path),)), *_)
+            ):
                 names.append(path.partition("#")[0])
     return tuple(names)
 

@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterator
 from dataclasses import replace
 
 from planc import model as m
-from planc.model.scenario_facts import facts_of, services_of, with_sent_operations
+from planc.model.scenario_facts import facts_of, row_details, services_of, with_sent_operations
 from planc.source.span import Span
 from planc.tools.diff.recovery.comparison import rows_of
 from planc.tools.diff.recovery.exemption_rules import RULES, TracedTest
@@ -129,6 +129,8 @@ class _Checklist:
     def accepted_results(self) -> Iterator[tuple[terms.Term, str]]:
         if self.scenario.xfail:
             yield terms.KNOWN_BUG, f'the scenario says `xfail "{self.scenario.xfail}"`'
+        for reason in dict.fromkeys(row.xfail for row in row_details(self.scenario) if row.xfail):
+            yield terms.KNOWN_BUG, f'a row says `xfail "{reason}"`'
         for part in self.parts:
             if isinstance(part, m.Markable) and part.xfail:
                 yield terms.KNOWN_BUG, self.quoted(part.span)

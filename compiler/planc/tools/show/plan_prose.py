@@ -176,7 +176,13 @@ class _PlanDescriber(StatementDescriber):
         if scenario.cases is not None:
             rows = len(scenario.cases.rows)
             columns = join_words([f"`{each}`" for each in scenario.cases.columns])
-            description.append(f"Once for each of the {rows} rows of a table of {columns}:")
+            table = f"`{scenario.cases.file}`, with" if scenario.cases.file else "a table of"
+            description.append(f"Once for each of the {rows} rows of {table} {columns}:")
+            description += [
+                f"Row {number} is expected to fail because of a known bug: {row.xfail}."
+                for number, row in enumerate(scenario.cases.details, 1)
+                if row.xfail
+            ]
         for loop in scenario.loops:
             description.append(f"For each `{loop.name}` of {self.text(loop.values)}:")
         for own in scenario.own_clusters:

@@ -255,7 +255,7 @@ class _PlanLoader:
             yield node, self._plan
             return
         facts, path = self._facts, self._plan.path
-        for values in selected_cases(node):
+        for values in selected_cases(node, scenario):
             text = SyntaxPrinter(facts.sources).file_with(with_values(node, values))
             plan = Build(EditedInputs(facts.root, {path: text}), None, facts.build.config).model(
                 path

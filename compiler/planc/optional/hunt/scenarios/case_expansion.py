@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from itertools import product
 from math import prod
 
+from planc import model as m
+from planc.model.scenario_facts import row_details
 from planc.optional.hunt.plans.syntax_node_helpers import GENERATED, names_in
 from planc.syntax import nodes as n
+from planc.syntax.printer.generated_nodes import Unprintable, value_node
 from planc.syntax.traversal import substitute, walk, with_fields
 
 _MAX_CASES = 6
@@ -15,13 +20,9 @@ _MAX_CASES = 6
 _TITLE = n.Text(GENERATED, ("one of its cases",))
 
 
-def selected_cases(scenario: n.Scenario) -> Iterator[dict[str, n.Expr]]:
+def selected_cases(scenario: n.Scenario, model: m.Scenario) -> Iterator[dict[str, n.Expr]]:
     """Yield the values of each selected case, or none if a loop has no literal list."""
-    dimensions = [
-        [dict(zip((name.id for name in table.columns), row, strict=True)) for row in table.rows]
-        for table in scenario.body
-        if isinstance(table, n.Cases)
-    ]
+    dimensions = [_rows(table, model) for table in scenario.body if isinstance(table, n.Cases)]
     for loop in scenario.loops:
         values = loop.values.items if isinstance(loop.values, n.ListLiteral) else ()
         dimensions.append([{loop.name.id: value} for value in values])
@@ -29,6 +30,17 @@ def selected_cases(scenario: n.Scenario) -> Iterator[dict[str, n.Expr]]:
     for index, parts in enumerate(product(*dimensions)):
         if not index % stride:
             yield {k: value for part in parts for k, value in part.items()}
+
+
+def _rows(table: n.Cases, model: m.Scenario) -> list[dict[str, n.Expr]]:
+    if table.path is None:
+        names = [name.id for name in table.columns]
+        return [dict(zip(names, row, strict=True)) for row in table.rows]
+    rows = []
+    for stored in filter(None, (row.stored for row in row_details(model))):
+        with suppress(Unprintable):
+            rows.append({name: value_node(each) for name, each in json.loads(stored.json).items()})
+    return rows
 
 
 def with_taken_values(scenario: n.Scenario, values: Mapping[str, n.Expr]) -> n.Scenario:

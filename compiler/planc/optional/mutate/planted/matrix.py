@@ -79,7 +79,9 @@ class Row:
 
     @property
     def known_bug(self) -> str:
-        return max((each.known_bug for each in self.healthy), default="")
+        """The reason why it is left out. A marked row leaves out only its own tests."""
+        reasons = [each.known_bug for each in self.healthy]
+        return max(reasons, default="") if self.skipped or all(reasons) else ""
 
     @property
     def skipped(self) -> bool:

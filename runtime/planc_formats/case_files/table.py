@@ -1,0 +1,88 @@
+"""The table in a file of cases: its variables, and the values and marks of each row."""
+
+from __future__ import annotations
+
+import codecs
+import re
+from dataclasses import dataclass
+from itertools import islice
+from typing import Any
+
+from planc_formats.case_files.csv_records import csv_records
+from planc_formats.case_files.json_records import json_records
+from planc_formats.case_files.records import TAGS, XFAIL, BadCaseFile, Record
+
+MAX_BYTES = 2 * 1024 * 1024
+MAX_ROWS = 10_000
+_JSON_SUFFIXES = (".json", ".jsonl", ".ndjson")
+_TAG = re.compile(r"[A-Za-z]\w*(-\w+)*")
+_SPLIT = "split it, and give each file a scenario"
+_SAVE_AS = 'save it as UTF-8, which a spreadsheet calls "CSV UTF-8"'
+
+
+@dataclass(frozen=True)
+class Row:
+    line: int
+    values: dict[str, Any]
+    """JSON values, by variable. All rows of a table have the same variables."""
+    tags: tuple[str, ...]
+    xfail: str
+
+
+def read_table(name: str, data: bytes) -> list[Row]:
+    """Return the rows of the file `name`, of which there is at least one. Raises BadCaseFile."""
+    if len(data) > MAX_BYTES:
+        raise BadCaseFile(1, f"the file is larger than {MAX_BYTES // 1024**2} MiB", _SPLIT)
+    read = json_records if name.lower().endswith(_JSON_SUFFIXES) else csv_records
+    rows = [_row(each) for each in islice(read(_decoded(data)), MAX_ROWS + 1)]
+    if len(rows) > MAX_ROWS:
+        raise BadCaseFile(rows[-1].line, f"the file has more than {MAX_ROWS:,} rows", _SPLIT)
+    variables = {variable for row in rows for variable in row.values}
+    if not variables:
+        message = "the file has no rows with values, so the scenario has no tests"
+        raise BadCaseFile(1, message, "add a row; the first line of a CSV file names the columns")
+    for row in rows:
+        if missing := variables - row.values.keys():
+            message = f"the row lacks `{min(missing)}`, which another row has"
+            raise BadCaseFile(row.line, message, "give each row the same keys; a value may be null")
+    return rows
+
+
+def _decoded(data: bytes) -> str:
+    """Return the text with LF, so that a checkout on Windows generates the same module."""
+    is_wide = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
+    try:
+        text = data.decode("utf-16" if is_wide else "utf-8")
+    except UnicodeDecodeError as error:
+        line = data.count(b"\n", 0, error.start) + 1
+        raise BadCaseFile(line, "the file is not UTF-8 text", _SAVE_AS) from None
+    if "\0" in text:
+        raise BadCaseFile(1, "the file is not UTF-8 text", _SAVE_AS)
+    return re.sub(r"\r\n?", "\n", text.lstrip("\ufeff"))
+
+
+def _row(record: Record) -> Row:
+    values = dict(record.fields)
+    tags = _tags(values.pop(TAGS, None), record.line)
+    xfail = _reason(values.pop(XFAIL, None), record.line)
+    return Row(record.line, values, tags, xfail)
+
+
+def _tags(value: Any, line: int) -> tuple[str, ...]:
+    if value is None:
+        return ()
+    tags = re.findall(r"[^\s,;]+", value) if isinstance(value, str) else value
+    for tag in tags if isinstance(tags, list) else [tags]:
+        if not (isinstance(tag, str) and _TAG.fullmatch(tag)):
+            help = (
+                f"write words such as `slow nightly`, or rename the column `{TAGS}` if it is data"
+            )
+            raise BadCaseFile(line, f"`{tag}` is not a tag", help)
+    return tuple(tags)
+
+
+def _reason(value: Any, line: int) -> str:
+    if not isinstance(value, str | None):
+        help = "name the bug, as in `PROJ-123`, or leave it empty for a row that must pass"
+        raise BadCaseFile(line, f"`{XFAIL}` needs a reason", help)
+    return " ".join((value or "").split())
