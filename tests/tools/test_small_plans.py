@@ -15,6 +15,8 @@ from planc.optional.hunt.scenarios.parameter_variation import resize_cluster, sc
 from planc.optional.hunt.trials.trial import Trial
 from planc.optional.live.statement_compiler import PlanSnapshot
 from planc.optional.lsp import navigation, project_index, rename_symbol
+from planc.optional.lsp.completion import complete
+from planc.optional.lsp.positions import Encoding, PositionMap
 from planc.pipeline.build import Build
 from planc.project.project import Project
 from planc.tools.diff.compare import compare
@@ -318,3 +320,19 @@ def test_each_spelling_has_the_same_history_under_bare_pytest(capsys):
     assert "3 failed" in output
     assert "acknowledged writes lost" in output
     assert histories == histories[:1] * 3
+
+
+@pytest.mark.parametrize(
+    ("typed", "wanted"),
+    [("run ", "store"), ("crash ", "n1"), ("crash store.", "n1"), ("call store.", "write")],
+)
+def test_the_language_server_completes_the_defaults(typed, wanted):
+    text = f'plan "p"\n{STORE}{client("store")}{scenario(typed)}'
+    index = project_index.Project(str(Path.cwd()))
+    index.open("a.plan", text)
+    document, offset = index.document("a.plan"), text.rindex("\n}")
+    positions = PositionMap(document.source, Encoding())
+
+    found = complete(index, document, positions, offset, snippets=False, markdown=False)
+
+    assert wanted in [each.label for each in found]

@@ -101,7 +101,7 @@ class _PlanPrinter:
         yield ""
         for declaration in declarations:
             # The workload of a library's client, as in `run lib.kv`, can only be implied.
-            if "." not in (declared_name(declaration) or ""):
+            if not (isinstance(declaration, n.Workload) and "." in declaration.name.id):
                 yield from (*self._step(declaration), "")
 
         body = [*map(text, covers), f"catches {trial.planted_bug}" if trial.planted_bug else ""]
