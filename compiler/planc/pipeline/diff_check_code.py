@@ -13,12 +13,18 @@ from planc.tools.diff import Snapshot
 from planc.tools.diff.check_code.pytest_settings import settings_for
 from planc.tools.diff.check_code.python_modules import Modules
 from planc.tools.diff.check_code.reader import PytestSetup, read_plugins, read_reference
-from planc.tools.diff.check_code.references import CheckReference, Kind, check_references
+from planc.tools.diff.check_code.references import check_references
 from planc.tools.diff.file_trees import Tree, ancestors, joined
 
-_PYTHON = re.compile(r'"(\w[\w.]*:[\w.]+)"')
-_MAY_NAME_FILES = re.compile(r'\bexec\b|\bworkload\b(?s:.*)\bcommand\b|\.(?!plan")[A-Za-z]\w*"')
-"""Matches every plan with a command of a check, or with the name of a file as an argument."""
+MAY_HAVE_CHECK_CODE = re.compile(
+    rb"""
+      [\w)"][ \t]+python[ \t]*" | \bpython[ \t]*"[^"]*"[ \t]*\(  # Python, but not that of a service
+    | \bexec\b | \bworkload\b(?s:.*)\bcommand\b
+    | \.(?!plan")[A-Za-z]\w*"                                # the name of a file, as an argument
+    """,
+    re.VERBOSE,
+)
+"""Matches every plan whose checks may run or read a file. Only its model tells which."""
 
 
 class CheckFiles:
@@ -26,19 +32,6 @@ class CheckFiles:
 
     def __init__(self, old: Tree, new: Tree) -> None:
         self._sides = Modules(old), Modules(new)
-        self._has_changed: dict[CheckReference, bool] = {}
-
-    def may_have_changed(self, path: str, data: bytes) -> bool:
-        """Return whether the checks of an unchanged plan may differ, without parsing it."""
-        text, folder = data.decode("utf-8", "replace"), posixpath.dirname(path)
-        references = (CheckReference(Kind.PYTHON, each, folder) for each in _PYTHON.findall(text))
-        return bool(_MAY_NAME_FILES.search(text)) or any(map(self._differs, references))
-
-    def _differs(self, reference: CheckReference) -> bool:
-        if reference not in self._has_changed:
-            before, after = (read_reference(side, reference).units for side in self._sides)
-            self._has_changed[reference] = before != after
-        return self._has_changed[reference]
 
     def with_checks(self, old: Snapshot, new: Snapshot) -> tuple[Snapshot, Snapshot]:
         # A build context such as `.` also holds the code of the checks.

@@ -20,7 +20,7 @@ from planc.config import CONFIG, FOLDERS, load_config
 from planc.config.coverage_catalogue_reader import read_catalogue
 from planc.diagnostics import Severity
 from planc.pipeline.build import Build
-from planc.pipeline.diff_check_code import CheckFiles
+from planc.pipeline.diff_check_code import MAY_HAVE_CHECK_CODE, CheckFiles
 from planc.pipeline.plan_discovery import find_plans
 from planc.source import SourceFile, Span
 from planc.syntax import nodes as n
@@ -59,7 +59,7 @@ def snapshots(
     sides = [Inputs(old_root), Inputs(new_root)]
     plans = list(files) if files else [_plans(each.root) for each in sides]
     checks = CheckFiles(old_tree or FolderTree(old_root), FolderTree(new_root))
-    changed_paths = _changed_plans(sides[0], sides[1], plans[0], plans[1], checks)
+    changed_paths = _changed_plans(sides[0], sides[1], plans[0], plans[1])
     total = len(changed_paths[0]) + len(changed_paths[1])
     first = _snapshot(sides[0], changed_paths[0], lambda done: progress(done, total))
     second = _snapshot(
@@ -172,17 +172,13 @@ class _Sources(Mapping[str, SourceFile]):
 
 
 def _changed_plans(
-    old: Inputs, new: Inputs, old_plans: Sequence[str], new_plans: Sequence[str], checks: CheckFiles
+    old: Inputs, new: Inputs, old_plans: Sequence[str], new_plans: Sequence[str]
 ) -> tuple[list[str], list[str]]:
     """Return, for each version, the plans whose bytes or dependencies differ."""
     both = {*old_plans} & {*new_plans}  # A file can still exist although it is no longer a plan.
     shared = {path for path in both if old.hash(path) == new.hash(path) != "-"}
     names = {PurePosixPath(path).name for path in {*old_plans, *new_plans} - shared}
-    used = _with_libraries(new, shared)
-    changed_code = _files_with_changed_code(old, new, used)
-    changed_code |= {
-        e for e in used - changed_code if checks.may_have_changed(e, new.data(e) or b"")
-    }
+    changed_code = _files_with_changed_code(old, new, _with_libraries(new, shared))
     names |= {PurePosixPath(path).name for path in changed_code}
     possibly_changed = _dependent_files(new, shared, names) | changed_code
     return (
@@ -208,14 +204,16 @@ def _with_libraries(inputs: Inputs, paths: Iterable[str]) -> set[str]:
 
 
 def _files_with_changed_code(old: Inputs, new: Inputs, paths: Iterable[str]) -> set[str]:
-    """Return the plans and libraries that name changed Python code or any container input."""
+    """Return the plans and libraries that name changed code, a container input or check code."""
     same: dict[CodeReference, bool] = {}
     found = set()
     for path in paths:
         # Only its model tells which files a container reads.
-        if NAMES_CONTAINER_INPUT.search(new.data(path) or b""):
+        data = new.data(path) or b""
+        if NAMES_CONTAINER_INPUT.search(data) or MAY_HAVE_CHECK_CODE.search(data):
             found.add(path)
-        for place in possible_references(new.data(path) or b"", posixpath.dirname(path)):
+            continue
+        for place in possible_references(data, posixpath.dirname(path)):
             if place not in same:
                 same[place] = files_of(place, old) == files_of(place, new)
             if not same[place]:

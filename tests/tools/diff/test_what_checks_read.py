@@ -139,6 +139,12 @@ def test_the_commands_of_a_recipe_are_followed(tmp_path):
     assert change.text == "the tests of `make smoke` (up.js)"
 
 
+def test_the_module_of_a_command_belongs_to_the_service(tmp_path):
+    shared = [in_plan('python "app:main"', 'command "uvicorn app:main"')]
+
+    assert unproven(tmp_path, PASSED["the service"], shared) == []
+
+
 def test_isolated_runs_ignore_the_hooks_of_the_project(tmp_path):
     shared = [append("planc.yaml", "pytest: isolated\n"), in_plan(SECOND, "")]
 

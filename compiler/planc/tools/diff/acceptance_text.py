@@ -22,7 +22,8 @@ def config_with(text: str, changes: Sequence[Change], reason: str) -> str | None
     """Add entries under `weaker`. Return None if the layout of the file has no room for them."""
     before = yaml.safe_load(text) or {}
     root = yaml.compose(text, yaml.SafeLoader)
-    section = next((e for e in root.value if e[0].value == "weaker"), None) if before else None
+    sections = root.value if isinstance(root, yaml.MappingNode) else []
+    section = next((each for each in sections if each[0].value == "weaker"), None)
     is_inline = section is not None and section[1].flow_style
     indent = " " * (2 if section is None or is_inline else section[1].start_mark.column)
     value = json.dumps(reason, ensure_ascii=False) + ("," if is_inline else "")

@@ -38,14 +38,14 @@ class Tree(ABC):
         return found
 
     def ending_with(self, tail: str) -> list[str]:
-        named = self._by_name.get(posixpath.basename(tail), ())
-        return [path for path in named if f"/{path}".endswith(f"/{tail}")]
+        return self._by_tail.get(tail, [])
 
     @cached_property
-    def _by_name(self) -> dict[str, list[str]]:
+    def _by_tail(self) -> dict[str, list[str]]:
         found: dict[str, list[str]] = {}
         for path in sorted(self.paths):
-            found.setdefault(posixpath.basename(path), []).append(path)
+            for folder in ancestors(path):
+                found.setdefault(path.removeprefix(f"{folder}/"), []).append(path)
         return found
 
 

@@ -123,10 +123,18 @@ def program_references(part: Part) -> Iterator[tuple[CodeReference, m.Item]]:
         if isinstance(item, m.Service):
             tools = (item.ready, item.status, item.metrics, item.hooks, item.after_ready)
             programs |= set(map(id, m.walk(item))) - set(map(id, m.walk(tools)))
+            yield from ((CodeReference(item.folder, name), item) for name in _modules_run(item))
         # A `let` may hold the command of a service.
         elif isinstance(item, m.Version | m.ReleaseFile | m.Let):
             programs |= set(map(id, m.walk(item)))
-    return (each for each in code_references(part) if id(each[1]) in programs)
+    yield from (each for each in code_references(part) if id(each[1]) in programs)
+
+
+def _modules_run(service: m.Service) -> Iterator[str]:
+    for part in m.walk(service.command):
+        pieces = part.parts if isinstance(part, m.Template) else [getattr(part, "value", None)]
+        text = " ".join(each for each in pieces if isinstance(each, str))
+        yield from (name for name in programs_in_command(text) if not name.endswith(SUFFIX))
 
 
 def _module(reference: str) -> str:

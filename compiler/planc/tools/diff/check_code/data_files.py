@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import ast
+import fnmatch
 import posixpath
 import re
 from collections.abc import Iterable, Iterator, Sequence
-from fnmatch import fnmatchcase
 
 from planc.tools.diff.check_code.python_modules import is_inert
 from planc.tools.diff.file_trees import Tree, joined
@@ -67,7 +67,7 @@ def mentioned_files(tree: Tree, mentions: Mentions, bases: Sequence[str]) -> set
             found.update(named_files(tree, text, [*folders, *bases]))
         # A bare extension is appended to a computed name.
         pattern = f"*{text}" if EXTENSION.fullmatch(text) else text.removeprefix("*/")
-        if "*" in pattern and EXTENSION.search(pattern):
+        if "*" in pattern and " " not in pattern and EXTENSION.search(pattern):
             pattern = f"**/{pattern}" if mentions.searches_deeply else pattern
             inside = [path for each in folders for path in matching(tree, each, pattern)]
             nearest = (matching(tree, each, pattern) for each in bases)
@@ -90,12 +90,9 @@ def named_files(tree: Tree, name: str, folders: Iterable[str]) -> list[str]:
 
 def matching(tree: Tree, folder: str, pattern: str) -> list[str]:
     wanted = joined(folder, pattern)
-    return [
-        path
-        for path in tree.folders[""]
-        if ("**" in wanted or path.count("/") == wanted.count("/"))
-        and fnmatchcase(path, wanted.replace("**/", "*"))
-    ]
+    fixed = wanted.partition("*")[0].rpartition("/")[0]
+    found = fnmatch.filter(tree.folders.get(fixed, ()), wanted.replace("**/", "*"))
+    return [path for path in found if "**" in wanted or path.count("/") == wanted.count("/")]
 
 
 def data_below(tree: Tree, folder: str) -> Iterator[str]:

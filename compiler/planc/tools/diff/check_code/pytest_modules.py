@@ -36,7 +36,7 @@ def add_hooks(code: Slice, plugins: Sequence[Module]) -> None:
     """Add what applies to every test: hooks, marks of modules and autouse fixtures."""
     for module in plugins:
         code.load(module)
-        for source in (module, *code.starred(module)):
+        for source in code.sources(module):
             for name in sorted(source.bindings):
                 if _is_hook(source, name):
                     code.add_global(source, name)
@@ -57,7 +57,7 @@ def add_fixtures(code: Slice, plugins: Sequence[Module], wanted: Iterable[str] =
         seen.update(names)
         for name in names:
             for module in plugins:
-                for source in (module, *code.starred(module)):
+                for source in code.sources(module):
                     if name in source.bindings:
                         code.add_global(source, name)
                 for statement in module.body:

@@ -5,7 +5,8 @@ from __future__ import annotations
 import ast
 import posixpath
 import sys
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator
+from functools import cache
 from typing import NamedTuple
 
 from planc.tools.diff.file_trees import Tree, ancestors, joined
@@ -60,14 +61,15 @@ class Modules:
     def __init__(self, tree: Tree) -> None:
         self.tree = tree
         self._parsed: dict[str, Module] = {}
+        self.find = cache(self._find)
 
     def at(self, path: str) -> Module:
         if path not in self._parsed:
             self._parsed[path] = Module(path, self.tree.read(path))
         return self._parsed[path]
 
-    def find(
-        self, name: Import, importer: str, folders: Sequence[str]
+    def _find(
+        self, name: Import, importer: str, folders: tuple[str, ...]
     ) -> tuple[list[Module], tuple[str, ...]]:
         """Return the packages and the module with which a name begins, and the rest of the name."""
         above = list(ancestors(importer))

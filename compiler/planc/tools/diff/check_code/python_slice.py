@@ -9,7 +9,7 @@ from __future__ import annotations
 import ast
 import posixpath
 from collections import deque
-from collections.abc import Collection, Sequence
+from collections.abc import Collection
 
 from planc.tools.diff.check_code.python_forms import Form, FormBuilder
 from planc.tools.diff.check_code.python_modules import (
@@ -29,7 +29,7 @@ class Slice:
     the definitions that the slice names belong to it.
     """
 
-    def __init__(self, modules: Modules, folders: Sequence[str], tested: Collection[str]) -> None:
+    def __init__(self, modules: Modules, folders: tuple[str, ...], tested: Collection[str]) -> None:
         self._modules = modules
         self._folders = folders
         self._tested = tested
@@ -39,6 +39,7 @@ class Slice:
         self._pending: deque[tuple[Module, ast.stmt]] = deque()
         self._resolving: set[tuple[str, str]] = set()
         self._forms: list[Form] = []
+        self._wholes: list[Module] = []
         self._is_script = False
 
     # --- entry points ---
@@ -94,11 +95,15 @@ class Slice:
             return "installed", name.parts
         return self.of_module(found[-1], rest) if rest else self._whole(found[-1])
 
-    def starred(self, module: Module) -> list[Module]:
-        """Return the modules from which a module imports every name."""
-        stars = (each for each in module.bindings.get("*", ()) if isinstance(each, Import))
-        found = (self._modules.find(each, module.path, self._folders)[0] for each in stars)
-        return [each[-1] for each in found if each]
+    def sources(self, module: Module) -> list[Module]:
+        """Return a module and those from which it imports every name, also indirectly."""
+        found = [module]
+        for importer in found:
+            for star in importer.bindings.get("*", ()):
+                assert isinstance(star, Import)
+                imported, _ = self._modules.find(star, importer.path, self._folders)
+                found += [each for each in imported[-1:] if each not in found]
+        return found
 
     def of_module(self, module: Module, parts: tuple[str, ...]) -> Form:
         name = parts[0]
@@ -106,20 +111,24 @@ class Slice:
             return "cycle"
         self._resolving.add((module.path, name))
         forms = [
-            self.of_import(module.path, Import(each.level, each.parts + parts[1:]))
+            self.of_import(source.path, Import(each.level, each.parts + parts[1:]))
             if isinstance(each, Import)
-            else (self._number(module, each), parts[1:])
-            for each in dict.fromkeys(module.bindings.get(name, ()))
+            else (self._number(source, each), parts[1:])
+            for source in self.sources(module)
+            for each in dict.fromkeys(source.bindings.get(name, ()))
         ]
-        forms += [self.of_module(each, parts) for each in self.starred(module)]
         if (name in _REFLECTION and not forms) or parts[:2] == ("sys", "modules"):
             forms.append(self._whole(module))
         self._resolving.remove((module.path, name))
         return forms[0] if len(forms) == 1 else forms or parts
 
     def _whole(self, module: Module) -> Form:
-        names = sorted(module.bindings.keys() - {"*"})
-        return [(name, self.of_module(module, (name,))) for name in names]
+        if module not in self._wholes:
+            self._wholes.append(module)
+            names = {name for each in self.sources(module) for name in each.bindings}
+            for name in sorted(names - {"*"}):
+                self.add_global(module, name)
+        return "module", self._wholes.index(module)
 
     # --- statements ---
 
