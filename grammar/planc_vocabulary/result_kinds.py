@@ -78,6 +78,8 @@ class ResultKind(StrEnum):
     NOT_REPRODUCED = "not_reproduced"
     """A run was stopped before it wrote a shared file, and its repetition did not write one."""
     BUILD_FAILED = "build_failed"
+    CLEAN_UP_FAILED = "clean_up_failed"
+    """A statement of `after scenario` failed."""
     PYTEST_ERROR = "pytest_error"
     """pytest failed the test outside its scenario, as in a fixture, or its process died."""
     UNEXPECTED_PASS = "unexpected_pass"

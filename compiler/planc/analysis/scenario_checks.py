@@ -57,7 +57,7 @@ class _ScenarioChecker:
         self.needed = dependencies_of(m.references(scenario), resolver.names.registry)
         self.items = [*m.walk(scenario), *(i for each in self.faults() for i in m.walk(each))]
         self.has_syntax_errors = body.broken or any(
-            isinstance(part, n.Broken) for part in node.body
+            isinstance(line, n.Broken) for part in body.every(n.TitledPart) for line in part.body
         )
 
     def faults(self) -> list[m.Declaration]:
@@ -65,7 +65,7 @@ class _ScenarioChecker:
 
     def check(self) -> m.Scenario:
         steps = [part for part in self.node.body if not isinstance(part, _SETTINGS)]
-        if not steps:
+        if all(isinstance(each, n.AfterScenario) for each in steps):
             self.problems.report(
                 "empty-scenario", self.node.title.span, "the scenario has no steps"
             )

@@ -11,12 +11,12 @@ from planc.analysis.cluster_resolver import cluster
 from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.implied_declarations import check_own_clusters
 from planc.analysis.known_bug_resolver import reason_of
+from planc.analysis.scenario_body_resolver import scenario_body, titled_parts
 from planc.analysis.scenario_checks import check_scenario
 from planc.analysis.scenario_dependencies import bare_nodes, mentioned_clusters
 from planc.analysis.scope import Local, Means, Scope
 from planc.analysis.settings_reader import SettingsBlock
-from planc.analysis.statement_placement_rules import SCENARIO
-from planc.analysis.statement_resolver import StatementResolver, element_type
+from planc.analysis.statement_resolver import element_type
 from planc.analysis.symbol_tables import FileSymbols, Symbol
 from planc.syntax import nodes as n
 from planc.vocabulary import BACKENDS
@@ -96,7 +96,8 @@ class _ScenarioResolver:
             mortal=self.body.has_flag("mortal"),
             allows=resolve_suppressions(self.resolver, self.body.every(n.Allow)),
             own_clusters=tuple(each for each in own if isinstance(each, m.Cluster)),
-            body=StatementResolver(self.resolver).block(steps, self.scope, SCENARIO),
+            parts=titled_parts(self.body),
+            body=scenario_body(self.body, steps, self.scope),
         )
         return check_scenario(self.resolver, self.node, resolved, self.file, self.body)
 

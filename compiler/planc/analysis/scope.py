@@ -76,6 +76,11 @@ class Scope:
     def inner(self, names: Mapping[str, Local] | None = None) -> Scope:
         return Scope(self.file, dict(names or {}), self)
 
+    def begin(self, statements: tuple[n.Node, ...]) -> None:
+        """Make this the scope of a block."""
+        self.statements = statements
+        self.incomplete = any(isinstance(each, n.Broken) for each in statements)
+
     def chain(self) -> Iterator[Scope]:
         scope: Scope | None = self
         while scope is not None:

@@ -52,17 +52,17 @@ class StatementResolver:
         return self.statements(body, scope.inner(), context)
 
     def statements(self, body: tuple[n.Node, ...], inner: Scope, context: StatementContext) -> Body:
-        inner.statements = body
-        inner.incomplete = any(isinstance(node, n.Broken) for node in body)
-        found: list[m.Statement | None] = []
-        for node in body:
-            check_hidden_measure(self.problems, node, inner)
-            if isinstance(node, n.For) and is_fault_loop(node):
-                found += self.fault_loop(node, inner, context)
-                continue
-            found.append(self.statement(node, inner, context))
-            if comparison := comparison_of_variable(node, body, inner):
-                found.append(self.statement(comparison, inner, context))
+        inner.begin(body)
+        return tuple(each for node in body for each in self.line(node, inner, context))
+
+    def line(self, node: n.Node, scope: Scope, context: StatementContext) -> Body:
+        """Resolve one line of a block, which can stand for several statements."""
+        check_hidden_measure(self.problems, node, scope)
+        if isinstance(node, n.For) and is_fault_loop(node):
+            return self.fault_loop(node, scope, context)
+        found = [self.statement(node, scope, context)]
+        if comparison := comparison_of_variable(node, scope.statements, scope):
+            found.append(self.statement(comparison, scope, context))
         return tuple(each for each in found if each is not None)
 
     def fault_loop(self, node: n.For, scope: Scope, context: StatementContext) -> Body:

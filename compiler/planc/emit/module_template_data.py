@@ -231,6 +231,7 @@ class _PlanModule(ModuleBuilder):
             ("covers", node.covers),
             ("catches", node.catches),
             ("tags", node.tags),
+            ("parts", tuple(each.title for each in node.parts)),
         ):
             arguments += [keyword(name, strings(labels))] if labels else []
         arguments += constants(

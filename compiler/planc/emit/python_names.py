@@ -84,7 +84,11 @@ class Names:
 
     def reserve(self, bind: m.Bind) -> str:
         """Return the Python name of a `let`, which its block needs before the line has run."""
-        return self.allocate(f"let {bind.name} at {bind.span.start}", identifier(bind.name))
+        return self.allocate(_key_of(bind), identifier(bind.name))
+
+    def reserve_as(self, bind: m.Bind, name: str) -> None:
+        """Give a `let` a name that an outer table has allocated."""
+        self._given[_key_of(bind)] = name
 
     def reveal(self, binds: Iterable[m.Bind]) -> None:
         """Make the following lines use the reserved names of some `let`s."""
@@ -106,6 +110,10 @@ class Names:
         self._numbers[wanted] = number
         self._taken.add(name)
         return name
+
+
+def _key_of(bind: m.Bind) -> str:
+    return f"let {bind.name} at {bind.span.start}"
 
 
 def name_tests(names: Names, scenarios: Iterable[m.Scenario]) -> tuple[str, ...]:

@@ -18,16 +18,19 @@ from planc.emit.python_tree import (
     Call,
     Code,
     Constant,
+    List,
     Operation,
     Variable,
     call,
     keyword,
     planc,
+    positional,
 )
 from planc.emit.source_line_comments import SourceMarks
 from planc.emit.unit_literals import unit_of
 from planc.model.blocks import definitions, places_of
 from planc.model.changes import reads_system
+from planc.model.titled_parts import sections
 
 
 class ScenarioBodyWriter:
@@ -37,6 +40,8 @@ class ScenarioBodyWriter:
         self.module = module
         self.marks = marks
         self.lines: list[str] = []
+        self._kept: dict[int, str] = {}
+        """The clean-up's variable for each `let` that it needs, by the offset of that `let`."""
         self.enter(local)
 
     def enter(self, local: Names) -> None:
@@ -51,7 +56,17 @@ class ScenarioBodyWriter:
             (self.local.allocate(each.key, identifier(each.name)), each)
             for each in scenario.own_clusters
         ]
-        self.statements(scenario.body, 1)
+        # The clean-up comes first, because it must be known before a step can fail.
+        if scenario.body and isinstance(last := scenario.body[-1], m.AfterScenario):
+            scenario = scenario.changed(body=scenario.body[:-1])
+            self.clean_up(last, scenario)
+        for part, statements in sections(scenario):
+            if part is None:
+                self.statements(statements, 1)
+            else:
+                code = call("s.part", Constant(part.title))
+                self.write(code, 1, part, before="async with ", after=":")
+                self.block(statements, 2)
         # Go backwards, because a cluster is assigned to a variable only if later code uses it.
         for name, cluster in reversed(clusters):
             later, self.lines = self.lines, []
@@ -62,9 +77,9 @@ class ScenarioBodyWriter:
         return self.lines
 
     def write(
-        self, code: Code, depth: int, node: m.Item, before: str = "await ", after: str = ""
+        self, code: Code, depth: int, node: m.Item | None, before: str = "await ", after: str = ""
     ) -> None:
-        comment = self.marks.comment(node)
+        comment = None if node is None else self.marks.comment(node)
         # Git merges two edits only if an unchanged line is between them. A formatter would remove
         # that line at the start of a block.
         if not self.lines or not self.lines[-1].endswith(":"):
@@ -83,6 +98,36 @@ class ScenarioBodyWriter:
             self.step(node, depth)
         if not body:
             self.lines.append(INDENT * depth + "pass")
+
+    # --- the clean-up ---------------------------------------------------------------------------
+
+    def clean_up(self, node: m.AfterScenario, scenario: m.Scenario) -> None:
+        """Register each statement of the clean-up, with the variables that it needs."""
+        used = _variables_in(node)
+        own = (each for part, body in sections(scenario) if part is None for each in body)
+        kept = [each for each in definitions(own) if each.name in used]
+        variables = {}
+        for each in (*kept, *definitions(node.body)):
+            name = self.local.bind("the clean-up", identifier(f"clean_up_{each.name}"))
+            self.write(planc("variable", Constant(each.name)), 1, None, before=f"{name} = ")
+            variables[each.span.start] = name
+        self._kept = {each.span.start: variables[each.span.start] for each in kept}
+        actions = self.actions.inner()
+        for each in (*kept, *definitions(node.body)):
+            actions.local.reserve_as(each, variables[each.span.start])
+        actions.local.reveal(kept)
+        for statement in node.body:
+            names = map(actions.local.find, _variables_in(statement))
+            needed = [Variable(name) for name in names if name and name in variables.values()]
+            needs = [keyword("needs", List(positional(*needed)))] if needed else []
+            code = call("s.after_scenario", actions.lower(statement), *needs)
+            self.write(code, 1, statement, before="")
+            actions.local.reveal(definitions((statement,)))
+
+    def keep(self, node: m.Bind, name: str, depth: int) -> None:
+        """Pass the value of a `let` to the clean-up, if that needs it."""
+        if kept := self._kept.get(node.span.start):
+            self.write(call("s.keep", Variable(kept), Variable(name)), depth, None, before="")
 
     # --- one statement --------------------------------------------------------------------------
 
@@ -113,6 +158,7 @@ class ScenarioBodyWriter:
         for each in variables:
             code = planc("variable", Constant(each.name))
             self.write(code, depth, node, before=f"{self.local.reserve(each)} = ")
+            self.keep(each, self.local.reserve(each), depth)
         self.write(call("s.do", self.actions.lower(node)), depth, node)
         self.local.reveal(variables)
 
@@ -125,6 +171,7 @@ class ScenarioBodyWriter:
             code = call(method, Constant(node.name), self.exprs.maybe(node.value))
         name = self.local.bind(node.name, identifier(node.name))
         self.write(code, depth, node, before=f"{name} = {prefix}")
+        self.keep(node, name, depth)
 
     def refresh(self, value: m.Expression, depth: int, node: m.Statement) -> None:
         """Write a poll for a statement that reads the system, but is not awaited."""
@@ -266,3 +313,14 @@ class ScenarioBodyWriter:
         self.enter(inner)
         self.block(node.body, depth + 1)
         self.enter(outer)
+
+
+def _variables_in(statement: m.Statement) -> list[str]:
+    """Return the names of the variables that a statement reads or sets."""
+    names = (
+        each.name
+        for each in m.walk(statement)
+        if (isinstance(each, m.Reference) and each.means == "variable")
+        or (isinstance(each, m.Bind) and each.is_update)
+    )
+    return list(dict.fromkeys(names))

@@ -73,6 +73,7 @@ SCENARIO = frozenset(
         "mark", "eventually", "stays", "always", "never", "expect", "explore", "play",
         "let", "fetch", "each", "when", "times", "find_largest", "generated", "abort_when",
         "explore_together", "steps", "repeat_until", "refresh", "pick",
+        "part", "after_scenario", "keep",
     }
 )  # fmt: skip
 TIMELINE = frozenset({"at", "do", "always", "never"})

@@ -226,6 +226,8 @@ class _TimelineBuilder:
                 timeline.checks.append(TimedCheck(part, at.block, self.order, at.certain))
                 self.add_calls(part.condition)
                 return replace(at, now=None)
+            case m.AfterScenario():
+                pass  # No check sees what it does.
             case m.Bind(call=call) if call is not None:
                 self.add_calls(part)
             case m.Invoke() | m.ExploreTogether():

@@ -118,7 +118,9 @@ from planc.model.plan import RowDetails as RowDetails
 from planc.model.plan import Scenario as Scenario
 from planc.model.plan import StoredRow as StoredRow
 from planc.model.plan import Suppression as Suppression
+from planc.model.plan import TitledPart as TitledPart
 from planc.model.statements import Abort as Abort
+from planc.model.statements import AfterScenario as AfterScenario
 from planc.model.statements import Always as Always
 from planc.model.statements import At as At
 from planc.model.statements import Bind as Bind

@@ -57,6 +57,12 @@ class Suppression(Item):
     reason: str
 
 
+class TitledPart(Item):
+    """The title of those statements of a scenario that lie in its span. See `titled_parts`."""
+
+    title: str
+
+
 class Scenario(Item):
     title: Expression
     """A string, or a template over the columns and loops."""
@@ -86,6 +92,7 @@ class Scenario(Item):
     own_clusters: tuple[Cluster, ...] = ()
     capabilities: tuple[str, ...] = ()
     """The capabilities that a backend must have, sorted."""
+    parts: tuple[TitledPart, ...] = ()
     body: tuple[Statement, ...]
 
     @property

@@ -135,6 +135,13 @@ class Together(Item):
     body: tuple[Statement, ...]
 
 
+class AfterScenario(Item):
+    """The clean-up. It is the last statement of its scenario, wherever the plan has it."""
+
+    kind: Literal["after_scenario"] = "after_scenario"
+    body: tuple[Statement, ...]
+
+
 class Eventually(Markable):
     kind: Literal["eventually"] = "eventually"
     within: Expression
@@ -402,6 +409,7 @@ Statement = (
     | WaitUntil
     | Mark
     | Together
+    | AfterScenario
     | Eventually
     | Always
     | Never

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from planc.syntax import nodes as n
 from planc.syntax.traversal import fields
@@ -32,3 +32,8 @@ def updated_names(root: object) -> set[str]:
 def written_names(statement: n.Node) -> set[str]:
     """Return the variables whose values after a statement may come from it."""
     return {each.name.id for each in definitions(statement)} | updated_names(statement)
+
+
+def with_clean_up_last(lines: Iterable[n.Node]) -> list[n.Node]:
+    """Return the lines of a scenario in the order in which they see each other's names."""
+    return sorted(lines, key=lambda each: isinstance(each, n.AfterScenario))

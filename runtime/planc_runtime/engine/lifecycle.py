@@ -121,10 +121,13 @@ class Lifecycle:
                 if self.hold is not None:
                     await self.hold(parameters)
             finally:
-                self.config.show_phase(Phase.STOP)
                 self.missed_deadlines.close()
-                await self._tear_down()
-                self.recorder.close()
+                try:
+                    await self._clean_up()
+                finally:
+                    self.config.show_phase(Phase.STOP)
+                    await self._tear_down()
+                    self.recorder.close()
 
     def _protected_seconds(self) -> float:
         grace = POD_GRACE if isinstance(self.topology.world, ManagesPods) else GRACE
@@ -276,6 +279,11 @@ class Lifecycle:
             write_links(links, self.config.folder)
         if not verdict_only:
             self.monitors.store(self.topology.nodes(), summary.faults)
+
+    async def _clean_up(self) -> None:
+        """Run `after scenario`. It follows the checks, which need the data that it removes."""
+        is_stated = self.config.declaration.timeout is not None
+        await self.interpreter.clean_up.run(self.time_limit.seconds if is_stated else 0.0)
 
     async def _tear_down(self) -> None:
         """Close what the engine opened. The backend stops the nodes and closes the world."""

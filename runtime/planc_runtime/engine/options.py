@@ -42,6 +42,8 @@ class Options:
     """The identity of the session, whose scenarios share their builds and pulls."""
     setup_copies: Path | None = None
     """The folder for the results of `setup once` in a sandbox, if other scenarios may use them."""
+    failed_systems: Path | None = None
+    """The session's folder of `failed_systems`. It is None in a run that is meant to fail."""
     stop_at: int | None = None
     """A line of the plan. The scenario ends as soon as the check on that line has failed.
     See also `ANY_CHECK`."""

@@ -145,4 +145,5 @@ def _supersede(discarded: ScenarioSummary, summary: ScenarioSummary, remark: str
     load = Counter({Added.DISCARDED: sum(each.operations for each in discarded.workloads)})
     summary.added = Counter(summary.added) + Counter(discarded.added) + load
     summary.wall += discarded.wall
+    summary.clean_up = [*discarded.clean_up, *summary.clean_up]
     summary.remarks = list(dict.fromkeys([remark, *summary.remarks]))

@@ -21,7 +21,9 @@ from planc_runtime.engine.scenario_folder import (
     writing,
 )
 from planc_runtime.engine.single_run import run_once
+from planc_runtime.engine.state.failed_systems import remember_failure
 from planc_runtime.engine.state.version_switches import is_at_least
+from planc_runtime.engine.summary.early_endings import record_failed_clean_up
 from planc_runtime.engine.summary.initial_summary import initial_summary
 from planc_runtime.engine.summary.joint_summary import join
 from planc_runtime.engine.verdicts.finished_run import FinishedRun
@@ -79,6 +81,12 @@ def _run_and_join(
         config = replace(config, usual_refusals=config.usual_refusals | found)
         failed, (summary, runs) = summary, _joined(config, parameters, new_summary)
         _repeats(config, parameters, new_summary).replace_refused(failed, summary)
+    if summary.clean_up:
+        # Only now, because an error would keep the scenario from getting its other runs.
+        record_failed_clean_up(summary)
+        with writing(folder):
+            summary.write(folder)
+    remember_failure(config, summary, {name for each in runs for name in each.notes.systems})
     return summary, folder
 
 

@@ -42,7 +42,7 @@ from planc_runtime.interfaces.backend import (
     Settings,
     World,
 )
-from planc_runtime.interfaces.targets import SharesData
+from planc_runtime.interfaces.targets import NamesSystems, SharesData
 from planc_runtime.plan.entities import uses_compose
 from planc_runtime.plan.project_root import ProjectRoot
 from planc_runtime.plan.scenario import ScenarioDeclaration
@@ -250,6 +250,7 @@ async def _run_in_world(
     config = replace(config, added=Counter(), errors=ErrorSamples())
     # Only the world knows whether it has adopted a release.
     notes.is_running_system = isinstance(world, SharesData) and world.shares_data
+    notes.systems = world.running_systems if isinstance(world, NamesSystems) else ()
     if notes.is_running_system and not config.declaration.stress:
         config = replace(config, run=Run.DECLARED)
     if config.declaration.facts.workloads and is_at_least(STRESS_RUNS, config):

@@ -46,7 +46,7 @@ from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.expr import describe
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scope import Missing
-from planc_runtime.results.summary import Reason
+from planc_runtime.results.summary import PartSummary, Reason
 from planc_vocabulary.result_kinds import PERIOD, ResultKind
 
 if TYPE_CHECKING:
@@ -483,6 +483,7 @@ class InvariantMonitor:
     """See `Conditions`."""
     absences: Absences
     since: float = field(init=False)
+    part: PartSummary | None = field(init=False)
     _first_look: asyncio.Future[None] | None = None
     samples: int = 0
     unobserved: int = 0
@@ -495,6 +496,7 @@ class InvariantMonitor:
 
     def __post_init__(self) -> None:
         self.since = self.context.now()
+        self.part = self.recorder.part
         self.quiet = self.wanted if is_plain(self.condition) else None
 
     async def prepare(self) -> None:
@@ -661,7 +663,10 @@ class InvariantMonitor:
     def record_verdict(self) -> None:
         """Record the verdict among the scenario's expectations."""
         keyword = "always" if self.wanted else "never"
-        with self.controls.check(self.location, InvariantCheck(self.condition)):
+        with (
+            self.recorder.in_part(self.part),
+            self.controls.check(self.location, InvariantCheck(self.condition)),
+        ):
             self.recorder.record_expectation(
                 self.location, f"{keyword} {describe(self.condition)}", self.verdict()
             )

@@ -132,3 +132,11 @@ class SharesData(Protocol):
     @property
     def shares_data(self) -> bool:
         """True for an adopted release and for addresses. It must not change during a scenario."""
+
+
+@runtime_checkable
+class NamesSystems(Protocol):
+    """A world whose nodes outlive it, so that a later scenario can meet them again."""
+
+    running_systems: set[str]
+    """The servers or sets of pods that it has attached and did not start. The set only grows."""

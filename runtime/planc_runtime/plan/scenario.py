@@ -38,6 +38,7 @@ from planc_runtime.plan.lifecycle_settings import Dependency
 from planc_runtime.plan.location import SourceLocation, caller_location
 from planc_runtime.plan.overlaps import BlockEntry
 from planc_runtime.plan.scenario_requirements import declare_requirements, needs_of
+from planc_runtime.plan.variables import Variable
 from planc_vocabulary.module_header import generated_from
 from planc_vocabulary.scenario_facts import Facts, Feature, facts_in
 
@@ -89,6 +90,8 @@ class ScenarioDeclaration:
     fixtures: Mapping[str, Any] = field(default_factory=dict)
     """The values of `fixture_names` in one test."""
     known_bugs: tuple[str, ...] = ()
+    """See `scenario`."""
+    parts: tuple[str, ...] = ()
     """See `scenario`."""
 
     @property
@@ -326,6 +329,15 @@ class Scenario(Protocol):
     async def steps(self, body: Body, *arguments: Any) -> None:
         """Run shared steps that need the scenario, such as a `run`."""
 
+    def part(self, title: str) -> AbstractAsyncContextManager[None]:
+        """Give the statements of the block a verdict of their own."""
+
+    def after_scenario(self, action: Action, *, needs: Sequence[Variable] = ()) -> None:
+        """Add a step to the clean-up. It is left out if a variable that it needs has no value."""
+
+    def keep(self, variable: Variable, value: Expr) -> None:
+        """Give a value to a variable of the clean-up."""
+
     async def refresh(self, value: Any) -> None:
         """Poll what a value reads, before a statement that cannot wait for that itself."""
 
@@ -383,6 +395,7 @@ def scenario(
     fault_targets: Mapping[str, Sequence[str]] | None = None,
     builds: Sequence[Service] = (),
     variables: Sequence[str] = (),
+    parts: Sequence[str] = (),
 ) -> Callable[[Body], Callable[..., None]]:
     """Turn a body into a test. `timeout` is in seconds of the controller's clock.
 
@@ -395,7 +408,8 @@ def scenario(
     services that the body starts, so that their build commands run before the first node.
     `variables` lists the environment variables that its clients cannot do without.
     `xfail` marks the whole scenario as a known bug. `known_bugs` lists the reasons of the marks on
-    its checks, so that `planc mutate` can leave it out.
+    its checks, so that `planc mutate` can leave it out. `parts` lists the titles of its parts, so
+    that the reports can name those that did not run.
     """
     location = caller_location()
 
@@ -426,6 +440,7 @@ def scenario(
             fault_targets=fault_targets or {},
             builds=tuple(builds),
             variables=tuple(variables),
+            parts=tuple(parts),
             stated_facts=_stated_facts(facts, plan, location),
         )
         if needs is not None or plan.version > 1:

@@ -159,6 +159,14 @@ def statements_after(location: SourceLocation, plan: str) -> list[PlanLine]:
     return [_line(location, plan, comment) for comment in lines]
 
 
+def statements_in(location: SourceLocation, plan: str) -> list[PlanLine]:
+    """Return the plan lines of the statement that begins at a location, and of its block."""
+    found = module_map(location.file)
+    end = found.end_of(location.line)
+    lines = {comment for line, comment in found.comments.items() if location.line <= line <= end}
+    return [_line(location, plan, comment) for comment in sorted(lines)]
+
+
 def statements_of(location: SourceLocation, plan: str) -> list[PlanLine]:
     """Return the plan lines of all statements in the function at a location, without decorators."""
     found = module_map(location.file)

@@ -27,6 +27,12 @@ class Variable(NamedValue):
 
     __slots__ = ()
 
+    @property
+    def has_value(self) -> bool:
+        if isinstance(self.known, Variable):
+            return self.known.has_value
+        return not isinstance(self.known, ErrorExpr)
+
     def store(self, result: Expr) -> None:
         # The result of a call stays whole, because it has fields beside its value.
         plain = result if type(result) is NamedValue else NamedValue(result)

@@ -263,6 +263,8 @@ def options_of(item: pytest.Function, declaration: ScenarioDeclaration) -> Optio
     request = request_of(item.config, plan.root)
     control = request.control_for(f"{declaration.plan.source}::{test_name(item)}")
     shares_setups = request.backend == "local" and _may_share_setup(item, declaration)
+    has_defect = bool(control or request.control_of or request.plant)
+    is_guarded = request.backend in _NEED_OPT_IN and not has_defect
     return Options(
         backend=(uses_compose(declaration.clusters) and request.stack_backend) or request.backend,
         lacks_opt_in=request.backend in _NEED_OPT_IN and not names_backend(item.config),
@@ -279,6 +281,7 @@ def options_of(item: pytest.Function, declaration: ScenarioDeclaration) -> Optio
         allow_hosts=tuple(request.allow_hosts),
         run_id=session.run_id,
         setup_copies=session.setup_copies if shares_setups else None,
+        failed_systems=session.failed_systems if is_guarded else None,
         verdict_only=request.verdict_only,
         stop_at=request.stop_at,
         watch=request.watch,

@@ -255,6 +255,11 @@ class Session:
         shared = self._request.shared_folder or shared_folder_of_workers(self._config)
         return Path(shared or self._shared_folder, "setups")
 
+    @property
+    def failed_systems(self) -> Path:
+        """A folder of this session alone, because each trial of a hunt is meant to fail."""
+        return Path(shared_folder_of_workers(self._config) or self._shared_folder, "failed")
+
     @cached_property
     def _shared_folder(self) -> str:
         from planc_host.shared_folder import new_shared_folder

@@ -12,11 +12,13 @@ from pathlib import Path
 from planc_runtime.history.verdict import Result
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.results.manifest import line_number
+from planc_runtime.results.part_verdicts import part_results
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 
 SOURCE_FILE = "source.plan"
 NOT_REACHED = "not reached"
 WORST_FIRST = ("failed", "inconclusive", "xfailed", NOT_REACHED, "passed")
+_CLEAN_UP_STATES = {"done": "passed", "failed": "failed", "left out": NOT_REACHED}
 TRIGGERED_STATEMENT = re.compile(r"\s*(at|when|after|every)\b")
 """A statement that may never be triggered although its block ran to the end."""
 ENDED = frozenset(
@@ -32,7 +34,7 @@ TOKENS = re.compile(
     r"""(?P<comment>\#.*$)|(?P<string>"(?:[^"\\]|\\.)*"?)|(?P<number>\b\d+(?:\.\d+)?(?:%|[a-zA-Z]+(?:/s)?|/s)?)
     |(?P<word>\b(?:plan|use|service|cluster|workload|client|fault|scenario|mock|covers|catches|timeout|tags|owner|
     severity|nodes|of|on|for|in|run|over|at|when|every|always|never|expect|eventually|stays|within|wait|until|let|
-    repeat|within|is|and|or|not|during|outside|after|before|between|if)\b)""",
+    repeat|steps|is|and|or|not|during|outside|after|before|between|if)\b)""",
     re.VERBOSE,
 )
 
@@ -77,7 +79,12 @@ def states(summary: ScenarioSummary, reached: Iterable[str]) -> dict[str, str]:
             min(previous, outcome, key=WORST_FIRST.index) if (previous != NOT_REACHED) else outcome
         )
     found.update({line: NOT_REACHED for line in missed if not _has_failure(summary, line)})
-    return found
+    for part in part_results(summary):
+        if part.has_run:
+            found[part.summary.line] = (
+                part.verdict if part.verdict in WORST_FIRST else "inconclusive"
+            )
+    return worst([found, *({e.line: _CLEAN_UP_STATES[e.outcome]} for e in summary.clean_up)])
 
 
 def _passed_by(line: str, text: str, last: int, summary: ScenarioSummary) -> bool:

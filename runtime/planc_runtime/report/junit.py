@@ -4,14 +4,14 @@ The schema allows properties only on a suite. A scenario's properties are theref
 its name ("test_x.line"), and are repeated in its system-out, which build servers display.
 `inconclusive` is a failure of its own type, because it must never let a build pass.
 A skip for a missing program or capability has the type `unavailable`, and a known bug is a skip
-of the type `xfailed`.
+of the type `xfailed`. The cases of titled parts follow that of their scenario, which still has
+every failure.
 """
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
-from functools import partial
 from itertools import chain, count
 from pathlib import Path
 
@@ -23,19 +23,21 @@ from planc_runtime.report.plain_text import describe, idle_faults, in_short
 from planc_runtime.results.detection_power import power_of
 from planc_runtime.results.junit_xml_serializer import junit_document, suite_element
 from planc_runtime.results.manifest import DID_NOT_RUN, GATES_JUNIT
+from planc_runtime.results.part_verdicts import part_results
 from planc_runtime.results.quality_gate_results import Gate, GateResults, GateVerdict
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 
 
 def render(plan: PlanReport) -> str:
     """Return the XML text for a plan."""
-    cases = list(map(partial(_case, plan), plan.scenarios, _names(plan.scenarios)))
+    named = _with_parts(plan.scenarios)
+    cases = [_case(plan, summary, name) for name, summary in named]
     cases += _not_reached(plan, {case.name for case in cases})
     suite = TestSuite(plan.title, cases, package=plan.key, properties=_properties(plan))
     element = suite_element(suite)
-    for case, scenario in zip(element.iter("testcase"), plan.scenarios, strict=False):
-        if scenario.summary.skip != "declared" and (skipped := case.find("skipped")) is not None:
-            skipped.set("type", scenario.summary.skip or scenario.summary.verdict.value)
+    for case, (_, summary) in zip(element.iter("testcase"), named, strict=False):
+        if summary.skip != "declared" and (skipped := case.find("skipped")) is not None:
+            skipped.set("type", summary.skip or summary.verdict.value)
     return junit_document([element])
 
 
@@ -73,8 +75,24 @@ def _names(scenarios: Sequence[ScenarioReport]) -> list[str]:
     return names
 
 
-def _case(plan: PlanReport, scenario: ScenarioReport, name: str) -> TestCase:
-    summary = scenario.summary
+def _with_parts(scenarios: Sequence[ScenarioReport]) -> list[tuple[str, ScenarioSummary]]:
+    """Return the unique name and the result of each scenario and of each of its parts."""
+    names = _names(scenarios)
+    taken, found = set(names), []
+    for name, scenario in zip(names, scenarios, strict=True):
+        found.append((name, scenario.summary))
+        for part, has_run in part_results(scenario.summary):
+            title = f"{name} / {part.title}"
+            while title in taken:
+                title += " (part)"
+            taken.add(title)
+            if not has_run:
+                part.because = f"{DID_NOT_RUN}: {part.because}"
+            found.append((title, part))
+    return found
+
+
+def _case(plan: PlanReport, summary: ScenarioSummary, name: str) -> TestCase:
     case = TestCase(
         name,
         classname=_class_name(plan),

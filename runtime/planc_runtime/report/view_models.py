@@ -33,6 +33,7 @@ from planc_runtime.results.failure_text import (
     stories_of,
 )
 from planc_runtime.results.manifest import line_number
+from planc_runtime.results.part_verdicts import PartResult, part_results
 from planc_runtime.results.summary import (
     ExpectationSummary,
     FaultSummary,
@@ -106,6 +107,11 @@ class ScenarioView:
         commands = [each.story.replay for each in self.stories]
         is_covered = (commands and all(commands)) or self.summary.replay in commands
         return "" if is_covered else self.summary.replay
+
+    @property
+    def parts(self) -> list[tuple[PartResult, str]]:
+        """Each titled part with its duration."""
+        return [(e, seconds(e.summary.wall) * e.has_run) for e in part_results(self.summary)]
 
     def has_story_of(self, expectation: ExpectationSummary) -> bool:
         """Return whether the top of the scenario reports a result with all that it measured."""

@@ -287,6 +287,8 @@ class _Page:
             omitted, *rest = summary.not_reached
             more = f", nor the {len(rest)} after it" if rest else ""
             self.heading(omitted.line, f"{omitted.text}  (not reached{more})")
+        for text in summary.describe_clean_up():
+            self.add("", text, "heading")
         if verbose:
             self._everything_else(summary)
 

@@ -122,9 +122,13 @@ class ScenarioResult:
     """The `remarks` that are printed only on request."""
     failed_lines: Sequence[str] = ()
     """The locations of the checks that have failed."""
+    parts: Sequence[tuple[str, str, float]] = ()
+    """The verdict, title and seconds of each titled part."""
 
     @classmethod
     def of(cls, node_id: str, summary: ScenarioSummary, folder: str) -> ScenarioResult:
+        from planc_runtime.results.part_verdicts import part_results
+
         remarks = (*summary.caveats, *summary.remarks)
         failed = (each.line for each in summary.expectations if each.result == "failed")
         return cls(
@@ -149,6 +153,10 @@ class ScenarioResult:
             discarded_runs=tuple(map(str, summary.discarded_runs)),
             routine_remarks=tuple(filter(summary.is_routine, remarks)),
             failed_lines=tuple(dict.fromkeys(failed)),
+            parts=tuple(
+                (each.verdict, each.summary.title, each.summary.wall)
+                for each in part_results(summary)
+            ),
         )
 
     @property

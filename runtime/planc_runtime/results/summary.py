@@ -80,6 +80,8 @@ class ExpectationSummary(Record):
     """The reason of the statement's `xfail`, whatever the result is."""
     at: float | None = None
     """The time of a result that is no pass. It is None if that is the end of the run."""
+    part: str | None = None
+    """The title of the part that began the check."""
     witness: Witness | None = None
     """The operation that the checker has chosen for the story, if it has chosen one."""
     story: Story | None = None
@@ -208,6 +210,31 @@ class OmissionSummary(StatementSummary):
     """The reason why the statement was not executed completely, and the fix."""
 
 
+class PartSummary(Record):
+    """A titled part of a scenario. `part_verdicts` derives its verdict."""
+
+    title: str
+    line: str = ""
+    """Its location. It is empty if the part has not begun."""
+    statements: list[str] = Field(default_factory=list)
+    """The locations of its statements."""
+    has_ended: bool = False
+    is_judged: bool = False
+    """Whether the run has reached the checks that decide if its results count."""
+    doubts: list[str] = Field(default_factory=list)
+    """What keeps it from passing, besides its results."""
+    wall: float = 0.0
+
+
+class CleanUpSummary(StatementSummary):
+    outcome: Literal["done", "failed", "left out"]
+    because: str = ""
+
+    def __str__(self) -> str:
+        verb = "failed" if self.outcome == "failed" else f"was {self.outcome}"
+        return f"{self.line}: the clean-up `{self.text}` {verb}: {self.because}"
+
+
 class OtherRun(Record):
     """The second run of a scenario. Its files are in the subfolder that has its name."""
 
@@ -323,6 +350,9 @@ class ScenarioSummary(Record):
     """The remark on a `seed` that has selected the first simulator, because none was named."""
     statements: list[StatementSummary] = Field(default_factory=list)
     """All statements of the scenario's body, in the plan's order."""
+    parts: list[PartSummary] = Field(default_factory=list)
+    clean_up: list[CleanUpSummary] = Field(default_factory=list)
+    """The statements of `after scenario`, once for each run."""
     not_reached: list[StatementSummary] = Field(default_factory=list)
     not_executed: list[OmissionSummary] = Field(default_factory=list)
     """Statements that were due but dropped. Any of them prevents a pass."""
@@ -333,6 +363,11 @@ class ScenarioSummary(Record):
     def describe_rollbacks(self) -> list[str]:
         """Return what the last power cuts rolled back. The report lists all of them."""
         return [line for fault in self.faults for line in fault.describe_rollback()][-_ROLLBACKS:]
+
+    def describe_clean_up(self) -> list[str]:
+        """Return what the clean-up has not done, unless the reason for the verdict says it."""
+        texts = dict.fromkeys(str(each) for each in self.clean_up if each.outcome != "done")
+        return [text for text in texts if text not in self.because]
 
     def describe_cut_replies(self) -> list[str]:
         """Return what the reader of a failure must know before blaming a node for a value."""
@@ -378,7 +413,12 @@ class ScenarioSummary(Record):
     @property
     def fails_any_run(self) -> bool:
         """Whether the suite itself needs a fix, which no tolerated rate of failures excuses."""
-        kinds = (ResultKind.PYTEST_ERROR, ResultKind.UNEXPECTED_PASS, ResultKind.BUILD_FAILED)
+        kinds = (
+            ResultKind.PYTEST_ERROR,
+            ResultKind.UNEXPECTED_PASS,
+            ResultKind.BUILD_FAILED,
+            ResultKind.CLEAN_UP_FAILED,
+        )
         return any(each.kind in kinds for each in self.reasons)
 
     @property

@@ -48,7 +48,8 @@ class FinalWatchers:
         )
 
     def check(self, scenario: m.Scenario) -> None:
-        for watcher, span in self._final(scenario.body):
+        watched = [each for each in scenario.body if not isinstance(each, m.AfterScenario)]
+        for watcher, span in self._final(watched):
             keyword = "abort when" if isinstance(watcher, m.Abort) else watcher.kind
             place = "" if span == watcher.span else f" at {watcher.span.path}:{watcher.span.line}"
             message = f"`{keyword}`{place} watches from its line on, but nothing happens after it"

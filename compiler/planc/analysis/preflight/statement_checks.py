@@ -110,6 +110,8 @@ class StatementChecker:
                 count = sum(self._block((each,), names) for each in body)
                 names.update({each.name: UNKNOWN for each in definitions(body)})
                 return max(1, count)
+            case m.AfterScenario(body=body):
+                return self._block(body, names)
             case m.RepeatUntil():
                 check_amount(evaluator, limits.TIME_BOUND, statement.within, names)
                 self._check_call(statement.condition, names)

@@ -199,7 +199,11 @@ def _harmful(plan: m.Plan, body: tuple[m.Statement, ...]) -> Iterator[Diagnostic
 
 def _misplaced(tree: n.File, start: int) -> list[Diagnostic]:
     scenario = next(each for each in tree.declarations if isinstance(each, n.Scenario))
-    settings = [each for each in scenario.body if not isinstance(each, n.Statement)]
+    settings = [
+        each
+        for each in scenario.body
+        if not isinstance(each, n.Statement) or isinstance(each, n.TitledPart | n.AfterScenario)
+    ]
     message = "this line is not allowed on a cluster that is already up"
     return [
         Diagnostic(code_of("misplaced-step"), message, each.span, help="write it in the plan")

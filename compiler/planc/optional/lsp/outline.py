@@ -70,6 +70,9 @@ class Outline:
                         yield self._symbol(positioned, port.name, port.name, Kind.Field, "port")
                 case n.Cluster(name=name):
                     yield self._symbol(positioned, line, name, Kind.Struct, "cluster")
+                case n.TitledPart(title=title):
+                    children = [*self._inside(positioned, line)]
+                    yield self._symbol(positioned, line, title, Kind.Method, "part", children)
                 case n.Run(workloads=workloads):
                     yield self._symbol(positioned, line, workloads[0], Kind.Event, "run")
 

@@ -305,6 +305,12 @@ def _report_choice(
                caveat=caveat)  # fmt: skip
 
 
+def compare_clean_ups(
+    differ: Differ, old: m.AfterScenario, new: m.AfterScenario, scope: Scope
+) -> None:
+    compare_blocks(differ, old.body, new.body, scope)
+
+
 def compare_together(differ: Differ, old: m.Together, new: m.Together, scope: Scope) -> None:
     compare_blocks(differ, old.body, new.body, scope, is_concurrent=True, is_together=True)
 
@@ -368,6 +374,7 @@ _COMPARATORS: dict[type[m.Statement], Callable[[Differ, Any, Any, Scope], None]]
     m.Invoke: compare_steps,
     m.Bind: compare_steps,
     m.Together: compare_together,
+    m.AfterScenario: compare_clean_ups,
     m.Eventually: compare_deadlines,
     m.WaitUntil: compare_deadlines,
     m.Stays: compare_stays,

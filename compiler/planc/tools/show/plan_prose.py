@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from planc import model as m
+from planc.model.titled_parts import sections
 from planc.tools.show.load_prose import explain_load
 from planc.tools.show.operation_prose import explain_operations
 from planc.tools.show.statement_prose import StatementDescriber
@@ -166,10 +167,20 @@ class _PlanDescriber(StatementDescriber):
     def scenario(self, scenario: m.Scenario) -> str:
         description = [
             *self.conditions(scenario),
-            *self.statements(scenario.body),
+            *self.body(scenario),
             *self.claims(scenario),
         ]
         return " ".join(description)
+
+    def body(self, scenario: m.Scenario) -> list[str]:
+        description: list[str] = []
+        for part, statements in sections(scenario):
+            if part is not None:
+                description.append(f'In the part "{part.title}":')
+            elif description:
+                description.append("After that part:")
+            description += self.statements(statements)
+        return description
 
     def conditions(self, scenario: m.Scenario) -> list[str]:
         description = []

@@ -133,6 +133,9 @@ class StatementDescriber:
     def together(self, part: m.Together) -> str:
         return f"at the same time {join_words([self.statement(each) for each in part.body])}"
 
+    def clean_up(self, part: m.AfterScenario) -> str:
+        return f"however the scenario ends, {self.block(part.body)}"
+
     def wait(self, part: m.Wait) -> str:
         return f"wait {self.text(part.duration)}"
 
@@ -326,6 +329,7 @@ _DESCRIBERS: dict[type[m.Statement], Callable[[StatementDescriber, Any], str]] =
     m.Pick: StatementDescriber.pick,
     m.For: StatementDescriber.loop,
     m.When: StatementDescriber.when,
+    m.AfterScenario: StatementDescriber.clean_up,
     m.Together: StatementDescriber.together,
     m.Wait: StatementDescriber.wait,
     m.WaitUntil: StatementDescriber.until,

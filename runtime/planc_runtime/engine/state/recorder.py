@@ -23,7 +23,12 @@ from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.plan.location import MarkedLocation, SourceLocation
 from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.results.progress_messages import Phase
-from planc_runtime.results.summary import NO_UNEXPECTED_EXIT, ExpectationSummary, ScenarioSummary
+from planc_runtime.results.summary import (
+    NO_UNEXPECTED_EXIT,
+    ExpectationSummary,
+    PartSummary,
+    ScenarioSummary,
+)
 from planc_runtime.session_request import ANY_CHECK
 from planc_vocabulary.result_kinds import ResultKind
 
@@ -60,6 +65,8 @@ class Recorder:
         """A known bug counts, because it does the same damage."""
         self.is_searching = False
         """True in a trial of `find largest`, which expects some of its checks to fail."""
+        self.part: PartSummary | None = None
+        """The titled part to which a result belongs that is recorded now."""
         self._is_recording = True
         self._announced: set[tuple[str, str]] = set()
 
@@ -75,6 +82,20 @@ class Recorder:
         finally:
             self.summary, self.notes = kept
             self._is_recording = True
+
+    @contextmanager
+    def in_part(self, part: PartSummary | None) -> Iterator[None]:
+        """Record for a part. A check that outlasts its line must remember the part for this."""
+        outer, self.part = self.part, part
+        try:
+            yield
+        finally:
+            self.part = outer
+
+    def doubt_part(self, text: str) -> None:
+        """Keep the current part from passing, because one of its checks has no result."""
+        if self.part is not None and text not in self.part.doubts:
+            self.part.doubts.append(text)
 
     def emit(self, kind: str, **fields: Any) -> None:
         if self.quiet and kind in ("step", "expectation"):
@@ -268,6 +289,7 @@ class Recorder:
                 further=[at for at, e in enumerate(verdict.evidence) if e in further],
                 at=None if result is Result.PASSED else self._events.now(),
                 witness=verdict.witness,
+                part=self.part.title if self.part else None,
             )
         )
         self.summary.remarks += [e for e in verdict.remarks if e not in self.summary.remarks]

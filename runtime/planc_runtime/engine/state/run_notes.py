@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Collection
 from dataclasses import dataclass, field
 from enum import Enum, auto
 
@@ -17,6 +18,8 @@ SILENT_NODES = "silent_nodes"
 """The entry of a verdict's data with the display names of the nodes that gave no answer."""
 UNRECOVERED = "unrecovered"
 """The entry of a verdict's data with the workload and the operation that do not work again."""
+UNMEASURED = "its measures were not judged, because the scenario had only its stress run"
+"""The doubt about a titled part that a declared run removes."""
 
 
 class Claim(Enum):
@@ -76,3 +79,5 @@ class RunNotes:
     """The periods of `explore together`, whose trials break connections as faults do."""
     began_with_data: bool = False
     is_running_system: bool = False
+    systems: Collection[str] = ()
+    """See `NamesSystems`."""

@@ -57,6 +57,12 @@ class _FirstStatement:
 
     never = always
 
+    def part(self, title: str) -> contextlib.AbstractAsyncContextManager[None]:
+        return contextlib.nullcontext()
+
+    def after_scenario(self, action: Action, *, needs: Sequence[Any] = ()) -> None:
+        """The clean-up is no step either."""
+
     def do(self, action: Action) -> NoReturn:
         self.action = action
         raise _Reached

@@ -18,11 +18,13 @@ from planc_runtime.engine.startup.cluster_launcher import ClusterLauncher
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state_machine_explorer import StateMachineExplorer
+from planc_runtime.engine.statements.clean_up import CleanUp
 from planc_runtime.engine.statements.control_flow import ControlFlow
 from planc_runtime.engine.statements.first_start import faults_at_first_start
 from planc_runtime.engine.statements.run_block import Block, BlockRunner
 from planc_runtime.engine.statements.search_loop_factory import Searches
 from planc_runtime.engine.statements.step_runner import StepRunner
+from planc_runtime.engine.statements.titled_parts import running_part
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.faults.injector import InjectorFactory
 from planc_runtime.history.verdict import Concern, Result, Verdict
@@ -43,6 +45,7 @@ from planc_runtime.plan.location import SourceLocation, caller_location, marked
 from planc_runtime.plan.overlaps import BlockEntry, ExploreTogether
 from planc_runtime.plan.requests import NOTHING
 from planc_runtime.plan.value_range_checks import check_limit
+from planc_runtime.plan.variables import Variable
 from planc_runtime.results.progress_messages import Phase
 from planc_vocabulary import limits
 from planc_vocabulary.scenario_facts import Feature
@@ -82,6 +85,7 @@ class Interpreter:
         self._searches = searches
         self._flow = flow
         self._overlaps = overlaps
+        self.clean_up = CleanUp(config, recorder, controls, injectors)
         self._definitions: list[tuple[Expr, Any]] = []
         """The results of calls and `let`s with their sources, which can make fresh records."""
         self._injector = self._injectors()
@@ -146,6 +150,15 @@ class Interpreter:
 
     def over(self, seconds: Any) -> AbstractAsyncContextManager[Block]:
         return self._blocks.block((), seconds, None)
+
+    def part(self, title: str) -> AbstractAsyncContextManager[None]:
+        return running_part(self._recorder, title, caller_location())
+
+    def after_scenario(self, action: Action, *, needs: Sequence[Variable] = ()) -> None:
+        self.clean_up.add(action, needs, caller_location())
+
+    def keep(self, variable: Variable, value: Expr) -> None:
+        variable.store(value)
 
     async def do(self, action: Action) -> None:
         if self._has_run_first_statement:

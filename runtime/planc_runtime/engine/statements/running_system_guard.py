@@ -1,6 +1,7 @@
 """Guard that keeps faults away from a system that planc did not start, once a check has failed.
 
 The scenario ends instead of going on without its faults, because its later checks assume them.
+A failure in an earlier scenario of the session counts too.
 """
 
 from __future__ import annotations
@@ -26,6 +27,7 @@ class RunningSystemGuard:
     faults: ActiveFaults
     aborts: AbortMonitor
     wait_for_load: Callable[[], Awaitable[None]] | None
+    earlier_failure: Callable[[], str | None]
     _failed_line: str | None = None
     _invariants: list[InvariantMonitor] = field(default_factory=list)
 
@@ -49,8 +51,11 @@ class RunningSystemGuard:
         """Enclose the injection of a fault. Raises FaultsWithheld if a check has failed."""
         # After the verdict, the faults are those that the user types at a held cluster.
         is_planned = self.recorder.notes.ending is Ending.UNDECIDED
-        if self._failed_line and is_planned and fault.kind not in HEALING_FAULTS:
-            raise self._ending(f"`{fault.describe()}` was left out", fault.describe())
+        if is_planned and fault.kind not in HEALING_FAULTS:
+            if not self._failed_line and (line := self.earlier_failure()) is not None:
+                self._failed_line = f"{line} of an earlier scenario"
+            if self._failed_line:
+                raise self._ending(f"`{fault.describe()}` was left out", fault.describe())
         yield
         # A check may have failed during the injection.
         self._end_active_faults_soon()

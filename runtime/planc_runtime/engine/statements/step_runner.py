@@ -20,7 +20,7 @@ from planc_runtime.engine.nodes.template_rendering import number, render_templat
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
-from planc_runtime.engine.state.run_notes import RecoveryBound
+from planc_runtime.engine.state.run_notes import UNMEASURED, RecoveryBound
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.statements.late_effects import LateEffects
 from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
@@ -242,12 +242,16 @@ class StepRunner:
         await self._context.refresh(within)
         seconds = check_limit(limits.TIME_BOUND, number(within, self._context.scope()))
         statement_text = f"eventually within {seconds:g}s {describe(condition)}"
+        part = self._recorder.part
 
         def record(verdict: Verdict) -> None:
             # A check that follows many incidents has one line for all of them.
             if verdict.result is Result.FAILED and (incident := self._faults.last_incident()):
                 verdict = replace(verdict, measured=f"after {incident}: {verdict.measured}")
-            self._recorder.record_expectation(location, statement_text, verdict, Concern.LIVENESS)
+            with self._recorder.in_part(part):
+                self._recorder.record_expectation(
+                    location, statement_text, verdict, Concern.LIVENESS
+                )
 
         # A round measures its recovery, and the next round checks the condition again.
         may_wait = not in_block and IN_ROUNDS not in self._recorder.summary.tags
@@ -291,6 +295,7 @@ class StepRunner:
             return
         if self._recorder.summary.run is Run.STRESS and has_measure(expectation):
             self._recorder.notes.is_partial = True
+            self._recorder.doubt_part(UNMEASURED)
             await self._check_race_errors(location, expectation, window)
             if self._recorder.may_defer:
                 self._note_recovery_bound(location, expectation, window)

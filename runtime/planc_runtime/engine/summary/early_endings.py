@@ -41,7 +41,7 @@ from planc_runtime.results.summary import (
     ScenarioVerdict,
     StatementSummary,
 )
-from planc_runtime.results.verdict_rule import Ending, set_verdict
+from planc_runtime.results.verdict_rule import AS_EXPECTED, Ending, set_verdict
 from planc_vocabulary.result_kinds import IS_CHECK, ResultKind
 
 _KINDS = {
@@ -99,6 +99,15 @@ def record_error(
         ]
 
 
+def record_failed_clean_up(summary: ScenarioSummary) -> None:
+    """Turn a pass into an error. Any other verdict keeps its cause, which came first."""
+    failures = dict.fromkeys(str(each) for each in summary.clean_up if each.outcome == "failed")
+    summary.reasons += [Reason(kind=ResultKind.CLEAN_UP_FAILED, text=text) for text in failures]
+    if failures and summary.verdict in (*AS_EXPECTED, ScenarioVerdict.SKIPPED):
+        summary.skip = None
+        set_verdict(summary, Ending.ERROR, "\n".join(filter(None, (*failures, summary.because))))
+
+
 def record_skip(summary: ScenarioSummary, cause: NotSupported, because: str) -> None:
     """Record whether the plan or a missing capability is the cause of a skip."""
     summary.skip = "declared" if isinstance(cause, Excluded) else "unavailable"
@@ -131,6 +140,7 @@ def _record(
         case Inconclusive() | StepFailed() | Missing():
             line = where or locate_scenario(declaration)
             step = _ended_step(error, line)
+            step.part = next((e.title for e in summary.parts if e.line and not e.has_ended), None)
             if _is_check(error, summary, line, is_direct=is_direct):
                 step.data[IS_CHECK] = True
             summary.expectations.append(step)

@@ -9,6 +9,7 @@ from collections.abc import Iterator
 
 from planc_host.text_sanitizer import sanitize
 from planc_runtime.results.failure_text import failure_text, failures_of
+from planc_runtime.results.part_verdicts import part_results
 from planc_runtime.results.summary import ScenarioSummary
 
 _LOCATION_PREFIX = re.compile(r"\S+\.plan:\d+: ")
@@ -41,6 +42,7 @@ def _lines(summary: ScenarioSummary) -> Iterator[str]:
     yield from lines[1:]
     yield ""
     yield f"scenario: {summary.title} ({summary.line})"
+    yield from (f"    {each.verdict}: {each.summary.title}" for each in part_results(summary))
     planted = f", with {summary.planted} planted" if summary.planted else ""
     control = f", under the control {summary.control}" if summary.control else ""
     run = f", in the {summary.run} run" if summary.run else ""

@@ -13,6 +13,7 @@ from planc_runtime.plan.scenario import ScenarioDeclaration, with_cluster_names
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.sourcemap import locate, statements_of
 from planc_runtime.results.summary import (
+    PartSummary,
     ScenarioSummary,
     StatementSummary,
 )
@@ -48,6 +49,7 @@ def initial_summary(
         tags=list(declaration.all_tags),
         covers=list(declaration.covers),
         catches=list(declaration.catches),
+        parts=[PartSummary(title=title) for title in declaration.parts],
         known_bug=declaration.xfail,
     )
     code = declaration.body.__code__

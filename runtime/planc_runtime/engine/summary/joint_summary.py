@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from planc_runtime.engine.state.run_notes import UNRECOVERED, RunNotes
+from planc_runtime.engine.state.run_notes import UNMEASURED, UNRECOVERED, RunNotes
 from planc_runtime.engine.summary.verdict_text import explain_results
 from planc_runtime.engine.verdicts.finished_run import FinishedRun
 from planc_runtime.engine.verdicts.reach import OVERLAPS
@@ -15,6 +15,7 @@ from planc_runtime.results.failure_text import failures_of
 from planc_runtime.results.summary import (
     ExpectationSummary,
     OtherRun,
+    PartSummary,
     ScenarioSummary,
     ScenarioVerdict,
 )
@@ -181,12 +182,29 @@ def _with_other(
     joint = summary.model_copy()
     joint.expectations, joint.wall = list(results.values()), summary.wall + other.wall
     joint.remarks = list(summary.remarks)
+    joint.parts = list(_joint_parts(summary, other))
+    joint.clean_up = [*other.clean_up, *summary.clean_up]
     if not summary.stacks and any(each.run is other.run for each in failures_of(joint)):
         joint.stacks = other.stacks
     joint.killed_nodes = sorted({*summary.killed_nodes, *other.killed_nodes})
     joint.added = Counter(summary.added) + Counter(other.added)
     joint.other_run = OtherRun(run=other.run, workloads=other.workloads)
     return joint
+
+
+def _joint_parts(deciding: ScenarioSummary, other: ScenarioSummary) -> Iterator[PartSummary]:
+    """Yield the parts of the run that decides. A stress run alone does not let a part pass."""
+    twins = {each.title: each for each in other.parts}
+    for part in deciding.parts:
+        twin = twins.get(part.title, part)
+        joint = part.model_copy(update={"wall": part.wall + twin.wall})
+        if not part.line:
+            joint.line, joint.statements = twin.line, twin.statements
+        if other.run is Run.DECLARED:
+            joint.has_ended &= twin.has_ended and twin.is_judged
+            doubts = dict.fromkeys((*part.doubts, *twin.doubts))
+            joint.doubts = [each for each in doubts if each != UNMEASURED]
+        yield joint
 
 
 def _moved(result: ExpectationSummary, origin: ScenarioSummary) -> ExpectationSummary:

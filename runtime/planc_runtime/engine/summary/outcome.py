@@ -39,6 +39,7 @@ from planc_runtime.interfaces.backend import (
 from planc_runtime.interfaces.external_nodes import HasOtherLogs
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.results.failure_text import LISTED, by_statement, failure_text, failures_of
+from planc_runtime.results.part_verdicts import judge_parts
 from planc_runtime.results.summary import (
     NO_UNEXPECTED_EXIT,
     ExpectationSummary,
@@ -91,6 +92,7 @@ class ScenarioOutcome:
             summary.skip = None
         self._fail_unexpected_exits()
         summary.reasons += self._reasons(unreached)
+        judge_parts(summary)
         failed = [e for e in summary.expectations if e.result is Result.FAILED]
         step_failed = ending is Ending.FAILED_STEP
         # The step that ended the run explains the verdict, unless a worse result has decided it.

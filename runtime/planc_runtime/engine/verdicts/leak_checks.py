@@ -17,6 +17,7 @@ from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.plan.expectations import LevelsOff
 from planc_runtime.plan.expr import Probe
 from planc_runtime.plan.location import SourceLocation
+from planc_runtime.results.summary import PartSummary
 from planc_vocabulary.limits import LEVEL_SAMPLES, LOOP_EXTENSION
 from planc_vocabulary.result_kinds import Routine
 
@@ -33,6 +34,8 @@ class _Series:
     first: int
     """The number of samples that the scenario had taken before this series."""
     samples: list[LevelSample] = field(default_factory=list)
+    part: PartSummary | None = None
+    """The titled part that took the last sample."""
 
     def worst(self) -> tuple[Trend, str, Sequence[float]]:
         """Return the trend, the name and the values of the number that grows most clearly."""
@@ -116,7 +119,9 @@ class LeakChecks:
         sampler, value = self.sampler, expectation.sampled
         sample = await (sampler.read_lowest(value, previous) if may_wait else sampler.read(value))
         new = _Series(location, expectation, self.taken)
-        self._open.setdefault((location, sample.subject), new).samples.append(sample)
+        series = self._open.setdefault((location, sample.subject), new)
+        series.samples.append(sample)
+        series.part = self.recorder.part
         self.taken += 1
 
     def extra_rounds(self, count: int, taken_before: int) -> Iterator[int]:
@@ -179,10 +184,15 @@ class LeakChecks:
         for series in self._open.values():
             if len(series.samples) >= LEVEL_SAMPLES and series.worst()[0] not in _LEVEL:
                 self._record(series, "the scenario ended before its last sample")
+            elif series.part is not None:
+                series.part.doubts.append("the scenario ended before `levels off` was judged")
 
     def _record(self, series: _Series, cut_short: str = "") -> None:
         text = f"expect {series.expectation.describe()}"
-        with self.controls.check(series.location, series.expectation):
+        with (
+            self.recorder.in_part(series.part),
+            self.controls.check(series.location, series.expectation),
+        ):
             self.recorder.record_expectation(series.location, text, series.verdict(cut_short))
 
     def _time_left(self) -> float:

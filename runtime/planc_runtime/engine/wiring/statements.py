@@ -16,6 +16,7 @@ from planc_runtime.engine.recovery.healing import Healings
 from planc_runtime.engine.recovery.retries import Retries
 from planc_runtime.engine.startup.cluster_launcher import ClusterLauncher
 from planc_runtime.engine.startup.start_waiter import StartWaiter
+from planc_runtime.engine.state.failed_systems import earlier_failure
 from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.statements.abort_monitor import AbortMonitor
 from planc_runtime.engine.statements.backlog_drain import BacklogDrain
@@ -146,7 +147,8 @@ def _guard(run: RunState, checks: Checks, aborts: AbortMonitor) -> RunningSystem
         # The first fault depends on the responses that a load has received so far.
         run.oplog.is_watched |= bool(run.config.declaration.facts.faults)
         wait_for_load = checks.inconclusive.rejected_load.withhold_fault
-    guard = RunningSystemGuard(run.recorder, run.faults, aborts, wait_for_load)
+    earlier = partial(earlier_failure, run.config, run.recorder.notes.systems)
+    guard = RunningSystemGuard(run.recorder, run.faults, aborts, wait_for_load, earlier)
     run.recorder.on_failure = guard.note_failure
     run.faults.admitting = guard.admitting
     checks.conditions.on_monitor.append(guard.note_invariant)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
-from itertools import groupby, pairwise
+from itertools import groupby, pairwise, takewhile
 
 from planc.optional.hunt.findings.finding_titles import as_title
 from planc.optional.hunt.incidents.open_ended_steps import open_ended_steps
@@ -87,7 +87,10 @@ class _PlanPrinter:
         trial, base, text = self._trial, self._trial.base, self._syntax.text
         covers = [base.covers] if base.covers and not title else []
         title = as_title(title or base.title)
-        fixed = [*base.settings, *trial.invariants]
+        loop_start = base.steps[base.target_index - 1] if trial.exploration else None
+        outside_loop = takewhile(lambda step: step is not loop_start, base.steps)
+        clean_up = base.clean_up.after(outside_loop) if base.clean_up else []
+        fixed = [*base.settings, *trial.invariants, *clean_up]
         fixed += (e for one in (*trial.earlier, trial) for f in one.schedule for e in f.statements)
         steps = _without_unused(base.steps, fixed)
         declarations = _without_unused(base.declarations, [*fixed, *steps])
@@ -118,7 +121,6 @@ class _PlanPrinter:
         body += map(text, trial.script.at_start) if trial.script and trial.schedule else ()
         flushed = base.fault_models if trial.is_flushed else ()
         body += [f"exec {literal(FLUSH)} on {each.cluster}" for each in flushed]
-        loop_start = base.steps[base.target_index - 1] if trial.exploration else None
         for step in self._grouped(steps):
             if step is base.target_load:
                 body += self._earlier_rounds(steps[[e is step for e in steps].index(True) + 1 :])
@@ -126,6 +128,7 @@ class _PlanPrinter:
             body += self._step(step)
         body += ["}"] if loop_start else []
         body += ["heal"] if is_in_rounds(trial) else []
+        body += map(text, clean_up)
         # Without indentation, a cluster would be parsed as the plan's next declaration.
         yield from (f"scenario {literal(title)} {{", *(f"  {line}" for line in body), "}", "")
 

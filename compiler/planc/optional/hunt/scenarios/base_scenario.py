@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 
 from planc.optional.hunt.plans.syntax_node_helpers import CHECKS
 from planc.optional.hunt.scenarios.check_selection import CheckNote
+from planc.optional.hunt.scenarios.clean_up import CleanUp
 from planc.optional.hunt.scenarios.fault_model import FaultModel
 from planc.optional.hunt.scenarios.sent_operations import SentOperation
 from planc.optional.hunt.scenarios.team_actions import TeamAction
@@ -94,6 +95,7 @@ class BaseScenario:
     sources: Sources = field(compare=False, repr=False)
     upgrades: ScheduledFault | None = None
     """The upgrades during the target load, which every trial includes."""
+    clean_up: CleanUp | None = None
     actions: tuple[TeamAction, ...] = ()
     """The team's actions during the target load."""
     omitted_actions: tuple[str, ...] = ()

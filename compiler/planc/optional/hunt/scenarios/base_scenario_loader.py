@@ -46,6 +46,7 @@ from planc.optional.hunt.scenarios.check_selection import (
     explain_flow_checks,
     explain_suites,
 )
+from planc.optional.hunt.scenarios.clean_up import clean_up_of
 from planc.optional.hunt.scenarios.cluster_retention import retaining_steps
 from planc.optional.hunt.scenarios.cluster_variants import (
     apply_cluster_variants,
@@ -289,7 +290,8 @@ class _PlanLoader:
         selected = [each for each in selected if id(each) not in repeats]
         steps = _Steps(node, invariants, has_faults, is_stack(clusters))
         for statement in selected:
-            steps.add(statement, is_target=statement is target)
+            if not isinstance(statement, n.AfterScenario):
+                steps.add(statement, is_target=statement is target)
         # Shrinking removes checks, and only some trials include the scenario's own faults.
         always: list[n.Node] = [workload for each in runs for workload in each.workloads]
         retaining = list(retaining_steps(plan, scenario, names, always))
@@ -343,6 +345,7 @@ class _PlanLoader:
             is_rate_limited=all(e.rate or (e.is_implied and target.rate) for e in workloads),
             own_schedule=tuple(self._own_schedule(target)),
             upgrades=upgrade_entry(target),
+            clean_up=clean_up_of(node),
             actions=tuple(finder.actions_in(target, kept)),
             inferred_checks=frozenset(steps.inferred_checks),
             sources=sources,

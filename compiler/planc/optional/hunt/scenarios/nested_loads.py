@@ -33,7 +33,7 @@ from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.syntax.fault_loops import is_fault_loop, passes
 from planc.syntax.traversal import substitute, walk, with_fields
-from planc.syntax.variables import definitions, written_names
+from planc.syntax.variables import definitions, with_clean_up_last, written_names
 
 
 def with_loads_at_top(
@@ -46,7 +46,7 @@ def with_loads_at_top(
 ) -> n.Scenario:
     """Unwrap the blocks with loads. Variables get distinct names that are not `reserved`."""
     unwrapper = _Unwrapper(node, model, file, reserved, actions, uses)
-    return with_fields(node, body=tuple(unwrapper.block(node.body)))
+    return with_fields(node, body=tuple(unwrapper.block(with_clean_up_last(node.body))))
 
 
 class _Unwrapper:
@@ -71,7 +71,9 @@ class _Unwrapper:
         self._taken = set(reserved)
         self._written = set(names_in(node))
         self._has_own_load = any(
-            isinstance(each, n.Run | n.FaultCall) and has_load(each, file) for each in node.body
+            isinstance(each, n.Run | n.FaultCall) and has_load(each, file)
+            for line in node.body
+            for each in (line.body if isinstance(line, n.TitledPart) else (line,))
         )
         # The model of a case has other offsets than its syntax, but the same order.
         starts = sorted(each.span.start for each in walk(node) if isinstance(each, n.When))
@@ -98,6 +100,8 @@ class _Unwrapper:
                 self._values[new.id] = each.value
             if isinstance(statement, n.Run):
                 yield from self._run(statement)
+            elif isinstance(statement, n.TitledPart):
+                yield from self.block(statement.body)
             elif isinstance(statement, n.FaultCall):
                 yield from self._fault_block(statement)
             elif isinstance(statement, n.Together) and all(map(_is_bounded, statement.body)):

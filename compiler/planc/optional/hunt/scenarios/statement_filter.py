@@ -44,6 +44,8 @@ def select_statements(scenario: n.Scenario, has_faults: bool) -> list[n.Node]:
     for index, statement in enumerate(scenario.body):
         if isinstance(statement, n.Run):
             keep = after_load = True
+        elif isinstance(statement, n.AfterScenario):
+            keep = True
         elif isinstance(statement, n.Mark):
             keep = statement.name in needed_marks
         elif not marks_of(statement) <= marks:
@@ -107,7 +109,9 @@ def _with_planned_values(body: Sequence[n.Node], selected: Sequence[n.Node]) -> 
             lines = tuple(filter(is_valid, statement.body))
             yield statement if lines == statement.body else with_fields(statement, body=lines)
             missed |= updated_names(statement)
-        elif id(statement) in kept and is_valid(statement):
+        elif isinstance(statement, n.AfterScenario) or (
+            id(statement) in kept and is_valid(statement)
+        ):
             yield statement
         elif id(statement) in kept or not isinstance(statement, n.Let):
             missed |= written_names(statement)
@@ -185,6 +189,7 @@ def _without_unused(statements: list[n.Node]) -> list[n.Node]:
             keep = statement.name.id in used_names or (observed_later and is_call)
         else:
             prepares = isinstance(statement, n.CallStatement) or _only_computes(statement)
+            prepares = prepares and not isinstance(statement, n.AfterScenario)
             keep = observed_later or not prepares or bool(used_names & written_names(statement))
         if keep:
             needed.append(statement)

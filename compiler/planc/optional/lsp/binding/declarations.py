@@ -19,6 +19,7 @@ from planc.optional.lsp.name_index import (
     Undeclared,
 )
 from planc.syntax import nodes as n
+from planc.syntax.variables import with_clean_up_last
 
 _SERVICE_BUILTINS = ("node", "port", "param", "tls", "token", "status", "json", "text", "headers",
                       "code", "reply", "message", "messages", "details", "metadata",
@@ -271,7 +272,7 @@ class DeclarationBinder(StatementBinder):
                     self.local(name, "cluster", each, node.span.start)
         self.workloads = tuple(_workloads_in(node.body))
         self.visit(node.title)
-        for each in node.body:
+        for each in with_clean_up_last(node.body):
             if isinstance(each, n.Cases):
                 self.visit_all(each.rows)
             elif isinstance(each, n.Cluster):

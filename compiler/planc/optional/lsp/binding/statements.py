@@ -217,6 +217,8 @@ _HANDLERS: Mapping[type[n.Node], Any] = {
     n.Let: StatementBinder.let,
     n.Together: StatementBinder.together,
     n.For: StatementBinder.loop,
+    n.TitledPart: StatementBinder.nested,
+    n.AfterScenario: StatementBinder.nested,
     **dict.fromkeys(
         (n.Run, n.Over, n.At, n.RepeatTimes, n.RepeatUntil, n.RepeatEvery, n.Weighted, n.When),
         StatementBinder.nested,

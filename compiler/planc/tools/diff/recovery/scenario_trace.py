@@ -166,6 +166,8 @@ class _Tracer:
                 return self.fault(part, at, now)
             case m.Heal():
                 self.heal("heal", [part.target] if part.target else [], at, now)
+            case m.AfterScenario():
+                pass  # It follows the checks of recovery.
             case m.Wait():
                 return now + self.highest(part.duration, at)
             case _:

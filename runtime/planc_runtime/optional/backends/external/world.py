@@ -42,6 +42,7 @@ class ExternalWorld:
         self._hosts = hosts
         self._began = time.monotonic()
         self._nodes: dict[str, RemoteServer] = {}
+        self.running_systems: set[str] = set()
         self._commands: list[_Command] = []
         self._root = Path.cwd()
         self._refusals = self._directory / "refused.txt"
@@ -80,6 +81,8 @@ class ExternalWorld:
                 help=f"if the test may write to it, add `--allow-host {','.join(hosts)}`",
             )
         self._root = target.root
+        # Names are not resolved, because one load balancer can stand before many systems.
+        self.running_systems.update(map(str, addresses))
         for name, address in zip(target.nodes, addresses, strict=True):
             own_port = {first_port[0]: address.port} if first_port and address.port else {}
             data = self._directory / "data" / name

@@ -81,6 +81,7 @@ class KubernetesWorld:
         self._release_nodes: dict[str, ReleaseNode] = {}
         self._service_remarks: list[str] = []
         self._has_started = False
+        self.running_systems: set[str] = set()
         self._hosts: set[str] = set()
         self._runner_commands: list[RunnerCommand] = []
         journal = Journal(client, run.run_id)
@@ -136,6 +137,11 @@ class KubernetesWorld:
             return None
         make_folder(self._logs)
         cluster = await self._releases.attach(target, target.pods)
+        if cluster.installation is None:
+            # Pods get new names, and different selectors can choose the pods of one controller.
+            self.running_systems.update(
+                str(each or cluster.pods.name) for each in cluster.workloads
+            )
         return [await self._release_node(name, cluster) for name in target.nodes]
 
     async def prepare_ready_nodes(self, nodes: Sequence[str]) -> None:

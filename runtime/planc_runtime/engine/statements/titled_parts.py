@@ -1,0 +1,32 @@
+"""The record of how far the titled parts of a scenario have run."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.plan.location import SourceLocation
+from planc_runtime.plan.sourcemap import statements_in
+from planc_runtime.results.summary import PartSummary
+
+
+@asynccontextmanager
+async def running_part(
+    recorder: Recorder, title: str, location: SourceLocation
+) -> AsyncIterator[None]:
+    summary = recorder.summary
+    part = next((each for each in summary.parts if each.title == title), None)
+    if part is None:  # A hand-written module need not list its parts.
+        summary.parts.append(part := PartSummary(title=title))
+    part.line, part.has_ended = recorder.line_of(location), False
+    part.statements = list(map(str, statements_in(location, summary.source)))
+    recorder.emit_step(location, title)
+    began = time.perf_counter()
+    try:
+        with recorder.in_part(part):
+            yield
+        part.has_ended = True
+    finally:
+        part.wall += time.perf_counter() - began

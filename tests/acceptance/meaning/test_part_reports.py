@@ -1,0 +1,89 @@
+"""Each titled part has its verdict in JUnit, the report and the terminal."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from xml.etree import ElementTree
+
+import pytest
+
+from support import launch
+
+from .compiled import Project
+
+pytestmark = pytest.mark.process
+
+GOOD, BAD, ENDS = "expect n1.running", "expect not n1.running", "call api.busy() on n1"
+ADD, LOAD = "call api.add(1) on n1", "run calm for 1s; expect availability > 90%"
+HEAD = """plan "Parts"
+use "counters.plan"
+steps stays_zero { always store.n1.status.count == 0 }
+service brief { python "brief:main" }
+cluster dying { nodes 1 of brief as brief }
+"""
+CASES = {
+    # The scenario's own lines, its parts, and the results of the scenario and of each part.
+    "healthy": ("", [GOOD, LOAD], "passed passed passed"),
+    "check": ("", [BAD, GOOD], "failed failed passed"),
+    "step": ("", [LOAD, ENDS, GOOD], "failed passed failed skipped"),
+    "set-up": (ENDS, [GOOD], "failed skipped"),
+    "timeout": (
+        "timeout 1s",
+        [GOOD, "wait until not n1.running within 9s", GOOD],
+        "failed passed failed skipped",
+    ),
+    "abort": (
+        "abort when n1.status.count > 0",
+        [GOOD, f"{ADD}; wait 1s", GOOD],
+        "inconclusive passed inconclusive skipped",
+    ),
+    "outer invariant": ("stays_zero", [ADD], "failed passed"),
+    "inner invariant": ("", ["stays_zero", ADD], "failed failed passed"),
+    "exit": ("expect ready(dying)", ["wait 2s"], "failed passed"),
+    "no evidence": (
+        "",
+        [f"for n in 1..n1.status.count {{ {GOOD} }}", GOOD],
+        "inconclusive inconclusive passed",
+    ),
+    "open leak check": (
+        "",
+        ["expect n1.status.count levels off", ENDS],
+        "failed inconclusive failed",
+    ),
+    "known check": ("", [f'{BAD} xfail "bug"', GOOD], "xfailed xfailed passed"),
+    "known scenario": ('xfail "bug"', [BAD, GOOD], "xfailed xfailed passed"),
+    "excluded": ("only on local", [GOOD], "skipped skipped"),
+    "clean-up": (f"after scenario {{ {ENDS} }}", [LOAD], "error passed"),
+}
+
+
+@pytest.fixture(scope="module")
+def root(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    root, text = Project(tmp_path_factory.mktemp("parts")).root, HEAD
+    for title, (own, bodies, _) in CASES.items():
+        parts = "".join(f'; steps "<{at}>" {{; {body}; }}' for at, body in enumerate(bodies))
+        text += f'scenario "{title}" {{; expect ready(store); {own}{parts}\n}}\n'
+    (root / "plans/parts.plan").write_text(text.replace("; ", "\n  "))
+    (root / "plans/brief.py").write_text(
+        "import asyncio\nasync def main(node):\n    await asyncio.sleep(1)\n    raise OSError\n"
+    )
+    return root
+
+
+def junit_results(root: Path) -> dict[str, str]:
+    found: dict[str, list[str]] = {}
+    for case in ElementTree.parse(root / "reports/parts/junit.xml").iter("testcase"):
+        types = [each.attrib["type"] for each in case if each.tag != "system-out"]
+        found.setdefault(case.attrib["name"].partition(" / ")[0], []).extend(types or ["passed"])
+    return {title: " ".join(results) for title, results in found.items()}
+
+
+@pytest.mark.parametrize("command", [("planc", "run"), ("pytest",)])
+def test_each_part_is_reported(root: Path, command: tuple[str, ...]) -> None:
+    done = launch.module(*command, cwd=root)
+
+    assert done.returncode == 1, done.stdout + done.stderr
+    assert junit_results(root) == {title: case[-1] for title, case in CASES.items()}, done.stdout
+    assert "did not run <2>" in " ".join(done.stdout.replace(":", "").split())
+    page = (root / "reports/parts/index.html").read_text()
+    assert "did not run</span><span>&lt;2&gt;" in page
