@@ -98,7 +98,8 @@ def _case(plan: PlanReport, summary: ScenarioSummary, name: str) -> TestCase:
         classname=_class_name(plan),
         file=plan.source,
         line=_line_number(summary.line, plan),
-        elapsed_sec=summary.wall,
+        # Build servers add up the times of all cases.
+        elapsed_sec=summary.wall - sum(each.wall for each in summary.parts),
         stdout=_system_out(summary),
     )
     reason = in_short(summary) or summary.verdict.value

@@ -111,7 +111,10 @@ class ScenarioView:
     @property
     def parts(self) -> list[tuple[PartResult, str]]:
         """Each titled part with its duration."""
-        return [(e, seconds(e.summary.wall) * e.has_run) for e in part_results(self.summary)]
+        return [
+            (e, seconds(e.summary.wall) if e.summary.wall else "")
+            for e in part_results(self.summary)
+        ]
 
     def has_story_of(self, expectation: ExpectationSummary) -> bool:
         """Return whether the top of the scenario reports a result with all that it measured."""

@@ -224,6 +224,7 @@ class PartSummary(Record):
     doubts: list[str] = Field(default_factory=list)
     """What keeps it from passing, besides its results."""
     wall: float = 0.0
+    """It is 0 in a simulation, whose clocks are virtual."""
 
 
 class CleanUpSummary(StatementSummary):

@@ -22,11 +22,17 @@ class Expected:
     """The lines that need a warning or an error."""
     invalid: set[int]
     """The lines that fail, unless the compiler has refused them."""
+    parts: list[str]
+    clean_up: list[str]
 
     @property
     def verdict(self) -> str:
-        results = {result for _, result in self.results}
-        return next((each for each in ("failed", "inconclusive") if each in results), "passed")
+        verdict = worst({result for _, result in self.results})
+        return "error" if verdict == "passed" and "failed" in self.clean_up else verdict
+
+
+def worst(results: set[str]) -> str:
+    return next((each for each in ("failed", "inconclusive") if each in results), "passed")
 
 
 def parsed(plan: str) -> n.File:
@@ -44,7 +50,15 @@ def expected_of(plan: str) -> Expected:
     except StepFailed:
         ended_early = True
     reported = reported_lines(file)
-    return Expected(interpreter.results, ended_early, reported, interpreter.invalid_lines)
+    parts = ["did not run" if e is None else worst(e) for e in interpreter.parts.values()]
+    return Expected(
+        interpreter.results,
+        ended_early,
+        reported,
+        interpreter.invalid_lines,
+        parts,
+        interpreter.clean_up,
+    )
 
 
 def disagreement(expected: Expected, observed: Observed) -> str:
@@ -62,6 +76,11 @@ def disagreement(expected: Expected, observed: Observed) -> str:
     # How far the concurrent lines have got when a step fails is a race.
     if (missing or extra) and not expected.ended_early:
         return f"other results: {details}"
+    has_other_end = observed.parts.count("did not run") != expected.parts.count("did not run")
+    if has_other_end or (observed.parts != expected.parts and not (missing or extra)):
+        return f"other parts: {observed.parts} instead of {expected.parts}"
+    if observed.clean_up != expected.clean_up and not expected.ended_early:
+        return f"another clean-up: {observed.clean_up} instead of {expected.clean_up}"
     return ""
 
 

@@ -14,6 +14,7 @@ from planc import pipeline
 from planc.diagnostics import Severity
 from planc_runtime.engine.options import Options, Test
 from planc_runtime.engine.run import run_scenario
+from planc_runtime.results.part_verdicts import part_results
 
 HEADER = 'plan "Meaning" { stress off }\nuse "counters.plan"\n'
 
@@ -27,6 +28,8 @@ class Observed:
     """Each line with each result that it had."""
     errors: set[int] = field(default_factory=set)
     warnings: set[int] = field(default_factory=set)
+    parts: list[str] = field(default_factory=list)
+    clean_up: list[str] = field(default_factory=list)
     messages: list[str] = field(default_factory=list)
 
 
@@ -76,6 +79,8 @@ class Project:
             return
         observed.verdict = summary.verdict.value
         observed.messages.append(summary.because)
+        observed.parts = [each.verdict for each in part_results(summary)]
+        observed.clean_up = [each.outcome for each in summary.clean_up]
         results = [(each.line, each.result.value) for each in summary.expectations]
         results += [(each.line, "inconclusive") for each in summary.reasons]
         for place, result in results:

@@ -32,6 +32,8 @@ STATEMENTS = {
     "together": ("together",),
     "timelines": ("timeline", "timeline", "awaited_change", "periodic", "parallel_timeline"),
     "invariants": ("invariant",),
+    "parts": ("titled_part", "titled_part", "titled_part"),
+    "clean-up": (),
 }
 """The methods of `Draft` that each topic adds."""
 TOPICS = tuple(STATEMENTS)
@@ -91,6 +93,8 @@ class Draft:
         body = [*first, *self.block(place, self.random.randint(3, 6))]
         body += [f"expect «{name}»" for name in place.numbers[-3:]]
         body.append("expect «nodes(store).status.count»")
+        if "clean-up" in self.topics:
+            body.insert(self.random.randint(0, len(body)), self.clean_up(place))
         head = 'scenario "generated"'
         if "idle" in self.topics and self.chance(30):
             body.append("never not («n1.status.count»)")
@@ -487,6 +491,18 @@ class Draft:
         place.numbers += defined
         place.settable += defined
         return [braces("together", *branches)]
+
+    def titled_part(self, place):
+        if place.depth:
+            return None
+        # Each part defines the same name.
+        first = f"let own = {self.number_or_call(place)}"
+        body = self.block(place.inner(numbers=(*place.numbers, "own")))
+        return [braces(f'steps "{self.name("title")}"', first, *body, "expect «own»")]
+
+    def clean_up(self, place):
+        steps = [*self.change(place), *self.failed_call(place)[:1], *self.wait_until(place)]
+        return braces("after scenario", *steps)
 
     def lonely_together(self, place):
         return [braces("together", braces("repeat 2 times", *self.change(place)))]

@@ -15,7 +15,7 @@ from .reference.reports import names_in
 
 _IN_ORDER = (
     n.Scenario | n.FaultDeclaration | n.At | n.For | n.When | n.Weighted
-    | n.RepeatTimes | n.RepeatUntil | n.RepeatEvery
+    | n.RepeatTimes | n.RepeatUntil | n.RepeatEvery | n.TitledPart
 )  # fmt: skip
 
 
@@ -24,9 +24,11 @@ def extract_steps(plan: str) -> Iterator[str]:
         for body in _sequences(declaration):
             for first, last in itertools.combinations(range(len(body) + 1), 2):
                 lines = body[first:last]
+                if any(isinstance(each, n.TitledPart | n.AfterScenario) for each in lines):
+                    continue
                 given = (names_in(lines) & _defined(declaration)) - _defined(lines)
                 assigned = {each.name.id for each in walk(lines) if isinstance(each, n.Assign)}
-                if assigned & given or _defined(lines) & names_in(body[last:]):
+                if assigned & given or _defined(lines) & names_in(body[:first] + body[last:]):
                     continue
                 call = f"extracted({', '.join(sorted(given))})" if given else "extracted"
                 edited, start = _replaced(plan, lines, call), declaration.span.start

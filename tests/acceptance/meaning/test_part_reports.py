@@ -7,9 +7,10 @@ from xml.etree import ElementTree
 
 import pytest
 
+from planc_runtime.results.summary import ScenarioSummary
 from support import launch
 
-from .compiled import Project
+from .compiled import HEADER, Project
 
 pytestmark = pytest.mark.process
 
@@ -20,6 +21,24 @@ use "counters.plan"
 steps stays_zero { always store.n1.status.count == 0 }
 service brief { python "brief:main" }
 cluster dying { nodes 1 of brief as brief }
+service racy {; python "racy:main"; ports http 8000
+}
+cluster shaky { nodes 1 of racy as racy }
+client kv over http on port http { write(k, v) PUT "/{k}/{v}" }
+workload rare on shaky {; client kv; clients 8; rate 10/s
+}
+"""
+RACY = """import asyncio
+async def main(node):
+    lock = asyncio.Lock()
+    async def serve(reader, writer):
+        while await reader.read(4096):
+            if lock.locked():
+                print("overlap")
+            async with lock:
+                await asyncio.sleep(0.001)
+            writer.write(b"HTTP/1.1 204 -\\r\\n\\r\\n")
+    await (await asyncio.start_server(serve, node.ip, 8000)).serve_forever()
 """
 CASES = {
     # The scenario's own lines, its parts, and the results of the scenario and of each part.
@@ -40,6 +59,11 @@ CASES = {
     "outer invariant": ("stays_zero", [ADD], "failed passed"),
     "inner invariant": ("", ["stays_zero", ADD], "failed failed passed"),
     "exit": ("expect ready(dying)", ["wait 2s"], "failed passed"),
+    "stress run": (
+        "",
+        ['run rare for 3s; expect no log line matches "overlap"', LOAD],
+        "failed failed passed",
+    ),
     "no evidence": (
         "",
         [f"for n in 1..n1.status.count {{ {GOOD} }}", GOOD],
@@ -67,6 +91,7 @@ def root(tmp_path_factory: pytest.TempPathFactory) -> Path:
     (root / "plans/brief.py").write_text(
         "import asyncio\nasync def main(node):\n    await asyncio.sleep(1)\n    raise OSError\n"
     )
+    (root / "plans/racy.py").write_text(RACY)
     return root
 
 
@@ -85,5 +110,16 @@ def test_each_part_is_reported(root: Path, command: tuple[str, ...]) -> None:
     assert done.returncode == 1, done.stdout + done.stderr
     assert junit_results(root) == {title: case[-1] for title, case in CASES.items()}, done.stdout
     assert "did not run <2>" in " ".join(done.stdout.replace(":", "").split())
+    assert ScenarioSummary.read(root / "reports/parts/scenarios/test_stress_run").run == "stress"
     page = (root / "reports/parts/index.html").read_text()
     assert "did not run</span><span>&lt;2&gt;" in page
+
+
+def test_an_ejected_module_keeps_its_parts_and_its_clean_up(tmp_path: Path) -> None:
+    body = f'let node = n1; steps "a" {{ {GOOD} }}; after scenario {{ call api.busy() on node }}'
+    plan = f'{HEADER}scenario "it" {{; {body}\n}}\n'.replace("; ", "\n  ")
+    (Project(tmp_path).root / "plans/parts.plan").write_text(plan)
+    assert launch.planc("eject", "plans/parts.plan", cwd=tmp_path).returncode == 0
+    (tmp_path / "plans/parts.plan").unlink(missing_ok=True)
+    launch.pytest(cwd=tmp_path)
+    assert junit_results(tmp_path) == {"it": "error passed"}

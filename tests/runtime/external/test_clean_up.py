@@ -108,3 +108,11 @@ def test_each_statement_is_bounded(project: Project, monkeypatch: pytest.MonkeyP
     write(project, "expect ready(n1)", "wait 5min")
     assert "did not end within 1 s" in project.run().because
     assert project.server.request()["log"] == ["DELETE bucket"]
+
+
+def test_python_that_hangs_does_not_block_it(project: Project) -> None:
+    (project.root / "plans/own.py").write_text(
+        "import threading\ndef hang(): threading.Event().wait()\ndef tidy(): return True\n"
+    )
+    write(project, 'timeout 3s; python "own:hang"()', 'python "own:tidy"()')
+    assert [each.because for each in project.run().clean_up] == ["", ""]

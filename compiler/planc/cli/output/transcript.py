@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from planc.cli.console import print_wrapped, rich_console, text_width
 from planc.cli.output.terms import explain_terms
-from planc.cli.output.verdicts import STYLE, seeds_by_cause, show_failure, show_verdict
+from planc.cli.output.verdicts import STYLE, seeds_by_cause, show_failure, show_parts, show_verdict
 from planc.execution.runner.flake_rates import by_scenario
 from planc.execution.runner.result import RunProgress
 from planc_runtime.results.progress_messages import CheckFailed, ScenarioResult
@@ -63,6 +63,7 @@ class Transcript:
         self._listed.add((outcome.folder, outcome.verdict))
         self._has_gap = False
         show_verdict(self.console, outcome, number)
+        show_parts(self.console, outcome, len(number) + 2)
         self._withdraw(outcome)
         if outcome.verdict == "xfailed" and not self._repeats:
             # The second line is the failure, which may not be the one that the reason describes.

@@ -36,7 +36,7 @@ STYLE = {
 
 
 def show_verdict(console: Console, outcome: ScenarioResult, number: str = "") -> None:
-    """Print a line for a scenario and for each part, unwrapped so that a search finds it."""
+    """Print the one line of a scenario. It is not wrapped, so that a search finds all of it."""
     from rich.text import Text
 
     line = Text(number)
@@ -44,9 +44,14 @@ def show_verdict(console: Console, outcome: ScenarioResult, number: str = "") ->
     line.append(sanitize(f"{outcome.line}  {outcome.title}"), "" if outcome.ok else "bold")
     line.append(f" ({outcome.wall:.1f} s)", "bright_black")
     console.print(line, soft_wrap=True)
+
+
+def show_parts(console: Console, outcome: ScenarioResult, indent: int) -> None:
+    from rich.text import Text
+
     width = max((len(verdict) for verdict, *_ in outcome.parts), default=0)
     for verdict, title, wall in outcome.parts if outcome.verdict != "skipped" else ():
-        line = Text(" " * (len(number) + 2))
+        line = Text(" " * indent)
         line.append(f"{verdict:<{width}}  ", STYLE.get(verdict, "bright_black"))
         line.append(sanitize(title))
         line.append(f" ({wall:.1f} s)" if wall else "", "bright_black")

@@ -6,6 +6,7 @@ import time
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 
+from planc_runtime.backends.catalog import traits_of
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.sourcemap import statements_in
@@ -29,4 +30,5 @@ async def running_part(
             yield
         part.has_ended = True
     finally:
-        part.wall += time.perf_counter() - began
+        if not traits_of(summary.backend).simulated:
+            part.wall += time.perf_counter() - began

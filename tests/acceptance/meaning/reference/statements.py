@@ -1,4 +1,4 @@
-"""The page's sections "Names", "Order", "Time" and "Blocks".
+"""The page's sections "Names", "Order", "Time", "Blocks" and "Parts and the clean-up".
 
 A running statement is a generator, and each `yield` lets one tick pass.
 """
@@ -46,6 +46,8 @@ class Interpreter:
         self.now, self.timeline, self.invariants = 0, None, []
         self.runs, self.are_runs_judged = [], False
         self.results, self.invalid_lines = set(), set()
+        self.part, self.parts, self.part_of = None, {}, {}
+        self.clean_up = []
 
     def run(self):
         """Fill `results` with pairs of a line and its result. Raises StepFailed."""
@@ -56,10 +58,38 @@ class Interpreter:
                 case n.Let(name=name, value=value):
                     self.file_names[name.id] = FileName(value, self.file_names)
                 case n.Scenario(body=body):
-                    for _ in self.block(body, self.file_names):
-                        self.now += TICK
-                        self.observe(is_certain=True)
-                    self.conclude(self.invariants)
+                    self.scenario(body, dict(self.file_names))
+
+    def scenario(self, body, names):
+        self.parts = {e.title.parts[0]: None for e in body if isinstance(e, n.TitledPart)}
+        try:
+            for statement in body:
+                self.finish(self.line(statement, names))
+            self.conclude(self.invariants)
+        finally:
+            self.part, self.timeline, self.invariants = None, None, []
+            for node in self.file_names["store"].value:
+                if not node.running:
+                    node.start()
+            for block in (each for each in body if isinstance(each, n.AfterScenario)):
+                self.clean_up = [self.try_to_clean(each, names) for each in block.body]
+
+    def finish(self, task):
+        for _ in task:
+            self.now += TICK
+            self.observe(is_certain=True)
+
+    def try_to_clean(self, statement, names):
+        results = set(self.results)
+        try:
+            self.finish(self.line(statement, names))
+        except StepFailed:
+            return "failed"
+        except KeyError:
+            return "left out"
+        finally:
+            self.results = results
+        return "done"
 
     def block(self, body, outer_names):
         names = dict(outer_names)
@@ -128,13 +158,22 @@ class Interpreter:
                 invariant = self.watch(statement, names)
                 yield from self.later(self.now + evaluate(duration, names))
                 self.conclude([invariant])
-            case n.Ids() | n.Allow():
+            case n.TitledPart(title=title, body=body):
+                self.part = self.parts[title.parts[0]] = set()
+                yield from self.block(body, names)
+                self.part = None
+            case n.Ids() | n.Allow() | n.AfterScenario():
                 pass
             case _:
                 raise NotImplementedError(statement)
 
+    def record(self, statement, result, part):
+        self.results.add((statement.span.line, result))
+        if part is not None:
+            part.add(result)
+
     def check(self, statement, holds):
-        self.results.add((statement.span.line, "passed" if holds is True else "failed"))
+        self.record(statement, "passed" if holds is True else "failed", self.part)
         if holds is Invalid:
             self.invalid_lines.add(statement.span.line)
 
@@ -221,6 +260,7 @@ class Interpreter:
         invariant = Invariant(statement, dict(names))
         invariant.observe(self.now, is_certain=True)
         self.invariants.append(invariant)
+        self.part_of[id(invariant)] = self.part
         return invariant
 
     def observe(self, is_certain):
@@ -231,7 +271,7 @@ class Interpreter:
         for invariant in list(invariants):
             self.invariants.remove(invariant)
             result = invariant.result(self.now, is_on_timeline=self.timeline is not None)
-            self.results.add((invariant.statement.span.line, result))
+            self.record(invariant.statement, result, self.part_of[id(invariant)])
             if Invalid in invariant.seen:
                 self.invalid_lines.add(invariant.statement.span.line)
 
