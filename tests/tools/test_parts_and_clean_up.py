@@ -99,3 +99,10 @@ def test_a_trial_of_a_hunt_cleans_up_what_it_has(body, is_kept):
     Path("trial.plan").write_text(text)
     assert main(["check", "trial.plan"]) == 0
     assert (CLEAN_UP in re.sub(r"\s+", " ", text)) is is_kept
+
+
+def test_a_clean_up_causes_no_stress_run():
+    body = f"let key = 1\n  run traffic for 1s\n  expect p99 latency < 1s\n  {CLEAN_UP}"
+    Path("a.plan").write_text(f'{HEAD}scenario "it" {{\n  {body}\n}}\n')
+    assert main(["compile", "a.plan"]) == 0
+    assert "facts: check" not in Path("generated/test_a.py").read_text()

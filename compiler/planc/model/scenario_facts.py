@@ -5,6 +5,7 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Collection, Iterator
+from dataclasses import replace
 
 from planc import model as m
 from planc.vocabulary.functions import AIMING
@@ -20,7 +21,8 @@ _DURABILITY = "no-lost-writes"
 
 
 def facts_of(plan: m.Plan, scenario: m.Scenario) -> Facts:
-    return _facts_in(plan, list(m.walk_scenario(plan, scenario)))
+    facts = _facts_in(plan, list(m.walk_scenario(plan, scenario)))
+    return _unchecked(facts) if _only_clean_up_checks(plan, scenario) else facts
 
 
 def facts_by_line(plan: m.Plan, scenario: m.Scenario, lines: Collection[int]) -> dict[int, Facts]:
@@ -32,7 +34,21 @@ def facts_by_line(plan: m.Plan, scenario: m.Scenario, lines: Collection[int]) ->
             line = part.span.line
         own = parts[starts[max(bisect_right(starts, line) - 1, 0)]]
         own += m.walk_scenario(plan, part) if isinstance(part, m.FaultUse) else [part]
-    return {start: _facts_in(plan, own) for start, own in parts.items()}
+    facts = {start: _facts_in(plan, own) for start, own in parts.items()}
+    if _only_clean_up_checks(plan, scenario):
+        return {start: _unchecked(each) for start, each in facts.items()}
+    return facts
+
+
+def _only_clean_up_checks(plan: m.Plan, scenario: m.Scenario) -> bool:
+    """The calls of `after scenario` judge no load, so they alone must not cause a stress run."""
+    if not (scenario.body and isinstance(scenario.body[-1], m.AfterScenario)):
+        return False
+    return Feature.CHECK not in facts_of(plan, scenario.changed(body=scenario.body[:-1])).features
+
+
+def _unchecked(facts: Facts) -> Facts:
+    return replace(facts, features=facts.features - {Feature.CHECK})
 
 
 def _facts_in(plan: m.Plan, parts: list[m.Part]) -> Facts:

@@ -97,7 +97,7 @@ def root(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 def junit_results(root: Path) -> dict[str, str]:
     found: dict[str, list[str]] = {}
-    for case in ElementTree.parse(root / "reports/parts/junit.xml").iter("testcase"):
+    for case in ElementTree.parse(next(root.glob("reports/*/junit.xml"))).iter("testcase"):
         types = [each.attrib["type"] for each in case if each.tag != "system-out"]
         found.setdefault(case.attrib["name"].partition(" / ")[0], []).extend(types or ["passed"])
     return {title: " ".join(results) for title, results in found.items()}
@@ -119,7 +119,7 @@ def test_an_ejected_module_keeps_its_parts_and_its_clean_up(tmp_path: Path) -> N
     body = f'let node = n1; steps "a" {{ {GOOD} }}; after scenario {{ call api.busy() on node }}'
     plan = f'{HEADER}scenario "it" {{; {body}\n}}\n'.replace("; ", "\n  ")
     (Project(tmp_path).root / "plans/parts.plan").write_text(plan)
-    assert launch.planc("eject", "plans/parts.plan", cwd=tmp_path).returncode == 0
-    (tmp_path / "plans/parts.plan").unlink(missing_ok=True)
+    assert launch.planc("eject", "it", cwd=tmp_path).returncode == 0
+    (tmp_path / "plans/parts.plan").unlink()
     launch.pytest(cwd=tmp_path)
     assert junit_results(tmp_path) == {"it": "error passed"}

@@ -18,6 +18,7 @@ DOWN = "run traffic for 5s { at 1s crash n1 }"
 WRITTEN = {
     *("CHECK", "MISSED_DEADLINE", "STREAM_INTERRUPTED", "UNSTABLE", "FIELDS_NOT_COMPARED"),
     *("NOT_REJECTED", "RACE", "STEP", "USER_CODE", "ABORTED", "KNOWN_SYMPTOM", "UNEXPECTED_PASS"),
+    "CLEAN_UP_FAILED",
 }
 """The kinds of results that a line of the plan causes."""
 OF_SETUP = {

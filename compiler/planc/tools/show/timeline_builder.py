@@ -14,6 +14,7 @@ from typing import Literal
 from planc import model as m
 from planc.model.blocks import inlined, places_of, statements_of
 from planc.model.scenario_facts import known_bug_of
+from planc.model.titled_parts import sections
 from planc.tools.show.checklist_terms import Entry
 from planc.tools.show.text_formatting import SourceText, seconds
 from planc.vocabulary import FAULTS
@@ -60,7 +61,7 @@ def timeline(plan: m.Plan, scenario: m.Scenario, source_text: SourceText) -> Tim
     note += " (xfail)" if known_bug_of(plan, scenario) else ""
     result = Timeline(scenario.name + note, scenario.span.line)
     walker = _TimelineBuilder(plan, source_text, result)
-    end = walker.steps(scenario.body, 0.0)
+    end = walker.scenario(scenario)
     walker.finish(end)
     return result
 
@@ -110,6 +111,17 @@ class _TimelineBuilder:
 
     # --- sequences ---
 
+    def scenario(self, scenario: m.Scenario) -> float:
+        """Add the statements of a scenario, and one bar above those of each titled part."""
+        now, bars = 0.0, self.result.bars
+        for part, statements in sections(scenario):
+            place, start = len(bars), now
+            now = self.steps(statements, now)
+            if part is not None:
+                label = f'steps "{part.title}"'
+                bars.insert(place, Bar("step", label, start, now, line=part.span.line))
+        return now
+
     def steps(self, body: Iterable[m.Statement], now: float, until: float | None = None) -> float:
         """Add consecutive statements. `until` is the end of the enclosing block."""
         for each in body:
@@ -151,7 +163,7 @@ class _TimelineBuilder:
                 kind: Kind = "check" if isinstance(part, m.Expect) else "load"
                 return self.moment(kind, part, now) if kind == "check" else self.add(
                     kind, part, now, None)  # fmt: skip
-            case m.Heal() | m.Mark() | m.Invoke():
+            case m.Heal() | m.Mark() | m.Invoke() | m.AfterScenario():
                 return self.moment("step", part, now)
             case m.Bind():
                 return self.moment("step", part, now) if part.call else now

@@ -76,7 +76,8 @@ class ActionFinder:
     def left_out(self, kept: Sequence[n.Node]) -> tuple[str, ...]:
         """Return the locations of the operator's steps that none of some statements contains."""
         spans = {each.span for each in self._operator_steps(kept)}
-        omitted = {each.span for each in self._operator_steps(self._scenario.body)} - spans
+        tested = [each for each in self._scenario.body if not isinstance(each, n.AfterScenario)]
+        omitted = {each.span for each in self._operator_steps(tested)} - spans
         return tuple(f"{span.path}:{span.line}" for span in sorted(omitted))
 
     def is_action(self, call: n.FaultCall) -> bool:
