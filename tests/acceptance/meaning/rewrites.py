@@ -20,6 +20,7 @@ _IN_ORDER = (
 
 
 def extract_steps(plan: str) -> Iterator[str]:
+    name = f"extracted{plan.count('steps ')}"
     for declaration in parsed(plan).declarations:
         for body in _sequences(declaration):
             for first, last in itertools.combinations(range(len(body) + 1), 2):
@@ -30,17 +31,20 @@ def extract_steps(plan: str) -> Iterator[str]:
                 assigned = {each.name.id for each in walk(lines) if isinstance(each, n.Assign)}
                 if assigned & given or _defined(lines) & names_in(body[:first] + body[last:]):
                     continue
-                call = f"extracted({', '.join(sorted(given))})" if given else "extracted"
+                call = f"{name}({', '.join(sorted(given))})" if given else name
                 edited, start = _replaced(plan, lines, call), declaration.span.start
                 steps = braces(f"steps {call}", _text(plan, lines))
                 yield f"{edited[:start]}{steps}\n{edited[start:]}"
 
 
 def name_value(plan: str) -> Iterator[str]:
+    name = f"named{plan.count('let ')}"
     for statement in itertools.chain(*_sequences(parsed(plan))):
         for value in _evaluated_once(statement):
-            edited, start = _replaced(plan, [value], "named"), statement.span.start
-            yield f"{edited[:start]}let named = {_text(plan, [value])}\n{edited[start:]}"
+            if isinstance(value, n.Name | n.Number):
+                continue
+            edited, start = _replaced(plan, [value], name), statement.span.start
+            yield f"{edited[:start]}let {name} = {_text(plan, [value])}\n{edited[start:]}"
 
 
 def rename_variable(plan: str) -> Iterator[str]:
@@ -74,7 +78,8 @@ def unroll_loop(plan: str) -> Iterator[str]:
         yield _replaced(plan, [loop], "\n".join(lines))
 
 
-REWRITES = (extract_steps, name_value, rename_variable, unroll_loop)
+REWRITES = {extract_steps: 3, name_value: 20, rename_variable: 4, unroll_loop: 2}
+"""How often a test applies each edit to one plan. A single edit seldom hits a line that matters."""
 
 
 def _sequences(root: n.Node) -> Iterator[tuple[n.Node, ...]]:

@@ -21,14 +21,16 @@ RANDOMS = st.randoms(use_true_random=True)
 
 
 @pytest.mark.parametrize("rewrite", REWRITES)
-@settings(max_examples=100, suppress_health_check=list(HealthCheck))
+@settings(max_examples=80, suppress_health_check=list(HealthCheck))
 @given(random=RANDOMS)
 def test_a_safe_edit_keeps_the_verdict(project, rewrite, random) -> None:
     case = numbered_case(random.getrandbits(32), 0, UNREPORTED)
     # An edit can hide a type from the compiler, and so turn a refusal into a failure.
     assume(not case.expected.invalid)
-    assume(edits := list(rewrite(case.plan)))
-    edited = random.choice(edits)
+    edited = case.plan
+    for _ in range(REWRITES[rewrite]):
+        edited = random.choice(list(rewrite(edited)) or [edited])
+    assume(edited != case.plan)
 
     before, after = project.run([case.plan, edited])
 
