@@ -121,6 +121,7 @@ from planc_runtime.plan.cross_service import operations_of as operations_of
 from planc_runtime.plan.declaration_builders import binary as binary
 from planc_runtime.plan.declaration_builders import client as client
 from planc_runtime.plan.declaration_builders import cluster as cluster
+from planc_runtime.plan.declaration_builders import forward_to as forward_to
 from planc_runtime.plan.declaration_builders import generated as generated
 from planc_runtime.plan.declaration_builders import hook as hook
 from planc_runtime.plan.declaration_builders import interleaving as interleaving
@@ -251,6 +252,7 @@ from planc_runtime.plan.lifecycle_settings import restart_policy as restart_poli
 from planc_runtime.plan.node_targets import all_of as all_of
 from planc_runtime.plan.node_targets import any_of as any_of
 from planc_runtime.plan.node_targets import changed as changed
+from planc_runtime.plan.node_targets import clients as clients
 from planc_runtime.plan.node_targets import each as each
 from planc_runtime.plan.node_targets import followers as followers
 from planc_runtime.plan.node_targets import group as group

@@ -173,7 +173,7 @@ class FunctionResolver:
     def check_by(
         self, node: n.Call, word: FunctionDefinition, arguments: tuple[m.Expression, ...]
     ) -> None:
-        if node.by is None:
+        if node.by is None or word.name == "sorted":
             return
         counted = arguments[0] if arguments else None
         is_countable = isinstance(counted, m.Apply) and counted.function in _FUNCTIONS_ALLOWING_BY
@@ -181,7 +181,8 @@ class FunctionResolver:
             self.problems.report(
                 "misplaced-by",
                 node.span,
-                f"`by {node.by}` is allowed only in count(leaders(C)) and count(followers(C))",
+                f"`by {node.by}` is allowed only in sorted(LIST), count(leaders(C)) and "
+                "count(followers(C))",
             )
         elif isinstance(counted, m.Apply) and (services := self.resolver.names.services(counted)):
             check_status(self.problems, node.span, services)

@@ -17,6 +17,7 @@ from planc.analysis.hidden_field_checks import FieldScope, check_reads_response
 from planc.analysis.operator_type_rules import condition
 from planc.analysis.scope import Local, Scope
 from planc.syntax import nodes as n
+from planc_vocabulary.scenario_facts import LATENCY_FIELD
 
 _OUTCOME_FIELDS = ("outcome", "error")
 
@@ -39,7 +40,7 @@ def resolve_condition(
         )
     has = None
     if node.has is not None:
-        has = resolve_has(calls, node.has, response_scope(calls, resolved, scope))
+        has = resolve_has(calls, node.has, response_scope(calls, resolved, scope, is_timed=True))
     return m.CallOutcome(span=node.span, call=resolved, form=node.form, has=has)
 
 
@@ -52,8 +53,10 @@ def resolve_has(calls: CallResolver, node: n.Expr, scope: FieldScope) -> m.Expre
     return has
 
 
-def response_scope(calls: CallResolver, resolved: m.Call, scope: Scope) -> FieldScope:
-    """Add the fields of a call's response to a scope."""
+def response_scope(
+    calls: CallResolver, resolved: m.Call, scope: Scope, *, is_timed: bool = False
+) -> FieldScope:
+    """Add the fields of a call's response to a scope. The call of a probe is not timed."""
     types: dict[str, str] = {}
     names: tuple[str, ...] = ()
     match resolved:
@@ -64,8 +67,12 @@ def response_scope(calls: CallResolver, resolved: m.Call, scope: Scope) -> Field
         case m.ClientCall():
             value = () if calls.returns_nothing(resolved) else ("value",)
             names = (*value, *_OUTCOME_FIELDS, *calls.response_fields(resolved))
+            names += (LATENCY_FIELD,) if is_timed else ()
     visible = visible_fields(scope, names) if isinstance(resolved, m.ClientCall) else names
     fields = {name: Local("word", types.get(name, "any")) for name in visible}
+    if not isinstance(resolved, m.HttpCall) and scope.declares(LATENCY_FIELD):
+        # Released plans use this word for their own values.
+        fields.pop(LATENCY_FIELD, None)
     if calls.is_http(resolved):
         fields = with_http_status(fields, scope)
     return FieldScope(scope.file, fields, scope, fields=names)

@@ -22,9 +22,10 @@ from planc.syntax import nodes as n
 from planc.vocabulary.keywords import HTTP_METHODS
 from planc_vocabulary.host_name_pattern import HOST_HELP, HOST_NAME
 from planc_vocabulary.protocols import PROTOCOLS, get_protocol
+from planc_vocabulary.scenario_facts import LATENCY_FIELD
 
-HTTP_RESULT = (*PROTOCOLS["http"].answer, "latency")
-EXEC_RESULT = PROTOCOLS["exec"].answer
+HTTP_RESULT = (*PROTOCOLS["http"].answer, LATENCY_FIELD)
+EXEC_RESULT = (*PROTOCOLS["exec"].answer, LATENCY_FIELD)
 RESPONSE_FIELD_TYPES = {
     **dict.fromkeys(("text", "output", "errors"), "text"),
     **dict.fromkeys(("status", "code", "exit", "changed"), "number"),

@@ -15,6 +15,7 @@ from planc.analysis.type_compatibility import fits
 from planc.analysis.upgrade_resolver import upgrade
 from planc.diagnostics import Diagnostic, did_you_mean, nearest
 from planc.model.blocks import outside_timelines
+from planc.model.fault_targets import CLIENTS, is_clients
 from planc.syntax import nodes as n
 from planc.syntax.traversal import walk
 from planc.vocabulary import FAULTS
@@ -42,12 +43,13 @@ class FaultResolver:
             return upgrade(self.resolver, node, scope)
         scope = scope.with_sides() if has_sides(node) else scope
         resolve = (
-            self.end if definition.category == "link" and node.kind != "bridge" else self.nodes
+            self.side if definition.category == "link" and node.kind != "bridge" else self.nodes
         )
         targets = tuple(resolve(target, scope) for target in node.targets)
         self.check_sides(node, targets)
         self.check_hooks(node, definition, targets)
         pattern, links = node.pattern, self.links(node.links, scope) if node.links else None
+        self.check_clients(node, (links.a, links.b) if links else targets)
         return m.FaultInjection(
             span=node.span,
             name=node.kind,
@@ -75,12 +77,19 @@ class FaultResolver:
         return node.port.id if node.port else None
 
     def links(self, node: n.Links, scope: Scope) -> m.Links:
-        a = self.end(node.a, scope)
-        b = self.end(node.b, scope) if node.b else None
+        a = self.side(node.a, scope)
+        b = self.side(node.b, scope) if node.b else None
         return m.Links(span=node.span, form=node.form, a=a, b=b)
 
     def nodes(self, node: n.Expr, scope: Scope) -> m.Expression:
         return self.resolver.functions.nodes(node, scope)
+
+    def side(self, node: n.Expr, scope: Scope) -> m.Expression:
+        """Resolve a side of a link fault, which is an endpoint or `clients`."""
+        is_word = isinstance(node, n.Name) and node.id == CLIENTS
+        if is_word and not _names_own_clients(scope):
+            return m.Apply(span=node.span, type="nodes", function=CLIENTS)
+        return self.end(node, scope)
 
     def end(self, node: n.Expr, scope: Scope) -> m.Expression:
         """Resolve a link endpoint, which is a set of nodes or a mock."""
@@ -238,6 +247,20 @@ class FaultResolver:
                     )
                 seen.setdefault(context, reference)
 
+    def check_clients(self, node: n.Fault, sides: tuple[m.Expression | None, ...]) -> None:
+        """Check that `clients` is opposite to nodes or a mock."""
+        count = sum(map(is_clients, sides))
+        has_peer = any(each and not (is_clients(each) or _is_others(each)) for each in sides)
+        if count > 1 or (count and not has_peer):
+            message = "`clients` must be one side of the fault, and another side must name nodes"
+            help = "write `links clients -> NODES` or `partition clients | NODES`"
+        elif node.kind == "refuse" and is_clients(sides[0]):
+            message = "planc's clients accept no connections"
+            help = "write `refuse connections to NODES from clients`"
+        else:
+            return
+        self.problems.report("wrong-kind", node.span, message, help=help)
+
     def check_hooks(
         self, node: n.Fault, definition: FaultDefinition, targets: tuple[m.Expression, ...]
     ) -> None:
@@ -374,6 +397,16 @@ def _mistaken_keyword(node: n.FaultCall, scope: Scope) -> Diagnostic | None:
     from planc.syntax.unknown_keyword_errors import wrong_first_word
 
     return wrong_first_word("scenario", word.span, word.id, sorted(line_keywords("scenario")))
+
+
+def _names_own_clients(scope: Scope) -> bool:
+    """Return whether the plan has an endpoint `clients`. A number or a workload is none."""
+    if (local := scope.find(CLIENTS)) is not None:
+        return local.type == "list" or fits(local.type, "nodes")
+    symbol = scope.file.find(CLIENTS)
+    if symbol is not None and isinstance(model := symbol.model, m.Let):
+        return model.value.type == "list" or fits(model.value.type, "nodes")
+    return bool(scope.owners(CLIENTS) or (symbol and symbol.kind in ("cluster", "mock")))
 
 
 def _hook_name(node: n.Fault) -> str:

@@ -21,7 +21,7 @@ HTTP_STATUS = frozenset(chain(*PREFERRED[Place.RESPONSE_FIELD].items()))
 """The names of the status of an HTTP response."""
 MOCK_FIELDS = ("url", "requests")
 WITH_FIELDS = ("any", "record", "list")
-RESULT_FIELDS = ("outcome", "error", "status", "headers", "text", "json")
+RESULT_FIELDS = ("outcome", "error", "latency", "status", "headers", "text", "json")
 """The fields of a call's result that exist even if the operation returns nothing."""
 
 

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 from planc import model as m
 from planc.analysis import constant_folding
 from planc.analysis.scope import Scope
+from planc.model.fault_targets import is_clients
 from planc.syntax import nodes as n
 from planc.vocabulary import FAULTS
 from planc_vocabulary.faults import HEALING_FAULTS
@@ -51,6 +52,8 @@ def _problem(kind: str, step: m.Trigger, first: m.Expression) -> tuple[str, str]
     if step.subject is None and isinstance(first, m.Reference) and first.means == "mock":
         message = f"`it` is the mock `{first.name}`, and only nodes make steps"
         return message, f'name the node: `{step.moment} NODE sends "POST /path" to {first.name}`'
+    if step.subject is None and is_clients(first):
+        return "`it` is `clients`, and only nodes make steps", "name the node in place of `it`"
     if step.peer is not None and not Verb(step.verb).is_message:
         return f"`{step.verb}` concerns a file, so it has no peer", "remove `to ...`"
     if isinstance(step.label, m.Constant) and not str(step.label.value).strip():

@@ -357,13 +357,21 @@ class Declarations:
             for route in node.routes
         ]
         args = [Argument(Constant(node.name)), Argument(List(positional(*routes)))]
+        args += [keyword("fallback", self.forwarding(node.fallback))] if node.fallback else []
         return args + constants({"port": node.port})
 
+    def forwarding(self, node: m.Forwarding) -> Call:
+        return planc("forward_to", self.exprs.lower(node.cluster), *constants({"port": node.port}))
+
     def reply(self, reply: m.MockReply) -> Call:
-        args = [Argument(self.exprs.number(reply.status))]
+        if isinstance(reply.status, m.Forwarding):
+            args = [Argument(self.forwarding(reply.status))]
+        else:
+            args = [Argument(self.exprs.number(reply.status))]
         args += self.exprs.options(json=reply.json_body, text=reply.text)
         args += [keyword("headers", headers(self.exprs, reply.headers))] if reply.headers else []
         args += self.numbers(after=reply.after)
+        args += [constant("times", reply.times)] if reply.times > 1 else []
         chances = constants({"probability": reply.probability, "cut": reply.cut})
         return planc("reply", *args, *chances)
 

@@ -41,7 +41,7 @@ PLANC = frozenset(
         "flow_let", "flow_when", "flow_for", "flow_repeat", "flow_repeat_until",
         "flow", "flow_call", "flow_expect", "flow_wait", "form_body", "multipart_body",
         "dialogue_step", "subscribers", "pods", "release", "hook",
-        "mock", "route", "reply", "machine", "transition", "schedule",
+        "mock", "route", "reply", "forward_to", "clients", "machine", "transition", "schedule",
         "interleaving", "turn", "http", "tcp_open", "log_line", "request",
         "command", "redis", "line", "query", "transaction", "python", "let", "var", "text",
         "peers", "project", "both", "either",

@@ -55,6 +55,7 @@ from planc.model.declarations import Cluster as Cluster
 from planc.model.declarations import Declaration as Declaration
 from planc.model.declarations import Dependency as Dependency
 from planc.model.declarations import FaultDeclaration as FaultDeclaration
+from planc.model.declarations import Forwarding as Forwarding
 from planc.model.declarations import Hook as Hook
 from planc.model.declarations import Image as Image
 from planc.model.declarations import Interleaving as Interleaving

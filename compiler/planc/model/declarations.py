@@ -21,7 +21,7 @@ from planc.model.calls import (
     Request,
 )
 from planc.model.compose import Compose
-from planc.model.expressions import Expression, Reference
+from planc.model.expressions import Constant, Expression, Reference
 from planc.model.statements import Place, Statement
 from planc.model.targets import Pods, Release
 from planc_vocabulary.operation_semantics import Meaning, infer_from_names, parse_meaning
@@ -432,20 +432,28 @@ class FaultDeclaration(Declaration):
     """The parameters that are used inside `repeat every`."""
 
 
+class Forwarding(Item):
+    """The cluster that answers a request in place of a mock."""
+
+    cluster: Reference
+    port: str | None
+
+
 class MockReply(Item):
     probability: float | None
-    status: Expression
+    status: Expression | Forwarding
     json_body: Expression | None = None
     text: Expression | None = None
     headers: tuple[tuple[Expression, Expression], ...] = ()
     after: Expression | None = None
     cut: float | None = None
     """The share of the body that is sent before the connection is closed."""
+    times: int = 1
 
 
 class MockRoute(Item):
     method: str
-    path: Expression
+    path: Constant
     replies: tuple[MockReply, ...]
 
 
@@ -453,6 +461,7 @@ class Mock(Declaration):
     kind: Literal["mock"] = "mock"
     port: int | None = None
     routes: tuple[MockRoute, ...]
+    fallback: Forwarding | None = None
 
 
 class Transition(Item):

@@ -10,6 +10,13 @@ from planc.model.statements import FaultInjection
 from planc.model.walk import walk_scenario
 from planc_vocabulary.faults import BETWEEN_SIDES, FAULTS
 
+CLIENTS = "clients"
+"""The side of a link fault that has planc's own clients, unless the plan declares that name."""
+
+
+def is_clients(target: Expression | None) -> bool:
+    return isinstance(target, Apply) and target.function == CLIENTS
+
 
 def fault_targets(plan: Plan, scenario: Scenario) -> dict[str, tuple[str, ...]]:
     """Return the targets of each kind of node or link fault, as `CLUSTER` or `CLUSTER.NODE`.
@@ -33,6 +40,8 @@ def _of_fault(fault: FaultInjection) -> set[str] | None:
 
 
 def _of_target(target: Expression) -> set[str] | None:
+    if is_clients(target):
+        return set()
     match target:
         case NodeReference():
             return {f"{target.cluster.name}.{target.name}"}

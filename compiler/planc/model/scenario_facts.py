@@ -141,6 +141,8 @@ def _features(part: m.Part) -> Iterator[Feature]:
             yield Feature.AGREES
         case m.For(largest=True):
             yield Feature.FIND_LARGEST
+        case m.Reference(means="word") if part.name == LATENCY_FIELD:
+            yield Feature.STEP_LATENCY
         case m.Member() if part.field == LATENCY_FIELD:
             yield Feature.STEP_LATENCY
         case m.Apply() if part.function in AIMING:

@@ -62,13 +62,15 @@ _REQUIREMENT = re.compile(rf"[ \t]*({REQUIREMENT_ID})")
 _LINE_BREAK = re.compile(r"\s*")
 
 _CONTINUES = frozenset(
-    {"COMMA", "SEMICOLON", "LBRACE", "AND", "OR", "PLUS", "MINUS", "STAR", "SLASH", "BAR"}
+    {"COMMA", "SEMICOLON", "LBRACE", "AND", "OR", "PLUS", "MINUS", "STAR", "SLASH", "BAR", "THEN"}
 )
 """Tokens after which a statement continues on the next line. A `|` that ends a table row does
 not.
 """
 
 _NEXT_LINE_CONTINUES = re.compile(r"(?:and|or|else)\b")
+_MOCK_FALLBACK = re.compile(r"else[ \t]+to[ \t]+[\w.]+[ \t]*(?:[\r\n#}]|on[ \t]+port\b)")
+"""`else to provider` is a line of its own, and no branch of an `if` with a variable `to`."""
 _DECLARATION = re.compile(
     r"(?:plan|library|use|scenario|service|cluster|client|workload|fault|machine|mock|schedule)"
     r'[ \t]+["\w]'
@@ -305,7 +307,10 @@ class Lexer:
             or (self.kind in _CONTINUES and not (self.kind == "BAR" and "_NL" in row))
             or self.text[following] == "}"
             or (self.text[following] == "{" and "LBRACE" in row)
-            or _NEXT_LINE_CONTINUES.match(self.text, following)
+            or (
+                _NEXT_LINE_CONTINUES.match(self.text, following)
+                and not _MOCK_FALLBACK.match(self.text, following)
+            )
         )
 
     def _at_end(self) -> str:

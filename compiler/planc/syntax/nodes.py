@@ -965,14 +965,23 @@ class Values(Node):
     described: Expr | None = None
 
 
+class Forwarding(Node):
+    """`to provider on port http`, in a mock."""
+
+    cluster: Name | Attribute
+    port: Name | None
+
+
 class MockReply(Node):
     probability: Expr | None
-    status: Expr
+    status: Expr | Forwarding
     json: Expr | None = None
     text: Text | None = None
     headers: tuple[tuple[Text, Text], ...] = ()
     after: Expr | None = None
     cut: Expr | None = None
+    times: Expr | None = None
+    follows_then: bool = False
 
 
 class MockRoute(Node):
@@ -1070,7 +1079,7 @@ class FaultDeclaration(Node):
 
 class Mock(Node):
     name: Name
-    body: tuple[Setting | MockRoute | Broken, ...]
+    body: tuple[Setting | MockRoute | Forwarding | Broken, ...]
 
 
 class Machine(Node):

@@ -78,7 +78,7 @@ FUNCTIONS: dict[str, FunctionDefinition] = {
         _function("same", "any", "bool", variadic=True),
         _function("first", "list", "any"),
         _function("last", "list", "any"),
-        _function("sorted", "list", "list"),
+        _function("sorted", "list", "list", by=True),
         _function("any", "list", "bool"),
         _function("all", "list", "bool"),
         _function("base64", "text", "text"),

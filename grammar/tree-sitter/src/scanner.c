@@ -51,13 +51,26 @@ static bool is_one_of(const char *word, const char *const *words) {
   return false;
 }
 
+// After `else`, `to NAME` makes a line of a mock, and no branch of an `if`.
+static bool is_forwarding(TSLexer *lexer) {
+  static const char *const others[] = {"", "and", "or", "in", "contains", "matches", NULL};
+  char word[10];
+  while (lexer->lookahead == ' ' || lexer->lookahead == '\t') advance(lexer);
+  read_word(lexer, word, sizeof word);
+  if (strcmp(word, "to") != 0) return false;
+  while (lexer->lookahead == ' ' || lexer->lookahead == '\t') advance(lexer);
+  read_word(lexer, word, sizeof word);
+  return !is_one_of(word, others);
+}
+
 // A statement continues on a line that starts with one of these, with `}`, or with an expected `{`.
 static bool goes_on(TSLexer *lexer, const bool *valid) {
-  static const char *const words[] = {"and", "or", "else", NULL};
+  static const char *const words[] = {"and", "or", NULL};
   char word[8];
   if (lexer->lookahead == '}') return true;
   if (lexer->lookahead == '{') return valid[BRACE];
   read_word(lexer, word, sizeof word);
+  if (strcmp(word, "else") == 0) return !is_forwarding(lexer);
   return is_one_of(word, words);
 }
 

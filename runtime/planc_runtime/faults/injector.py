@@ -484,7 +484,8 @@ class FaultInjector:
         nodes = targets.sides[0]
         for number, node in enumerate(nodes, start=1):
             began = self._context.now()
-            injected = await self._inject(fault, Targets(((node,),), targets.amounts), rng)
+            turn = Targets(((node,), *targets.sides[1:]), targets.amounts)
+            injected = await self._inject(fault, turn, rng)
             entry.progress = f"it had reached {number} of {len(nodes)} nodes"
             if number == len(nodes):
                 self._pending.complete(entry)
@@ -628,7 +629,11 @@ def _duration(fault: Fault, stated_duration: float | None) -> float | None:
 
 def _recorded_targets(fault: Fault, targets: Targets) -> Sequence[FaultTarget]:
     """Return the nodes to record: those that the statement singles out, not `others`."""
-    return targets.sides[0] if fault.links is None and len(targets.sides) > 1 else targets.all
+    return (
+        next(filter(None, targets.sides), ())
+        if fault.links is None and len(targets.sides) > 1
+        else targets.all
+    )
 
 
 def _by_weight(choices: Sequence[Weighted], context: Evaluator, rng: Random) -> Weighted:

@@ -81,6 +81,8 @@ class FaultTopology(Protocol):
     def client_hosts(self) -> Sequence[str]:
         """Return the hosts of clients, callers and mocks."""
 
+    def mock_hosts(self) -> Sequence[str]: ...
+
     def branch(
         self, spawn: Callable[[], asyncio.Task[None]], *, may_start: bool, is_awaited: bool = True
     ) -> None:

@@ -56,23 +56,27 @@ def pairs_for(fault: Fault, targets: Targets, topology: FaultTopology, rng: Rand
     """Return the links that a fault affects.
 
     `links of T` includes the links to every other node and every client, like a faulty cable. A
-    partition separates only the nodes that it names, and clients reach both sides.
+    partition separates only the sides that it names.
     """
     if fault.kind == "bridge":
         return frozenset(both_ways(*_halves(targets.sides[0], topology, rng)))
-    return _links(fault, targets, [*hosts_of(topology.nodes()), *topology.client_hosts()])
+    hosts, mocks = topology.client_hosts(), topology.mock_hosts()
+    clients = [host for host in hosts if host not in mocks]
+    return _links(fault, targets, [*hosts_of(topology.nodes()), *hosts], clients)
 
 
 def pairs_to(fault: Fault, targets: Targets, hosts: Collection[str]) -> Pairs:
     """Return the links of a fault that end at the given client hosts."""
     if fault.kind == "bridge":
         return frozenset()
-    links = _links(fault, targets, hosts)
+    links = _links(fault, targets, hosts, hosts)
     return frozenset(pair for pair in links if pair[0] in hosts or pair[1] in hosts)
 
 
-def _links(fault: Fault, targets: Targets, outside: Collection[str]) -> Pairs:
-    sides = [hosts_of(side) for side in targets.sides]
+def _links(
+    fault: Fault, targets: Targets, outside: Collection[str], clients: Collection[str]
+) -> Pairs:
+    sides = [hosts_of(side) or clients for side in targets.sides]
     match fault.kind:
         case "partition":
             return frozenset(p for a, b in combinations(sides, 2) for p in both_ways(a, b))
@@ -144,13 +148,8 @@ async def impair(
     world = topology.world
     if not isinstance(world, HasLinks):
         raise NotSupported(world.name, "impair links")
-    mocks = [node.display_name for node in targets.all if node.is_mock]
-    if mocks and isinstance(world, SharesClientAddress) and world.shares_client_address:
-        raise NotSupported(
-            world.name,
-            f"impair only the links of the mock {mocks[0]}: it shares its address with all clients",
-            help="inject the fault into the node's links, or make the mock slow or fail instead",
-        )
+    if isinstance(world, SharesClientAddress) and world.shares_client_address:
+        _require_no_mock(targets, topology)
     known = topology.client_hosts()
     pairs = pairs_for(fault, targets, topology, rng)
     links_to: Callable[[Collection[str]], Pairs] = partial(pairs_to, fault, targets)
@@ -195,6 +194,22 @@ async def impair(
             handle, known, links_to, apply, linkless=not pairs, on_healed=end_cuts, cut=cut
         )
     ]
+
+
+def _require_no_mock(targets: Targets, topology: FaultTopology) -> None:
+    """Raise NotSupported if a fault must tell the clients from a mock with the same address."""
+    if mocks := [node.display_name for node in targets.all if node.is_mock]:
+        raise NotSupported(
+            topology.world.name,
+            f"impair only the links of the mock {mocks[0]}: it shares its address with all clients",
+            help="inject the fault into the node's links, or make the mock slow or fail instead",
+        )
+    if not all(targets.sides) and topology.mock_hosts():
+        raise NotSupported(
+            topology.world.name,
+            "impair only the links of the clients: they share their address with the mocks",
+            help="write `links of NODE`, or use no mock in this scenario",
+        )
 
 
 def port_numbers(port: str, nodes: Sequence[FaultTarget]) -> dict[str, int]:

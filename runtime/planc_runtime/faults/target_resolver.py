@@ -15,7 +15,7 @@ from planc_runtime.plan.comparisons import Range
 from planc_runtime.plan.entities import Mock
 from planc_runtime.plan.expr import Expr, value_of
 from planc_runtime.plan.location import SourceLocation
-from planc_runtime.plan.node_targets import AnyOf, NodeGroup, Others, nodes_in
+from planc_runtime.plan.node_targets import AnyOf, Clients, NodeGroup, Others, nodes_in
 from planc_runtime.plan.scope import Missing
 from planc_runtime.plan.value_range_checks import check_limit
 from planc_vocabulary import limits
@@ -30,6 +30,7 @@ class Targets:
     """The nodes on each side of a fault, and its evaluated parameters."""
 
     sides: tuple[tuple[FaultTarget, ...], ...]
+    """Only the side of `clients` is empty, because their hosts may appear later."""
     amounts: dict[str, Any]
 
     @property
@@ -95,7 +96,7 @@ def _resolve(
         found[position] = resolve_nodes(target, context, topology, rng, taken, began)
     sides = tuple(found[position] for position in range(len(targets)))
     for target, side in zip(targets, sides, strict=True):
-        if not side:
+        if not side and not isinstance(target, Clients):
             raise Missing(f"{target.describe()} is empty")
     scope = context.scope(rng)
     amounts = {name: drawn(value_of(v, scope), rng) for name, v in fault.params.items()}

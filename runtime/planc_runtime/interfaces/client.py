@@ -37,6 +37,14 @@ class Reply:
     """The reply to the last request of a flow."""
     cluster_tag: ClusterTag = field(default=NO_CLUSTER, compare=False, repr=False)
     """The cluster of `node`. The fast path omits it on success, since a load knows its cluster."""
+    latency: float = field(default=0.0, compare=False, repr=False)
+    """The seconds that a scenario's call took. A load keeps its times in the history instead."""
+
+    @property
+    def call_fields(self) -> dict[str, Any]:
+        """The fields that a scenario can read of its call, beside the value."""
+        ending = {"outcome": self.outcome.value, "error": self.error}
+        return {"latency": self.latency, **self.fields, **ending}
 
     @property
     def display_node(self) -> str | None:

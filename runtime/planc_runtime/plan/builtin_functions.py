@@ -17,13 +17,14 @@ from planc_runtime.plan.expr import (
     Field,
     Probe,
     Var,
+    describe,
     only_expressions,
     subexpressions,
     value_of,
 )
 from planc_runtime.plan.node_targets import with_port
-from planc_runtime.plan.nodeset import Each, NodeSet, NodeView
-from planc_runtime.plan.scope import COOKIE_JAR, Missing, Scope
+from planc_runtime.plan.nodeset import Each, NodeSet, NodeView, Records, field_of
+from planc_runtime.plan.scope import COOKIE_JAR, Incomparable, Missing, Scope
 from planc_runtime.plan.value_formatting import as_text, show
 from planc_vocabulary.port_selection import port_number
 
@@ -223,9 +224,33 @@ def all_(x: Any) -> Expr:
     return Call("all", all, (x,))
 
 
-def sorted_(x: Any) -> Expr:
-    """Return the values in order."""
-    return Call("sorted", sorted, (x,))
+@dataclass(frozen=True, eq=False, slots=True)
+class SortedBy(Expr):
+    """`sorted(orders by price)`. Records with equal fields keep their order."""
+
+    records: Any
+    by: str
+
+    def value(self, scope: Scope) -> Records:
+        records = value_of(self.records, scope)
+        if not isinstance(records, list | tuple):
+            raise Incomparable(f"`{self.describe()}` needs a list, but got {show(records)}")
+        try:
+            return Records(sorted(records, key=lambda each: field_of(each, self.by)))
+        except TypeError:
+            values = show([field_of(each, self.by) for each in records])
+            raise Incomparable(f"`{self.describe()}` cannot order the values {values}") from None
+
+    def describe(self) -> str:
+        return f"sorted({describe(self.records)} by {self.by})"
+
+    def parts(self) -> Iterable[Expr]:
+        return only_expressions(self.records)
+
+
+def sorted_(x: Any, by: str | None = None) -> Expr:
+    """Return the values in order, or the records in the order of a field."""
+    return Call("sorted", sorted, (x,)) if by is None else SortedBy(x, by)
 
 
 def str_(x: Any) -> Expr:

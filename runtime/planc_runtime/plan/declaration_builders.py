@@ -20,6 +20,7 @@ from planc_runtime.plan.entities import (
     Client,
     ClientTls,
     Cluster,
+    Forwarding,
     GeneratorSpec,
     Hook,
     Interleaving,
@@ -469,9 +470,15 @@ def reply(
     after: Any = 0.0,
     probability: Any = None,
     cut: float | None = None,
+    times: int = 1,
 ) -> MockReply:
     """Declare a response of a mock."""
-    return MockReply(status, json, text, headers or {}, after, probability, cut)
+    return MockReply(status, json, text, headers or {}, after, probability, cut, times)
+
+
+def forward_to(cluster: Cluster, port: str | None = None) -> Forwarding:
+    """Let a cluster answer a request in place of a mock."""
+    return Forwarding(cluster, port)
 
 
 def route(method: str, path: str, *replies: MockReply) -> MockRoute:
@@ -479,9 +486,14 @@ def route(method: str, path: str, *replies: MockReply) -> MockRoute:
     return MockRoute(method, path, replies)
 
 
-def mock(name: str, routes: Sequence[MockRoute], port: int | None = None) -> Mock:
+def mock(
+    name: str,
+    routes: Sequence[MockRoute],
+    port: int | None = None,
+    fallback: Forwarding | None = None,
+) -> Mock:
     """Declare a mock service."""
-    return Mock(name, tuple(routes), port)
+    return Mock(name, tuple(routes), port, fallback)
 
 
 def transition(sources: str | Sequence[str], target: str, by: str) -> Transition:

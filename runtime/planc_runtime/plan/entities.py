@@ -393,9 +393,15 @@ class Suite:
 
 
 @dataclass(frozen=True, eq=False, slots=True)
+class Forwarding:
+    cluster: Cluster
+    port: str | None
+
+
+@dataclass(frozen=True, eq=False, slots=True)
 class MockReply:
     status: Any
-    """None resets the connection."""
+    """None resets the connection, and a `Forwarding` lets a cluster respond."""
     json: Any = None
     text: Any = None
     headers: Mapping[str, Any] = field(default_factory=dict)
@@ -403,6 +409,7 @@ class MockReply:
     probability: Any = None
     cut: float | None = None
     """The share of the body after which the connection is closed."""
+    times: int = 1
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -419,6 +426,7 @@ class Mock(Expr):
     name: str
     routes: tuple[MockRoute, ...]
     port: int | None = None
+    fallback: Forwarding | None = None
 
     def value(self, scope: Scope) -> Any:
         return scope.system().mock(self.name)

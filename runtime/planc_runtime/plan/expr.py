@@ -255,7 +255,7 @@ class CallResult(NamedValue):
     @property
     def _has_value(self) -> bool:
         """A 202 is not ok, but it may return a receipt such as a job's id."""
-        return self.metadata["outcome"] == "ok" or self.known is not None
+        return self.known is not None or self.metadata["outcome"] == "ok"
 
     def value(self, scope: Scope) -> Any:
         if not self._has_value:

@@ -10,6 +10,7 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.plan.expr import Expr, describe
+from planc_runtime.plan.node_targets import Clients
 from planc_vocabulary.faults import FAULTS
 
 if TYPE_CHECKING:
@@ -45,7 +46,7 @@ class _Names(Expr):
 
 def applied_text(fault: Fault, sides: Sequence[Sequence[str]], amounts: Mapping[str, Any]) -> str:
     """Return a fault with the nodes and amounts that its expressions had, and without its times."""
-    targets = tuple(map(_Names, sides))
+    targets = tuple(_Names(side) if side else Clients() for side in sides)
     links = fault.links and replace(fault.links, first=targets[0], second=targets[-1])
     applied = replace(fault, targets=targets, links=links, params=amounts, seconds=None, every=None)
     return applied.describe()

@@ -214,6 +214,17 @@ class NodeGroup(Expr):
 
 
 @dataclass(frozen=True, eq=False, slots=True)
+class Clients(Expr):
+    """`clients`: the side of a link fault that has planc's own clients, and so no node."""
+
+    def value(self, scope: Scope) -> NodeSet:
+        return NodeSet()
+
+    def describe(self) -> str:
+        return "clients"
+
+
+@dataclass(frozen=True, eq=False, slots=True)
 class Others(Expr):
     """`others`: the nodes of the same clusters that the rest of the statement does not select."""
 
@@ -326,6 +337,11 @@ def all_of(target: Expr) -> Expr:
 def zone(name: Any, target: Expr) -> Expr:
     """Select the nodes of a target that are in a zone."""
     return FilteredNodes(target, "zone", name)
+
+
+def clients() -> Expr:
+    """Select planc's own clients as one side of a link fault."""
+    return Clients()
 
 
 def others() -> Expr:

@@ -22,3 +22,21 @@ def test_the_requests_of_a_mock_and_a_json_list(tmp_path):
     verdict, reason = verdict_and_reason(tmp_path, template, "healthy")
 
     assert verdict == "passed", reason
+
+
+@pytest.mark.parametrize(
+    ("condition", "wanted"),
+    [
+        ("sorted([{ a: 10, b: 1 }, { a: 9, b: 3 }, { a: 9, b: 2 }] by a).b == [3, 2, 1]", "passed"),
+        ("sorted([] by a).b == []", "passed"),
+        ("sorted([{ a: 1 }, { b: 1 }] by a) != []", "failed"),
+        ('(sorted([{ a: 1 }, { a: "1" }] by a) or none) == none', "failed"),
+        ("sorted([2, 1] by a) == [1, 2]", "failed"),
+    ],
+)
+def test_records_are_sorted_by_a_field(tmp_path, condition, wanted):
+    template = plan("conditional", CLIENT, "", f"expect {condition}")
+
+    verdict, reason = verdict_and_reason(tmp_path, template, "healthy")
+
+    assert verdict == wanted, reason

@@ -227,6 +227,8 @@ class Evaluator:
             exact = isinstance(arguments[0], Nodes) and arguments[0].exact and apply.by is None
             items = arguments[0].members if exact else arguments[0]
             return len(items) if isinstance(items, tuple | str) else UNKNOWN
+        if apply.by is not None:
+            return UNKNOWN
         if function in BUILTINS:
             return call_builtin(BUILTINS[function], arguments)
         target = arguments[0 if function == "changed" else -1]

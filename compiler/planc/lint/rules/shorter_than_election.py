@@ -17,6 +17,7 @@ from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import Subject
 from planc.lint.static_values import number
 from planc.lint.timeline import StaticTimeline, TimedFault
+from planc.model.fault_targets import is_clients
 from planc_vocabulary.faults import PARTITIONS
 
 _OPTION = re.compile(r"--election-timeout[= ](\d+)")
@@ -86,6 +87,8 @@ def _finding(part: m.Item, problem: str, timeout: float) -> Finding:
 
 def _isolates_leader(timed_fault: TimedFault) -> bool:
     if timed_fault.injection.name not in _PARTITION_FAULTS:
+        return False
+    if any(map(is_clients, timed_fault.injection.targets)):
         return False
     return any(_mentions_leader(target) for target in timed_fault.injection.targets)
 

@@ -12,6 +12,7 @@ from functools import partial
 
 from lsprotocol import types as lsp
 
+from planc.model.fault_targets import CLIENTS
 from planc.optional.lsp import snippets as patterns
 from planc.optional.lsp.completion_candidates import names_for
 from planc.optional.lsp.completion_rules import candidate_kind, is_other_spelling, likely_unit
@@ -144,6 +145,8 @@ def _candidates(context: CompletionContext) -> Iterator[Candidate]:
             yield from _statements(context)
         if cursor.is_expression or cursor.is_target:
             yield from _values(context)
+        if cursor.is_target and any(e.kind in ("LINKS", "PARTITION") for e in cursor.statement):
+            yield Candidate(CLIENTS, Kind.Keyword, rank=7)
         yield from _keywords(context)
 
 

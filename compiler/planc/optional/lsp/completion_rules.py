@@ -42,6 +42,8 @@ _TABLE: tuple[tuple[str, str, str], ...] = (
     ("SERVICE EXTEND", r"TEXT ON$|^READY TCP ON$", "own port"),
     ("SERVICE EXTEND", r"^STOP$|THEN$", "signal"),
     ("MOCK", r"^$", "method"),
+    ("MOCK", r"(?:ELSE|THEN|ARROW) TO$", "cluster"),
+    ("MOCK", r"ON PORT$", "any port"),
     ("MACHINE", r"BY$", "operation of client"),
     ("MACHINE", r"^INITIAL$|ARROW$|^(?:NAME COMMA )*$", "state"),
     ("", r"^SEVERITY$", "severity"),

@@ -8,6 +8,7 @@ from typing import Any
 
 from planc.source.span import Span
 from planc.syntax import nodes as n
+from planc.syntax.traversal import with_fields
 from planc.syntax.tree_builder.base import Children, plain_text
 from planc.syntax.tree_builder.plain_rules import constant, node, node_with_items, sequence
 from planc.syntax.tree_builder.statements import Statements
@@ -263,7 +264,9 @@ class Declarations(Statements):
     # --- faults, mocks, state machines, scenarios ---
 
     mock = node_with_items(n.Mock, after=1)
-    mock_route = node_with_items(n.MockRoute, after=2)
+    mock_route = node(n.MockRoute)
+    replies = sequence
+    forwarding = node(n.Forwarding)
     of_service = constant(False)
     on_cluster = constant(True)
     schedule = node_with_items(n.Schedule, after=1)
@@ -279,9 +282,21 @@ class Declarations(Statements):
         return n.FaultDeclaration(span, children[0], children[1] or (), children[2])
 
     def reply(self, span: Span, children: Children) -> n.MockReply:
-        probability, status, *options = children
+        probability, status, *options, times = children
         values = self.options(options)
-        return n.MockReply(span, probability, status, text=values.pop("body", None), **values)
+        text = values.pop("body", None)
+        return n.MockReply(span, probability, status, text=text, times=times, **values)
+
+    def forwarded_reply(self, span: Span, children: Children) -> n.MockReply:
+        probability, forwarding, after, times = children
+        return n.MockReply(span, probability, forwarding, after=after, times=times)
+
+    def next_reply(self, span: Span, children: Children) -> n.MockReply:
+        reply: n.MockReply = children[0]
+        return with_fields(reply, follows_then=True)
+
+    def mock_fallback(self, span: Span, children: Children) -> n.Forwarding:
+        return n.Forwarding(span, children[0].cluster, children[0].port)
 
     def machine(self, span: Span, children: Children) -> n.Machine:
         name, on_cluster, of, *body = children

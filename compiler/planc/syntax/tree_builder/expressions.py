@@ -25,6 +25,7 @@ class Expressions(BuilderBase):
     soft_name = node(n.Name)
     operation_word = node(n.Name)
     variable_word = node(n.Name)
+    status_word = node(n.Name)
     id = node(n.Name)
     true = node(n.Bool, True)
     false = node(n.Bool, False)

@@ -501,6 +501,7 @@ def compare_fault_declarations(
 
 def compare_mocks(differ: Differ, old: m.Mock, new: m.Mock) -> None:
     compare_attribute(differ, "mock", f"`port` of `{new.name}`", old, new, "port")
+    compare_attribute(differ, "mock", f"`else to` of `{new.name}`", old, new, "fallback")
     compare_mock_routes(differ, old, new)
 
 

@@ -68,8 +68,17 @@ class _PlanDescriber(StatementDescriber):
                         "It may run once more against a broken stub, where it must fail."
                     )
                 case m.Mock():
-                    description.append(f"The mock `{each.name}` replaces a service.")
+                    description.append(self.mock(each))
         return " ".join(description)
+
+    def mock(self, mock: m.Mock) -> str:
+        sentences = [f"The mock `{mock.name}` replaces a service."]
+        for route in mock.routes:
+            if sum(each.probability is None for each in route.replies) > 1:
+                sentences.append(f"It answers in sequence: `{self.text(route)}`.")
+        clusters = {each.cluster.name for each in m.walk(mock) if isinstance(each, m.Forwarding)}
+        sentences += [f"It forwards requests to `{name}`." for name in sorted(clusters)]
+        return " ".join(sentences)
 
     def faults(self) -> list[str]:
         """Describe each declared fault once."""

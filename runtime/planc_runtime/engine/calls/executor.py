@@ -77,11 +77,14 @@ class NoResponse(StepFailed):
     unknown.
     """
 
-    def __init__(self, request: str, error: str, ending: ReplyClass, node: str = "") -> None:
+    def __init__(
+        self, request: str, error: str, ending: ReplyClass, node: str, latency: float
+    ) -> None:
         where = f" on {node}" if node else ""
         super().__init__(f"{request}{where} got no answer: {error}", help=suggest_fix(error))
         self.error = error
         self.ending = ending
+        self.latency = latency
 
 
 @dataclass(eq=False, repr=False)
@@ -243,7 +246,8 @@ class CallExecutor:
         if declared and isinstance(declared.action, Flow) and declared.meaning.verb not in VERBS:
             spec = self.client_factory.client_spec(client).operations[operation]
             invoke = partial(self._invoke, client, on=on, origin=origin)
-            flow = run_flow(spec, values, self.context.now, invoke)
+            await self.callers.admit(host)
+            flow = self.timed(run_flow(spec, values, self.context.now, invoke))
             return _unless_violated(
                 await log_call(self.topology.world, self.oplog, client, operation, values, flow)
             )
@@ -271,9 +275,17 @@ class CallExecutor:
         host: str,
     ) -> Reply:
         """Send an operation to one of some nodes, and return the reply with that node's cluster."""
-        reply = await self.as_tester(connection.invoke(operation, values), host)
+        await self.callers.admit(host)
+        reply = await self.timed(self.as_tester(connection.invoke(operation, values), host))
         if reply.cluster_tag.name is None:  # A control has replaced the reply.
             reply.cluster_tag = nodes[0].cluster_tag
+        return reply
+
+    async def timed(self, call: Awaitable[Reply]) -> Reply:
+        """Give a reply its latency. Admit the caller's host first, because that can take time."""
+        began = self.now()
+        reply = await call
+        reply.latency = self.now() - began
         return reply
 
     def _pool(
@@ -328,6 +340,7 @@ class CallExecutor:
         request = build_request(template, scope)
         seconds = 5.0 if timeout is None else number(timeout, scope)
         host = await self._host(origin)
+        await self.callers.admit(host)
         began = self.context.now()
         if request.method not in ("GET", "HEAD"):
             self.client_factory.second_logins.record_change()
@@ -355,10 +368,16 @@ class CallExecutor:
         except TimeoutError:
             self.oplog.turned_away.append(self.now())
             message = f"no whole answer within {seconds:g} s"
-            raise NoResponse(request_line, message, ended(ReplyClass.TIMEOUT), node) from None
+            raise NoResponse(
+                request_line, message, ended(ReplyClass.TIMEOUT), node, self.now() - began
+            ) from None
         except (NotSent, NoAnswer) as error:
             raise NoResponse(
-                request_line, failure_text(error, tls), ended(_ending(error)), node
+                request_line,
+                failure_text(error, tls),
+                ended(_ending(error)),
+                node,
+                self.now() - began,
             ) from None
         if fields["status"] in BUSY_STATUSES:
             self.oplog.turned_away.append(self.now())
@@ -383,9 +402,9 @@ class CallExecutor:
             None,
         )
 
-    async def exec(self, text: Any, on: Any, *, must: bool) -> tuple[dict[str, Any], Quote]:
+    async def exec(self, text: Any, on: Any, *, must: bool) -> tuple[dict[str, Any], float, Quote]:
         """Run a program on a node or on the controller's host. Return its exit, output and
-        errors.
+        errors, and then its latency.
         """
         is_flush = on is not None and isinstance(text, str) and text == FLUSH
         if traits_of(self.topology.world.name).simulated and not is_flush:
@@ -397,18 +416,21 @@ class CallExecutor:
         scope = self.context.scope()
         if on is None:
             argv = render_argv(text, scope)
-            result = await run_locally(argv)
+            running = run_locally(argv)
         else:
             node = self._node((await wait_for_nodes(on, self.topology, self.context))[0])
             argv = render_argv(text, scope.with_names(**node.names()))
-            result = await self.commands.run_on_node(node, argv)
+            running = self.commands.run_on_node(node, argv)
+        began = self.now()
+        result = await running
+        latency = self.now() - began
         quote = partial(
             step_exchange, Command(argv), "" if on is None else node.display_name, result
         )
         if must and result["exit"] != 0:
             message = excerpt(content_of(result)) or "it wrote nothing"
             raise RequestFailed(f"{argv[0]} ended with {result['exit']}: {message}", quote)
-        return result, quote
+        return result, latency, quote
 
     async def python(self, reference: str, args: Sequence[Any]) -> Any:
         return await self.as_tester(self.user_code.call(reference, await self._values(args)))

@@ -78,9 +78,10 @@ async def ending_of(
                 )
                 doubt = evidence.doubt_of_status(outcome.names["status"])
                 return replace(outcome, not_rejected=doubt)
-        result, quote = await steps.exec(first, step.options["on"], must=False)
+        result, latency, quote = await steps.exec(first, step.options["on"], must=False)
+        names = {**result, "latency": latency}
         outcome = CallOutcome(
-            result["exit"] == 0, f"ended with {result['exit']}", names=result, quote=quote
+            result["exit"] == 0, f"ended with {result['exit']}", names=names, quote=quote
         )
         if result["exit"] == NOT_FOUND:
             return replace(outcome, unsent="its program was not found")
@@ -91,7 +92,7 @@ async def ending_of(
             False,
             error.message,
             error.ending is ReplyClass.TIMEOUT,
-            {"error": error.error},
+            {"error": error.error, "latency": error.latency},
             error.help,
             unsent=error.message if error.ending is ReplyClass.NOT_SENT else "",
             not_rejected=evidence.doubt_of_silence(error.ending, error.error),
@@ -102,7 +103,7 @@ async def ending_of(
 
 def outcome_of_reply(reply: Reply) -> CallOutcome:
     ok = reply.succeeded
-    names = {**reply.fields, "outcome": reply.outcome.value, "error": reply.error}
+    names = reply.call_fields
     if reply.outcome is Outcome.OK or (ok and reply.value is not None):
         names["value"] = reply.value
     text = f"ended {reply.outcome.value}" + (f": {reply.error}" if reply.error else "")

@@ -18,7 +18,7 @@ from planc_runtime.faults.active_fault_registry import INSTANT_FAULTS, ActiveFau
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import ReplyClass
-from planc_runtime.plan.entities import Client, Mock, MockReply
+from planc_runtime.plan.entities import Client, Forwarding, Mock, MockReply
 from planc_vocabulary.faults import HEALING_FAULTS
 
 _GRPC_SERVER_ERRORS = ("UNKNOWN", "INTERNAL", "UNAVAILABLE", "DATA_LOSS", "DEADLINE_EXCEEDED")
@@ -124,4 +124,6 @@ def _has_failing_reply(mocks: Iterable[Mock]) -> bool:
 
 def _is_healthy(reply: MockReply) -> bool:
     is_prompt = isinstance(reply.after, int | float) and reply.after < _SLOW_MOCK
+    if isinstance(reply.status, Forwarding):
+        return is_prompt
     return isinstance(reply.status, int) and reply.status < 400 and reply.cut is None and is_prompt

@@ -101,7 +101,7 @@ class SourceReader:
             if step.kind == "call":
                 return await self._call(step)
             if step.kind == "exec":
-                result, _ = await self.executor.exec(first, step.options["on"], must=True)
+                result, _, _ = await self.executor.exec(first, step.options["on"], must=True)
                 return _default_value(result, "output")
             options = {"headers": None, "json": NOTHING, "body": None, "timeout": None}
             fields, quote = await self.executor.http(

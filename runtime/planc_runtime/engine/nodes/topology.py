@@ -130,3 +130,10 @@ class Topology:
 
     def client_hosts(self) -> Sequence[str]:
         return list(self.hosts)
+
+    def mock_hosts(self) -> Sequence[str]:
+        return [mock_host(name) for name in self.mocks]
+
+
+def mock_host(name: str) -> str:
+    return f"mock-{name}"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import re
 import string
 from collections import defaultdict
@@ -40,6 +41,8 @@ class MockConnection:
         self._reader, self._writer = reader, writer
         self._http = h11.Connection(h11.SERVER)
         self._method = ""
+        self.received: tuple[h11.Request, bytes] | None = None
+        """The head and the undecoded body of the last request."""
         self.body_problem = ""
         """Why the body of the last request is still compressed, or ""."""
 
@@ -57,7 +60,8 @@ class MockConnection:
         while isinstance(event := await self._next_event(), h11.Data):
             body += event.data
         self._method = head.method.decode()
-        path, _, query = _ORIGIN.sub("/", head.target.decode()).partition("?")
+        self.received = head, bytes(body)
+        path, _, query = target_of(head).partition("?")
         headers = _headers(head)
         fields = {"method": self._method.upper(), "path": path, "query": query, "headers": headers}
         return fields | self._body_fields(headers, bytes(body))
@@ -99,6 +103,21 @@ class MockConnection:
         await self._writer.drain()
         return http.our_state is h11.DONE
 
+    async def relay(self, event: h11.Response | h11.Data | h11.EndOfMessage) -> bool:
+        """Send a part of another server's response. Return whether the next request may follow."""
+        if isinstance(event, h11.EndOfMessage) and self._http.their_http_version == b"1.0":
+            event = h11.EndOfMessage()  # This version has no trailers.
+        if data := self._http.send(event):
+            self._writer.write(data)
+            await self._writer.drain()
+        return self._http.our_state is h11.DONE
+
+    async def wait_for_hang_up(self) -> None:
+        """Return when the client has left. Any further requests are kept for `read_request`."""
+        with contextlib.suppress(OSError, EOFError):
+            while True:
+                self._http.receive_data(await self._receive())
+
     async def _next_event(self) -> Any:
         while (event := self._http.next_event()) is h11.NEED_DATA:
             self._http.receive_data(await self._receive())
@@ -108,6 +127,11 @@ class MockConnection:
         if data := await self._reader.read(2 * _MAX_HEAD_BYTES):
             return data
         raise EOFError
+
+
+def target_of(head: h11.Request) -> str:
+    """Return the path and the query of a request."""
+    return _ORIGIN.sub("/", head.target.decode())
 
 
 def _repaired(data: bytes) -> bytes:

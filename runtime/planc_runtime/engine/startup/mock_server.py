@@ -9,17 +9,16 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
-import re
 import socket
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
-from functools import cache
+from functools import partial
 from random import Random
 from typing import Any
-from urllib.parse import quote, unquote
 
 import h11
 
+from planc_runtime.engine.nodes.certificates import Certificates
 from planc_runtime.engine.nodes.picklable_snapshots import MockSnapshot
 from planc_runtime.engine.nodes.template_rendering import (
     number,
@@ -27,22 +26,22 @@ from planc_runtime.engine.nodes.template_rendering import (
     render_headers,
     render_template,
 )
-from planc_runtime.engine.nodes.topology import Topology
+from planc_runtime.engine.nodes.topology import Topology, mock_host
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.startup.mock_connection import InvalidResponse, MockConnection, Response
+from planc_runtime.engine.startup.mock_forwarding import Forwarder, NotForwarded
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.errors import CannotRun
 from planc_runtime.faults.active_fault_registry import ActiveFaults
-from planc_runtime.plan.entities import Mock, MockReply, MockRoute
+from planc_runtime.plan.entities import Forwarding, Mock, MockReply, MockRoute
 from planc_runtime.plan.expr import value_of
 from planc_runtime.plan.nodeset import Records
 from planc_runtime.plan.scope import Missing, Scope
+from planc_vocabulary.route_paths import parameters_in
 
 PORT = 8080
 """The default port on a simulated host. Real backends choose a free port."""
-_PATH_TOKEN = re.compile(r":([A-Za-z_]\w*)|(\*)|\\?(.)", re.S)
-"""A parameter, a wildcard, or one character of text, which a backslash may precede."""
 
 
 class MockServer:
@@ -58,12 +57,16 @@ class MockServer:
         context: EvalContext,
         recorder: Recorder,
         faults: ActiveFaults,
+        forwarder: Forwarder,
     ) -> None:
         self._mock = mock
         self._topology = topology
         self._context = context
         self._recorder = recorder
         self._faults = faults
+        self._forwarder = forwarder
+        self._matched: set[MockRoute] = set()
+        self._has_fallen_back = False
         self._rng: Random = self._context.rng("mock", mock.name)
         self._server: asyncio.Server | None = None
         self._reply_counts: dict[int, int] = {}
@@ -94,10 +97,10 @@ class MockServer:
     @property
     def machine(self) -> str:
         """The name of the mock's host."""
-        return f"mock-{self.name}"
+        return mock_host(self.name)
 
     def has_refused(self, request: Mapping[str, Any]) -> bool:
-        """Return whether a declared reply to one of `requests` was an error."""
+        """Return whether the response to one of `requests` was an error."""
         return id(request) in self._refused
 
     def route_of(self, request: Mapping[str, Any]) -> str:
@@ -125,6 +128,17 @@ class MockServer:
     async def close(self) -> None:
         if self._server is not None:
             self._server.close()
+        # With a fallback, a mistyped route causes no 404 that would reveal it.
+        for route in self._mock.routes:
+            if self._has_fallen_back and route not in self._matched:
+                self._remark(
+                    f"forwarded requests, but none matched its route {route.method} {route.path}"
+                )
+
+    def _remark(self, text: str) -> None:
+        remark = f"the mock {self.name} {text}"
+        if remark not in self._recorder.summary.remarks:
+            self._recorder.summary.remarks.append(remark)
 
     async def _open(self, host: str) -> None:
         requested_port = self._mock.port or 0
@@ -158,40 +172,52 @@ class MockServer:
         request["at"] = self._context.now()
         self.requests.append(request)
         if connection.body_problem:
-            remark = f"the mock {self.name} has not decoded a request: {connection.body_problem}"
-            if remark not in self._recorder.summary.remarks:
-                self._recorder.summary.remarks.append(remark)
+            self._remark(f"has not decoded a request: {connection.body_problem}")
         try:
             if (response := await self._answer(request)) is None:
                 writer.transport.abort()
                 return False
+            if isinstance(response, Forwarding):
+                on_status = partial(self._record_status, request)
+                return await self._forwarder.forward(connection, response, on_status)
             return await connection.send(response)
+        except NotForwarded as error:
+            self._remark(f"could not forward a request, and closed its connection: {error}")
+            writer.transport.abort()
+            return False
         except (Missing, InvalidResponse) as error:
             request_line = f"{request['method']} {request['path']}"
             message = f"the mock {self.name} cannot answer {request_line}: {error}"
             self._recorder.note(message)
             return await connection.send(_error_response(500, message))
 
-    async def _answer(self, request: Mapping[str, Any]) -> Response | None:
-        """Return the response, or None to send none."""
+    def _record_status(self, request: Mapping[str, Any], status: int) -> None:
+        if status >= 400:
+            self._refused[id(request)] = request
+
+    async def _answer(self, request: Mapping[str, Any]) -> Response | Forwarding | None:
+        """Return the response, the cluster that gives it, or None to send none."""
         scope = self._context.scope()
         for route in self._mock.routes:
             names = matched(route, request)
             if names is not None:
+                self._matched.add(route)
                 inner = scope.with_names(**{**request, **names})
                 reply = self._choose(route.replies, inner)
                 if (after := number(reply.after, inner)) > 0:
                     await asyncio.sleep(after)
-                if reply.status is None:
-                    return None
+                if reply.status is None or isinstance(reply.status, Forwarding):
+                    return reply.status
                 status, headers, body = rendered(reply, inner)
-                if status >= 400:
-                    self._refused[id(request)] = request
+                self._record_status(request, status)
                 # A truncated body lacks at least one byte.
                 end = None if reply.cut is None else min(int(len(body) * reply.cut), len(body) - 1)
                 return Response(status, headers, body, end)
         if request["method"] == "HEAD":
             return await self._answer({**request, "method": "GET"})
+        if self._mock.fallback is not None:
+            self._has_fallen_back = True
+            return self._mock.fallback
         message = f"the mock {self._mock.name} has no {request['method']} {request['path']}"
         return _error_response(404, message)
 
@@ -206,7 +232,11 @@ class MockServer:
         unweighted = [reply for reply in replies if reply.probability is None] or list(replies)
         turn = self._reply_counts.get(id(replies), 0)
         self._reply_counts[id(replies)] = turn + 1
-        return unweighted[min(turn, len(unweighted) - 1)]
+        for reply in unweighted:
+            turn -= reply.times
+            if turn < 0:
+                return reply
+        return unweighted[-1]
 
 
 def _error_response(status: int, message: str) -> Response:
@@ -217,25 +247,7 @@ def matched(route: MockRoute, request: Mapping[str, Any]) -> dict[str, str] | No
     """Return the names in a route's path (`/price/:id`, `*`) with their values, or None."""
     if route.method.upper() not in (request["method"], "ANY"):
         return None
-    pattern, names = _compiled(route.path)
-    found = pattern.fullmatch(request["path"])
-    return None if found is None else dict(zip(names, map(unquote, found.groups()), strict=True))
-
-
-@cache
-def _compiled(path: str) -> tuple[re.Pattern[str], list[str]]:
-    pieces, names = [], []
-    for name, wildcard, character in _PATH_TOKEN.findall(path):
-        if name:
-            names.append(name)
-            pieces.append("([^/]+)")
-        elif wildcard:
-            pieces.append(".*")
-        elif (encoded := quote(character)) != character:
-            pieces.append(f"(?:{re.escape(character)}|(?i:{encoded}))")
-        else:
-            pieces.append(re.escape(character))
-    return re.compile("".join(pieces)), names
+    return parameters_in(route.path, request["path"])
 
 
 def rendered(reply: MockReply, scope: Scope) -> tuple[int, dict[str, str], bytes]:
@@ -263,13 +275,17 @@ class MockServers:
     context: EvalContext
     recorder: Recorder
     faults: ActiveFaults
+    certificates: Certificates
 
     def __post_init__(self) -> None:
         self._servers: dict[str, MockServer] = {}
 
     async def open(self) -> None:
+        forwarder = Forwarder(self.topology, self.certificates)
         for mock in self.config.declaration.mocks:
-            server = MockServer(mock, self.topology, self.context, self.recorder, self.faults)
+            server = MockServer(
+                mock, self.topology, self.context, self.recorder, self.faults, forwarder
+            )
             self.topology.mocks[mock.name] = self._servers[mock.name] = server
             await server.open()
 

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence, Set
 from typing import Any
 
 from planc_runtime.errors import CannotRun
-from planc_runtime.plan.entities import Cluster
+from planc_runtime.plan.entities import Cluster, Forwarding, Mock
 from planc_runtime.plan.expr import Expr
 from planc_runtime.plan.lifecycle_settings import Dependency
 
@@ -20,6 +20,11 @@ def _clusters_in(thing: Any) -> Iterator[str]:
     match thing:
         case Cluster():
             yield thing.name
+        case Mock():
+            statuses = [reply.status for route in thing.routes for reply in route.replies]
+            for each in (*statuses, thing.fallback):
+                if isinstance(each, Forwarding):
+                    yield each.cluster.name
         case Expr():
             for part in thing.parts():
                 yield from _clusters_in(part)

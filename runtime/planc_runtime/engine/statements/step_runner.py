@@ -193,8 +193,10 @@ class StepRunner:
     async def _request_one(self, step: Step, *, must: bool) -> Expr:
         first, *rest = step.arguments
         if step.kind == "exec":
-            result, quote = await self._executor.exec(first, step.options["on"], must=must)
-            return NamedValue(result, None, step.location, quotes=(quote,))
+            result, latency, quote = await self._executor.exec(first, step.options["on"], must=must)
+            # The latency is not part of the value, so that two results can be equal.
+            metadata = {"latency": latency}
+            return CallResult(result, None, step.location, metadata, quotes=(quote,))
         if step.kind == "http":
             options = {"headers": None, "json": NOTHING, "body": None, "timeout": None}
             response, quote = await self._executor.http(
@@ -205,7 +207,7 @@ class StepRunner:
         reply = await self._executor.call(
             first, rest[0], rest[1:], on, must=must, origin=origin, location=step.location
         )
-        fields = {**reply.fields, "outcome": reply.outcome.value, "error": reply.error}
+        fields = reply.call_fields
         if why := why_unsent(first, reply, self._faults):
             pending, text = self._recorder.pending, step.describe()
             entry = pending.omit(

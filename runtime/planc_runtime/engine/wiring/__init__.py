@@ -45,7 +45,9 @@ def assemble(
     if config.declaration.mocks:
         from planc_runtime.engine.startup.mock_server import MockServers
 
-        mocks = MockServers(config, run.topology, run.context, run.recorder, run.faults)
+        mocks = MockServers(
+            config, run.topology, run.context, run.recorder, run.faults, requests.certificates
+        )
     return Lifecycle(
         config,
         run.topology,

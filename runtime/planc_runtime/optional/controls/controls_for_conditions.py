@@ -28,7 +28,7 @@ from planc_runtime.plan.builtin_functions import CountBy
 from planc_runtime.plan.call_conditions import CallCondition
 from planc_runtime.plan.compound_expr import Call, Either, Negate, OrNone
 from planc_runtime.plan.entities import Cluster
-from planc_runtime.plan.expr import Binary, Expr, Field, NamedValue, subexpressions
+from planc_runtime.plan.expr import Binary, Expr, Field, NamedValue, Var, subexpressions
 from planc_runtime.plan.node_targets import InRole, OneNode
 from planc_runtime.plan.nodeset import NodeSet
 from planc_vocabulary.controls.argument_parser import ControlSettings
@@ -123,7 +123,9 @@ def _of_responses(parts: list[Expr], calls: list[LoggedCall]) -> Iterator[Requir
 def is_permissive(part: Expr) -> bool:
     """Return whether a subexpression excludes only one value, so that most responses satisfy it."""
     match part:
-        case Negate() | Either() | OrNone() | Binary(symbol="!=") | Field(key=str("latency")):
+        case Negate() | Either() | OrNone() | Binary(symbol="!="):
+            return True
+        case Field(key=str("latency")) | Var(name="latency"):
             return True
     return False
 

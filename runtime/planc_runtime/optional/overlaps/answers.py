@@ -95,7 +95,7 @@ def _traits(reply: Reply) -> Iterator[Hashable]:
 
 
 def result_of(reply: Reply, name: str | None = None) -> Expr:
-    fields = {**reply.fields, "outcome": reply.outcome.value, "error": reply.error}
+    fields = reply.call_fields
     return CallResult(reply.value, name, None, fields, quotes=(partial(exchange_of, reply),))
 
 

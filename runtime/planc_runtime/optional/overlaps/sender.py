@@ -122,7 +122,7 @@ class Sender:
 
     async def send(self, call: Call, lane: int = 0) -> Reply:
         sent = self._invoke(call, lane, call.operation, call.values)
-        return await self._executor.as_tester(sent, call.host)
+        return await self._executor.timed(self._executor.as_tester(sent, call.host))
 
     def satisfies(self, reply: Reply, condition: CallCondition) -> bool | None:
         """Return None if the reply lacks a field that the condition reads."""

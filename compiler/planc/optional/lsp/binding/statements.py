@@ -136,6 +136,9 @@ class StatementBinder(ScopeRecorder):
         # Any service of the scenario may own the port, so its name has no single declaration.
         self.visit_children(node, "port")
 
+    def forwarding(self, node: n.Forwarding) -> None:
+        self.declared(node.cluster)
+
     def fault_call(self, node: n.FaultCall) -> None:
         self.declared(node.name)
         self.visit_children(node, "name")
@@ -228,6 +231,7 @@ _HANDLERS: Mapping[type[n.Node], Any] = {
     n.Call: StatementBinder.call,
     n.ClientCall: StatementBinder.client_call,
     n.HttpCall: StatementBinder.http,
+    n.Forwarding: StatementBinder.forwarding,
     n.GrpcCall: StatementBinder.on_port,
     n.Fault: StatementBinder.fault_injection,
     n.TcpCheck: StatementBinder.on_port,
