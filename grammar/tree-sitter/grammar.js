@@ -613,13 +613,27 @@ module.exports = grammar({
     _mock_item: $ => choice(
       $.setting_port,
       $.mock_route,
+      $.mock_fallback,
     ),
 
     setting_port: $ => seq('port', $._expr),
 
-    mock_route: $ => seq($.name, $.text, '->', $.reply, repeat(seq(';', $.reply))),
+    mock_route: $ => seq($.name, $.text, '->', $.replies),
 
-    reply: $ => seq(optional(seq($._expr, '->')), $._expr, repeat($._reply_option)),
+    mock_fallback: $ => seq('else', $.forwarding),
+
+    replies: $ => seq($.reply, repeat(choice(seq(';', $.reply), $.next_reply))),
+
+    next_reply: $ => seq('then', $.reply),
+
+    reply: $ => choice(
+      seq(optional(seq($._expr, '->')), choice($._expr, $.status_word), repeat($._reply_option), optional(seq($.number, 'times'))),
+      $.forwarded_reply,
+    ),
+
+    forwarded_reply: $ => seq(optional(seq($._expr, '->')), $.forwarding, optional(seq('after', $._expr)), optional(seq($.number, 'times'))),
+
+    forwarding: $ => seq('to', $.plain, optional(seq('on', 'port', $._port_id))),
 
     _reply_option: $ => choice(
       $.option_json,
@@ -1573,6 +1587,8 @@ module.exports = grammar({
     ),
 
     variable_word: $ => 'from',
+
+    status_word: $ => 'to',
 
     dotted: $ => seq(choice($.name, 'send'), repeat(seq('.', $.name))),
 

@@ -10,6 +10,7 @@ from support.docker import require_engine
 
 IDLE = """
 scenario "no client sends anything" {
+  call api.charge()
   partition clients -> provider for 1s
   expect ready(provider)
 }
@@ -37,6 +38,7 @@ def test_the_plan_passes(project, backend, passed):
     ended = launch.planc("run", "--on", backend, cwd=project)
 
     assert ended.returncode == 0, ended.stdout + ended.stderr
+    assert "warning" not in ended.stdout + ended.stderr
     assert f"{passed} passed" in ended.stdout
     assert "none matched its route POST /charges" in " ".join(ended.stdout.split())
 

@@ -124,6 +124,21 @@ def test_services_with_an_image_need_no_manifest(planc: Planc, plan: str) -> Non
     assert list(outcome.verdicts.values()) == ["passed"], outcome.output
 
 
+def test_a_mock_forwards_and_a_fault_selects_the_clients(planc: Planc, project: Path) -> None:
+    plans = Path(__file__).parents[2] / "acceptance/dependencies/plans"
+    shutil.copytree(plans, project / "plans", dirs_exist_ok=True)
+
+    outcome = planc("run", "plans/dependencies.plan", "-k", "unchanged or lost or client")
+
+    assert outcome.verdicts == {
+        "messages pass unchanged": "passed",
+        "a request is lost": "passed",
+        "a response is lost": "passed",
+        "a delay reaches later clients": "passed",
+        "a mock is no client": "skipped",
+    }, outcome.output
+
+
 @pytest.mark.usefixtures("running_release")
 class TestAdoption:
     def test_the_release_is_left_as_it_was_found(

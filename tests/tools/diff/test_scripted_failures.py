@@ -31,6 +31,7 @@ scenario "s" {{
         (ONE + REST, REST + ONE, Verdict.DIFFERENT),
         (ONE, 'GET "/a" -> 200\n' + ONE, Verdict.DIFFERENT),
         ("clients -> real", "real -> clients", Verdict.DIFFERENT),
+        ('["GET"]', '["GET"] or true', Verdict.WEAKER),
         ("by path", "by text", Verdict.DIFFERENT),
     ],
 )

@@ -80,6 +80,10 @@ class KindInference:
                 if key not in self._of_declarations:
                     self._of_declarations[key] = self._of_declaration(key)
                 return self._of_declarations[key]
+            case m.Member(value=m.Reference() as owner, field="latency") if (
+                self.of(owner, names) is Kind.RESPONSE_VALUE
+            ):
+                return Kind.UNKNOWN  # It is the call's own, unless the value has such a field.
             case m.Member(value=owner, field=field):
                 return _of_field(self.of(owner, names), field)
             case m.Element(value=owner) | m.Operator(op="or_none", operands=(owner,)):

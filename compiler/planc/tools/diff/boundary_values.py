@@ -94,6 +94,8 @@ def boundary_values(form: Form, seen: Comparands) -> list[Any]:
     if seen.parts and not _is_text(form):
         found += [[], list(seen.parts), *([each] for each in seen.parts)]
     found += [each for each in others if not isinstance(each, str)]
+    if any(isinstance(each, list | dict) for each in others):
+        found.append(others)  # It equals none of them, so `==` can be false.
     if any(isinstance(each, bool) for each in others):
         found += [True, False, *([] if _is_condition(form) else [None])]
     return list({(type(each), repr(each)): each for each in found}.values())
