@@ -152,6 +152,23 @@ class TestAdoption:
         assert container["env"] == [{"name": "WORD", "value": "old"}]
         assert deployment["status"]["readyReplicas"] == deployment["status"]["replicas"] == 2
 
+    def test_a_failure_withholds_the_faults_of_later_scenarios(
+        self, planc: Planc, project: Path
+    ) -> None:
+        (project / "plans" / "guard.plan").write_text(
+            'plan "Guard"\nuse "web.plan"\nscenario "fails" {\n'
+            '  steps "a part" { expect not ready(web) }\n'
+            '  after scenario { exec "touch /tmp/cleaned" on n1 }\n}\n'
+            'scenario "crashes" {\n  crash n1 for 1s\n  expect n2.running\n}\n'
+            'scenario "reads" { expect exec "ls /tmp/cleaned" on n1 }\n'
+        )
+
+        outcome = planc("run", "plans/guard.plan", "--adopt")
+
+        wanted = {"fails": "failed", "crashes": "inconclusive", "reads": "passed"}
+        assert outcome.verdicts == wanted, outcome.output
+        assert not any(summary.faults for summary, _ in outcome.scenarios.values())
+
     def test_nothing_is_overwritten_and_no_bug_is_planted(
         self, planc: Planc, kubectl: Callable[..., str]
     ) -> None:

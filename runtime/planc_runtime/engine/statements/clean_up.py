@@ -4,13 +4,16 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from planc_runtime.engine.control_hooks import ControlHooks
 from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.startup.start_waiter import StartWaiter
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.errors import PlancError
+from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.faults.injector import InjectorFactory
 from planc_runtime.faults.uninterruptible import PROTECTION, uninterruptible
 from planc_runtime.plan.actions import Action
@@ -36,6 +39,8 @@ class CleanUp:
     recorder: Recorder
     controls: ControlHooks
     injectors: InjectorFactory
+    faults: ActiveFaults
+    waiter: StartWaiter
     _statements: list[_Statement] = field(default_factory=list)
 
     def add(self, action: Action, needs: Sequence[Variable], location: SourceLocation) -> None:
@@ -63,12 +68,21 @@ class CleanUp:
             PROTECTION.reset(token)
 
     async def _try_all(self, seconds: float) -> None:
+        await self._wait_for_healed_nodes(seconds)
         for action, needs, record in self._statements:
             if missing := [each.describe() for each in needs if not each.has_value]:
                 record.outcome, record.because = "left out", f"`{missing[0]}` never got a value"
             else:
                 record.because = await self._error_of(action, seconds)
                 record.outcome = "failed" if record.because else "done"
+
+    async def _wait_for_healed_nodes(self, seconds: float) -> None:
+        """A node that does not get ready is no error yet, because the clean-up may not need it."""
+        hit = {node.machine for fault in self.faults.all for node in fault.nodes}
+        healed = [e for e in self.waiter.topology.nodes() if e.machine in hit and e.running]
+        with suppress(TimeoutError):
+            async with asyncio.timeout(seconds):
+                await asyncio.gather(*map(self.waiter.wait_ready, healed), return_exceptions=True)
 
     async def _error_of(self, action: Action, seconds: float) -> str:
         try:

@@ -70,6 +70,7 @@ class Interpreter:
         blocks: BlockRunner,
         searches: Searches,
         flow: ControlFlow,
+        clean_up: CleanUp,
         overlaps: Callable[[ExploreTogether, Sequence[tuple[Expr, Any]]], Awaitable[None]],
     ) -> None:
         self._config = config
@@ -85,7 +86,7 @@ class Interpreter:
         self._searches = searches
         self._flow = flow
         self._overlaps = overlaps
-        self.clean_up = CleanUp(config, recorder, controls, injectors)
+        self.clean_up = clean_up
         self._definitions: list[tuple[Expr, Any]] = []
         """The results of calls and `let`s with their sources, which can make fresh records."""
         self._injector = self._injectors()

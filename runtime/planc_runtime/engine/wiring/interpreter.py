@@ -8,6 +8,7 @@ from typing import Any
 
 from planc_host import optional_parts
 from planc_runtime.engine.recovery.check import Recovery
+from planc_runtime.engine.statements.clean_up import CleanUp
 from planc_runtime.engine.statements.interpreter import Interpreter
 from planc_runtime.engine.wiring.checks import Checks
 from planc_runtime.engine.wiring.monitoring import Monitoring
@@ -45,6 +46,14 @@ def build_interpreter(
         statements.blocks,
         statements.searches,
         statements.flow,
+        CleanUp(
+            run.config,
+            run.recorder,
+            requests.controls,
+            statements.injectors,
+            run.faults,
+            statements.waiter,
+        ),
         partial(optional_parts.explore_together, run, requests, checks.evaluator, statements),
     )
 
