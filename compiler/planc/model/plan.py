@@ -58,7 +58,7 @@ class Suppression(Item):
 
 
 class TitledPart(Item):
-    """The title of those statements of a scenario that lie in its span. See `titled_parts`."""
+    """The title of those statements of a scenario that are in its span. See `titled_parts`."""
 
     title: str
 

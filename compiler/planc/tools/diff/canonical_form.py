@@ -121,7 +121,7 @@ class Canonicalizer:
         return env.get(part.name, ("name", part.name))
 
     def _value_of(self, let: m.Let) -> Form:
-        """All uses of a name share its choice, whereas each written `any 1 of` chooses anew."""
+        """All uses of a name share its choice, whereas each written `any 1 of` chooses again."""
         form = self.of(let.value, {})
         is_alias = isinstance(let.value, m.Reference)
         if not is_alias and (is_choice(let.value) or makes_unique_value(let.value)):
