@@ -710,7 +710,7 @@ module.exports = grammar({
       $.cases_from,
       $.cluster,
       $.allow,
-      $._statement,
+      $._block_item,
     ),
 
     ids_covers: $ => seq('covers', $.requirements),
@@ -766,8 +766,6 @@ module.exports = grammar({
       $.never,
       $.stays,
       $.expect,
-      $.titled_part,
-      $.after_scenario,
       $.abort,
       $.invariant,
       $.explore,
@@ -837,10 +835,6 @@ module.exports = grammar({
 
     expect: $ => seq('expect', $._expectation, optional($.known_bug)),
 
-    titled_part: $ => seq('steps', $.text, $.block),
-
-    after_scenario: $ => seq('after', 'scenario', $.block),
-
     abort: $ => seq('abort', 'when', $._expectation),
 
     invariant: $ => seq('invariant', $._declared_check),
@@ -865,7 +859,17 @@ module.exports = grammar({
 
     bare_call: $ => $.dotted,
 
-    block: $ => seq('{', items($, $._statement), '}'),
+    block: $ => seq('{', items($, $._block_item), '}'),
+
+    _block_item: $ => choice(
+      $._statement,
+      $.titled_part,
+      $.after_scenario,
+    ),
+
+    titled_part: $ => seq('steps', $.text, $.block),
+
+    after_scenario: $ => seq('after', 'scenario', $.block),
 
     known_bug: $ => seq('xfail', $.text),
 

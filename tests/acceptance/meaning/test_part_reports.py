@@ -30,6 +30,7 @@ workload rare on shaky {; client kv; clients 8; rate 10/s
 """
 RACY = """import asyncio
 async def main(node):
+    await asyncio.sleep(1)
     lock = asyncio.Lock()
     async def serve(reader, writer):
         while await reader.read(4096):
@@ -76,6 +77,11 @@ CASES = {
     ),
     "known check": ("", [f'{BAD} xfail "bug"', GOOD], "xfailed xfailed passed"),
     "known scenario": ('xfail "bug"', [BAD, GOOD], "xfailed xfailed passed"),
+    "healed": (
+        "after scenario { call kv.write(1, 2) on shaky }",
+        [f"crash shaky; {ENDS}"],
+        "failed failed",
+    ),
     "excluded": ("only on local", [GOOD], "skipped skipped"),
     "clean-up": (f"after scenario {{ {ENDS} }}", [LOAD], "error passed"),
 }
@@ -111,6 +117,8 @@ def test_each_part_is_reported(root: Path, command: tuple[str, ...]) -> None:
     assert junit_results(root) == {title: case[-1] for title, case in CASES.items()}, done.stdout
     assert "did not run <2>" in " ".join(done.stdout.replace(":", "").split())
     assert ScenarioSummary.read(root / "reports/parts/scenarios/test_stress_run").run == "stress"
+    healed = ScenarioSummary.read(root / "reports/parts/scenarios/test_healed")
+    assert [each.outcome for each in healed.clean_up] == ["done"]
     page = (root / "reports/parts/index.html").read_text()
     assert "did not run</span><span>&lt;2&gt;" in page
 

@@ -183,7 +183,7 @@ def test_measure_words_are_names_elsewhere() -> None:
 
 
 @pytest.mark.parametrize(
-    "word", ["find", "play", "query", "reached", "showing", "transaction", "steps", "send"]
+    "word", ["find", "play", "query", "reached", "showing", "transaction", "steps", "send", "after"]
 )
 def test_newer_keywords_remain_valid_fault_names(word: str) -> None:
     for before in ("at 5s", "at x", "at x + 1s"):

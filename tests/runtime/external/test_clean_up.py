@@ -116,17 +116,3 @@ def test_python_that_hangs_does_not_block_it(project: Project) -> None:
     )
     write(project, 'timeout 3s; python "own:hang"()', 'python "own:tidy"()')
     assert [each.because for each in project.run().clean_up] == ["", ""]
-
-
-def test_it_waits_until_a_healed_node_is_ready(project: Project) -> None:
-    slow = """extend store { ready GET "/" has not json.value.maintenance within 50s }
-extend staging { hook slow POST "/mode/maintenance" undo POST "/mode/recovering" }"""
-    block = 'after scenario { call admin.remove("bucket") }'
-    project.write(f"inject slow into n1; call admin.refused(); {block}", f"{ADMIN}\n{slow}")
-    run = project.start(sys.executable, "-m", *PLANC, stdout=subprocess.DEVNULL)
-    wait_until(lambda: project.server.request().get("recovering") or run.poll())
-    with pytest.raises(subprocess.TimeoutExpired):
-        run.wait(1)
-    project.server.request("DELETE", "/mode/maintenance")
-    run.wait(60)
-    assert project.server.request()["log"][-2:] == HEALED_THEN_REMOVED[1:]
