@@ -145,6 +145,15 @@ def test_the_module_of_a_command_belongs_to_the_service(tmp_path):
     assert unproven(tmp_path, PASSED["the service"], shared) == []
 
 
+def test_a_script_that_a_check_starts_is_compared(tmp_path):
+    shared = [
+        edit(CHECKS, "os.listdir", "run('tools/audit.py') or os.listdir"),
+        in_plan("audit.sh", ""),
+    ]
+
+    assert unproven(tmp_path, STOPPED["the program of a script"], shared)
+
+
 def test_isolated_runs_ignore_the_hooks_of_the_project(tmp_path):
     shared = [append("planc.yaml", "pytest: isolated\n"), in_plan(SECOND, "")]
 

@@ -16,7 +16,7 @@ from planc.tools.diff.digests import digest
 SHELL = (".sh", ".bash")
 JAVASCRIPT = (".js", ".mjs", ".cjs", ".ts")
 _COMMENTS = {
-    **dict.fromkeys(SHELL, re.compile(rb"^[ \t]*(#(?!!).*)?\n", re.MULTILINE)),
+    **dict.fromkeys((*SHELL, ".py"), re.compile(rb"^[ \t]*(#(?!!).*)?\n", re.MULTILINE)),
     **dict.fromkeys((*JAVASCRIPT, ".go"), re.compile(rb"^[ \t]*(// .*)?\n", re.MULTILINE)),
     ".sql": re.compile(rb"^[ \t]*(--.*)?\n", re.MULTILINE),
 }

@@ -77,7 +77,7 @@ class Modules:
             searched = above[name.level - 1 : name.level]
         else:
             searched = [*(e for e in above if not self._is_package(e)), *folders]
-            if not _is_standard(name):
+            if not _is_standard(name) and name.parts[0] != "planc_runtime":
                 searched += [*above, *self._other_folders(name.parts)]
         for folder in searched:
             found, rest = [], name.parts

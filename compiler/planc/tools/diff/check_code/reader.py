@@ -109,7 +109,10 @@ class _Reader:
         bases = list(dict.fromkeys((*around, *self.bases)))
         unparsed = [path for path, module in code.loaded.items() if not module.is_parsed]
         data = data_files.mentioned_files(self.tree, mentions, bases)
-        return digest(form, self.files(data), sorted(map(self._content, unparsed)))
+        # A string such as `*.py` can name many modules, so their imports are not followed.
+        scripts = {path for path in data if path.endswith(".py")}
+        whole = [*unparsed, *(path for path in scripts if path not in self.tested)]
+        return digest(form, self.files(data - scripts), sorted(map(self._content, whole)))
 
     # --- files ---
 
