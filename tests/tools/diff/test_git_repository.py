@@ -455,3 +455,22 @@ def test_python_of_another_commit(git: Git, capfd: pytest.CaptureFixture[str]) -
     assert status == 1
     assert "the code or data of `own.kv:step` (plans/own/base.py)" in out
     assert "1 different against HEAD (" in out
+
+
+def test_data_of_another_commit(git: Git, capfd: pytest.CaptureFixture[str]) -> None:
+    git.write(
+        "plans/store.plan", PLAN.replace("is linearizable", 'is linearizable as python "kv:step"')
+    )
+    git.write("plans/kv.py", "def step(): return open('rows.csv'), open('local.csv')\n")
+    git.write("rows.csv", "a\nb\n")
+    git.write(".gitignore", "local.csv\n")
+    git.commit("with data")
+    gate = ("--against", "HEAD", "--fail-on", "unproven")
+
+    git.write("local.csv", "only here\n")
+    assert diff(capfd, *gate)[0] == 0
+    git.write("rows.csv", "a\n")
+    assert 'run: planc diff --against HEAD --accept "REASON"' in diff(capfd, *gate)[1]
+    assert diff(capfd, *gate, "--accept", "b is gone")[0] == 0
+    git.write("rows.csv", "")
+    assert diff(capfd, *gate)[0] == 1

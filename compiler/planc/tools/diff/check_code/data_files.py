@@ -7,8 +7,9 @@ import fnmatch
 import posixpath
 import re
 from collections.abc import Iterable, Iterator, Sequence
+from functools import lru_cache
 
-from planc.tools.diff.check_code.python_modules import is_inert
+from planc.tools.diff.check_code.python_modules import CACHED_STATEMENTS, is_inert
 from planc.tools.diff.file_trees import Tree, joined
 
 EXTENSION = re.compile(r"\.[A-Za-z]\w*$")
@@ -21,16 +22,14 @@ _NO_DATA = (".py", ".plan", ".md", ".rst", ".gitignore", ".gitkeep")
 class Mentions:
     """The strings of some statements. A star stands for each part that is computed."""
 
-    def __init__(self, statements: Iterable[ast.stmt]) -> None:
+    def __init__(self) -> None:
         self.texts: set[str] = set()
         self.paths: set[str] = set()
         """Those that are used as paths, so that they need no extension and may be folders."""
         self.lists_folders = False
         self.searches_deeply = False
-        for statement in statements:
-            self._visit(statement, is_path=False)
 
-    def _visit(self, node: ast.AST, *, is_path: bool) -> None:
+    def visit(self, node: ast.AST, *, is_path: bool) -> None:
         if text := _text(node):
             self.texts.add(text)
             self.paths.update([text] if is_path else [])
@@ -47,7 +46,24 @@ class Mentions:
                 is_path = isinstance(node, ast.Assign | ast.AnnAssign | ast.arguments)
         for child in [node.test] if isinstance(node, ast.Assert) else ast.iter_child_nodes(node):
             if not is_inert(child) and not (text and isinstance(child, ast.Constant)):
-                self._visit(child, is_path=is_path)
+                self.visit(child, is_path=is_path)
+
+
+def mentions_of(statements: Iterable[ast.stmt]) -> Mentions:
+    found = Mentions()
+    for each in map(_mentions_in, statements):
+        found.texts |= each.texts
+        found.paths |= each.paths
+        found.lists_folders |= each.lists_folders
+        found.searches_deeply |= each.searches_deeply
+    return found
+
+
+@lru_cache(maxsize=CACHED_STATEMENTS)
+def _mentions_in(statement: ast.stmt) -> Mentions:
+    found = Mentions()
+    found.visit(statement, is_path=False)
+    return found
 
 
 def _text(node: ast.AST) -> str:

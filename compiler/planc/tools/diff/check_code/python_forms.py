@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Iterable, Mapping
+from functools import lru_cache
 from itertools import count
-from typing import Any, Protocol
+from typing import Any, NamedTuple
 
 from planc.tools.diff.check_code.python_modules import (
+    CACHED_STATEMENTS,
     Comprehension,
     Function,
     Import,
@@ -16,27 +18,48 @@ from planc.tools.diff.check_code.python_modules import (
     imports_of,
     is_inert,
 )
+from planc.tools.diff.digests import digest
 
 Form = Any
 Locals = Mapping[str, tuple[int | Import, ...]]
 
 _IGNORED_FIELDS = ("ctx", "kind", "type_comment", "type_params")
+_IMPORTERS = ("import_module", "__import__", "importorskip")
+
+Use = Import | tuple[str, ...]
+"""What a function imports itself, or a dotted name that begins with a name of the module."""
 
 
-class Names(Protocol):
-    """Gives a form to each name that a statement does not define itself."""
+class Summary(NamedTuple):
+    """What a slice needs to know about one statement of a module's top level."""
 
-    def of_module(self, module: Module, parts: tuple[str, ...]) -> Form: ...
+    digest: str
+    """That of its form, which has a gap for each of `uses`."""
+    uses: list[Use]
+    imports: list[Import]
+    parameters: list[str]
+    keywords: set[str | None]
+    """Those of its calls. None stands for `**`."""
 
-    def of_import(self, importer: str, name: Import) -> Form: ...
+
+@lru_cache(maxsize=CACHED_STATEMENTS)
+def summary_of(module: Module, statement: ast.stmt, *, reads_output: bool) -> Summary:
+    builder = _FormBuilder(module, reads_output=reads_output)
+    form = builder.of(statement, {})
+    nodes = list(ast.walk(statement))
+    return Summary(
+        digest(form),
+        [*builder.uses, *filter(None, map(_imported_by_call, nodes))],
+        [name for node in nodes for name in imports_of(node)],
+        [each.arg for each in nodes if isinstance(each, ast.arg)],
+        {each.arg for each in nodes if isinstance(each, ast.keyword)},
+    )
 
 
-class FormBuilder:
-    """Converts one statement of a module's top level."""
-
-    def __init__(self, module: Module, names: Names, *, reads_output: bool) -> None:
+class _FormBuilder:
+    def __init__(self, module: Module, *, reads_output: bool) -> None:
         self._module = module
-        self._names = names
+        self.uses: list[Use] = []
         self._reads_output = reads_output
         self._numbers = count()
 
@@ -80,14 +103,11 @@ class FormBuilder:
 
     def _name(self, parts: tuple[str, ...], local: Locals) -> Form:
         if parts[0] not in local:
-            return self._names.of_module(self._module, parts)
-        forms = [
-            self._names.of_import(self._module.path, Import(each.level, each.parts + parts[1:]))
-            if isinstance(each, Import)
-            else ("local", each, parts[1:])
-            for each in local[parts[0]]
-        ]
-        return forms[0] if len(forms) == 1 else forms
+            self.uses.append(parts)
+            return ["use"]
+        imported = (each for each in local[parts[0]] if isinstance(each, Import))
+        self.uses += [Import(each.level, each.parts + parts[1:]) for each in imported]
+        return ["use" if isinstance(e, Import) else (e, parts[1:]) for e in local[parts[0]]]
 
     def _scope(self, outer: Locals, bound: Iterable[tuple[str, Import | None]]) -> Locals:
         own: dict[str, tuple[int | Import, ...]] = {}
@@ -126,3 +146,14 @@ def _dotted(node: ast.expr) -> tuple[str, ...]:
         owner = _dotted(node.value)
         return owner and (*owner, node.attr)
     return (node.id,) if isinstance(node, ast.Name) else ()
+
+
+def _imported_by_call(node: ast.AST) -> Import | None:
+    match node:
+        case ast.Call(
+            func=ast.Name(id=function) | ast.Attribute(attr=function),
+            args=[ast.Constant(value=str() as name), *_],
+        ) if function in _IMPORTERS:
+            absolute = name.lstrip(".")
+            return Import(len(name) - len(absolute), tuple(absolute.split(".")))
+    return None

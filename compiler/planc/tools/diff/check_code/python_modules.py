@@ -6,7 +6,7 @@ import ast
 import posixpath
 import sys
 from collections.abc import Iterable, Iterator
-from functools import cache
+from functools import cache, cached_property
 from typing import NamedTuple
 
 from planc.tools.diff.file_trees import Tree, ancestors, joined
@@ -16,6 +16,8 @@ Function = ast.FunctionDef | ast.AsyncFunctionDef
 Definition = Function | ast.ClassDef
 Comprehension = ast.ListComp | ast.SetComp | ast.DictComp | ast.GeneratorExp
 
+CACHED_STATEMENTS = 20_000
+"""The checks and the tests of a project share most of what they reach."""
 _WRAPPERS = frozenset({"abc", "contextlib", "dataclasses", "enum", "functools", "pytest", "typing"})
 """The packages whose decorators affect only the users of what they decorate."""
 
@@ -38,7 +40,11 @@ class Module:
             for name, imported in bound_names([statement]) if not is_main(statement) else ():
                 self.bindings.setdefault(name, []).append(imported or statement)
 
-    def has_effect(self, statement: ast.stmt) -> bool:
+    @cached_property
+    def effects(self) -> list[ast.stmt]:
+        return [each for each in self.body if self._has_effect(each) and not is_main(each)]
+
+    def _has_effect(self, statement: ast.stmt) -> bool:
         """Return whether a statement of the top level may do more than define names."""
         match statement:
             case ast.Import() | ast.ImportFrom():

@@ -11,7 +11,7 @@ import posixpath
 from collections import deque
 from collections.abc import Collection
 
-from planc.tools.diff.check_code.python_forms import Form, FormBuilder
+from planc.tools.diff.check_code.python_forms import Form, Summary, Use, summary_of
 from planc.tools.diff.check_code.python_modules import (
     Import,
     Module,
@@ -21,7 +21,6 @@ from planc.tools.diff.check_code.python_modules import (
 )
 
 _REFLECTION = ("globals", "eval", "exec")
-_IMPORTERS = ("import_module", "__import__", "importorskip")
 
 
 class Slice:
@@ -39,6 +38,7 @@ class Slice:
         self._pending: deque[tuple[Module, ast.stmt]] = deque()
         self._resolving: set[tuple[str, str]] = set()
         self._forms: list[Form] = []
+        self.summaries: list[tuple[Module, Summary]] = []
         self._wholes: list[Module] = []
         self._is_script = False
 
@@ -70,7 +70,7 @@ class Slice:
         if module.path not in self.loaded:
             self.loaded[module.path] = module
             for statement in module.body if module.path not in self._tested else ():
-                self._load_imports(module, statement)
+                self._load_imports(module, imports_of(statement))
 
     def form(self, *, with_effects: bool = True) -> Form:
         self._convert_pending()
@@ -79,9 +79,8 @@ class Slice:
             path = min(left, key=lambda each: (posixpath.basename(each), each))
             done.add(path)
             module = self.loaded[path]
-            for statement in module.body:
-                if module.has_effect(statement) and not is_main(statement):
-                    self.add(module, statement)
+            for statement in module.effects:
+                self.add(module, statement)
             self._convert_pending()
         return self._forms, self._named_parameters()
 
@@ -142,32 +141,23 @@ class Slice:
     def _convert_pending(self) -> None:
         while self._pending:
             module, statement = self._pending.popleft()
-            builder = FormBuilder(module, self, reads_output=self._is_script)
-            self._forms.append(builder.of(statement, {}))
-            for node in ast.walk(statement):
-                self._load_imports(module, node)
-                if name := _imported_by_call(node):
-                    self._forms.append(self.of_import(module.path, name))
+            summary = summary_of(module, statement, reads_output=self._is_script)
+            self.summaries.append((module, summary))
+            self._forms.append((summary.digest, [self._of_use(module, e) for e in summary.uses]))
+            self._load_imports(module, summary.imports)
 
-    def _load_imports(self, module: Module, node: ast.AST) -> None:
-        for name in imports_of(node):
+    def _of_use(self, module: Module, use: Use) -> Form:
+        if isinstance(use, Import):
+            return self.of_import(module.path, use)
+        return self.of_module(module, use)
+
+    def _load_imports(self, module: Module, names: list[Import]) -> None:
+        for name in names:
             for each in self._modules.find(name, module.path, self._folders)[0]:
                 self.load(each)
 
     def _named_parameters(self) -> Form:
         """Return the parameters whose names matter, because some call has such a keyword."""
-        nodes = [node for _, statement in self.statements for node in ast.walk(statement)]
-        keywords = {each.arg for each in nodes if isinstance(each, ast.keyword)}
-        names = (each.arg for each in nodes if isinstance(each, ast.arg))
+        keywords = {word for _, each in self.summaries for word in each.keywords}
+        names = (name for _, each in self.summaries for name in each.parameters)
         return [name if name in keywords or None in keywords else "" for name in names]
-
-
-def _imported_by_call(node: ast.AST) -> Import | None:
-    match node:
-        case ast.Call(
-            func=ast.Name(id=function) | ast.Attribute(attr=function),
-            args=[ast.Constant(value=str() as name), *_],
-        ) if function in _IMPORTERS:
-            absolute = name.lstrip(".")
-            return Import(len(name) - len(absolute), tuple(absolute.split(".")))
-    return None

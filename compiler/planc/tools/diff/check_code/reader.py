@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import ast
 import posixpath
 import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
@@ -100,9 +99,9 @@ class _Reader:
     def python(self, code: Slice, *, with_effects: bool = True) -> str:
         try:
             form = digest(code.form(with_effects=with_effects))
-            for module, statement in code.statements:
-                self._note(module.path, digest(ast.dump(statement)))
-            mentions = data_files.Mentions(statement for _, statement in code.statements)
+            for module, summary in code.summaries:
+                self._note(module.path, digest(summary.digest, summary.uses))
+            mentions = data_files.mentions_of(statement for _, statement in code.statements)
         except RecursionError:
             return digest(sorted(map(self._content, code.loaded)))
         around = (each for module, _ in code.statements for each in ancestors(module.path))
