@@ -353,6 +353,7 @@ def pytest_runtest_makereport(
         known_bug="" if reason is None else str(reason) or "it has the tag or mark `xfail`",
         shown_bugs=_shown_bugs(report, summary, is_strict=is_strict),
         unexcused=unexcused,
+        is_row_marked=row_declaration(item) is not None,
     )._asdict()
     if report.failed and failure is not None:
         from planc_runtime.debugger import DebuggerState

@@ -198,7 +198,7 @@ def _apply(
 ) -> None:
     note, is_call = note_of(report), report.when == "call"
     is_undecided = summary.verdict is ScenarioVerdict.INTERRUPTED
-    is_marked_in_plan = bool(summary.known_bug)
+    can_move_mark = bool(summary.known_bug) and not note.is_row_marked
     summary.known_bug = note.known_bug or summary.known_bug
     if report.when not in _PHASES:
         _record_death(summary, report)
@@ -219,7 +219,7 @@ def _apply(
     elif is_call and note.known_bug and summary.verdict is ScenarioVerdict.FAILED:
         from planc_runtime.results.known_bugs import narrowing_advice
 
-        summary.remarks += filter(None, [narrowing_advice(summary)] if is_marked_in_plan else [])
+        summary.remarks += filter(None, [narrowing_advice(summary)] if can_move_mark else [])
         because = f"known bug: {note.known_bug}\n{summary.because}"
         set_verdict(summary, Ending.EXPECTED_FAILURE, because)
 

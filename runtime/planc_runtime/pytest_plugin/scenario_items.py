@@ -55,6 +55,8 @@ class ReportNote(NamedTuple):
     """Whether each strict mark has shown its bug, or None if the test failed or was skipped."""
     unexcused: str = ""
     """Why `xfail` on the scenario does not excuse its failure."""
+    is_row_marked: bool = False
+    """True if its row has marks, which cannot move to a check."""
 
 
 def note_of(report: pytest.TestReport) -> ReportNote:

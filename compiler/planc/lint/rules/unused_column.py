@@ -2,13 +2,15 @@
 
 A scenario with a table or a `for` produces one test for each row or value. If its steps read none
 of the values, these are the same test under different titles. A column may be used only in the
-title, provided that the steps read another column.
+title, provided that the steps read another column. A file of cases may have further columns,
+because other scenarios may share it.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
+from planc import model as m
 from planc.lint.name_usage import used_names
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import File
@@ -43,6 +45,8 @@ def check(file: File) -> Iterator[Finding]:
         titles = used_names([node.title])
         names = [(loop.name, "the loop variable") for loop in node.loops]
         for table in tables:
+            if table.path is not None:
+                yield from _unread_file(file, table, read)
             title_names = (
                 titles if read.intersection(column.id for column in table.columns) else set()
             )
@@ -57,3 +61,14 @@ def check(file: File) -> Iterator[Finding]:
                     f"{'only the title reads' if titled else 'nothing reads'} {noun} `{name.id}`",
                     help="use it in the steps; otherwise all of these tests are the same",
                 )
+
+
+def _unread_file(file: File, table: n.Cases, read: set[str]) -> Iterator[Finding]:
+    plan = file.model()
+    for cases in (each.cases for each in plan.scenarios) if isinstance(plan, m.Plan) else ():
+        if cases is not None and cases.span == table.span and read.isdisjoint(cases.columns):
+            yield Finding(
+                table.span,
+                f"the body of the scenario reads no column of `{cases.file}`",
+                help="use one in the steps; otherwise all of these tests are the same",
+            )

@@ -78,6 +78,9 @@ class _Checklist:
         for tag in (*self.plan.tags, *self.scenario.tags):
             if tag in VERDICT_TAGS:
                 yield Entry(Role.TAG, tag, VERDICT_TAGS[tag].effect)
+        of_rows = {tag for row in row_details(self.scenario) for tag in row.tags}
+        for tag in sorted(of_rows & VERDICT_TAGS.keys()):
+            yield Entry(Role.TAG, tag, f"in the rows with this tag, {VERDICT_TAGS[tag].effect}")
         for term, cause in (*self.allowed_exits(), *self.accepted_results(), *self.omitted_runs()):
             yield Entry(Role.EXEMPTS, term.name, cause)
         for exemption in EXEMPTIONS:

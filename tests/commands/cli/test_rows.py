@@ -1,0 +1,140 @@
+"""Rows from a file and the marks of a row, as the commands see them."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from planc.execution.impact.edit_tracker import EditTracker
+from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.project.project import Project
+from support import launch
+
+PLAN = """plan "Rows"
+
+scenario "{word}" {
+  cases from "words.csv"
+  expect count(word) == length
+}
+"""
+ROWS = "word,length,tags,xfail\npen,3\n{1+1},5,slow\nbad,-1\nknown,1,,BUG-1\nfixed,5,,BUG-2\n"
+INLINE = """cases
+    | word      | length |
+    | "pen"     | 3      |
+    | "{{1+1}}" | 5      | tags slow
+    | "bad"     | -1     |
+    | "known"   | 1      | xfail "BUG-1"
+    | "fixed"   | 5      | xfail "BUG-2"
+"""
+INLINE_PLAN = PLAN.replace('cases from "words.csv"\n', INLINE)
+PLAN_FILE, ROWS_FILE = Path("plans/small.plan"), Path("plans/words.csv")
+
+
+@pytest.fixture(autouse=True)
+def files(project):
+    PLAN_FILE.write_text(PLAN)
+    ROWS_FILE.write_text(ROWS)
+
+
+def verdicts() -> dict[str, str]:
+    rows = json.loads(Path("reports/small/summary.json").read_text())["scenarios"]
+    return {row["title"]: row["verdict"] for row in rows}
+
+
+@pytest.mark.process
+@pytest.mark.parametrize("command", ["planc run", "pytest plans"])
+def test_marks_concern_only_their_row(command):
+    done = launch.module(*command.split())
+    assert done.returncode == 1
+    assert "`xfail` to the check" not in done.stdout
+    passed = {"pen": "passed", "{1+1}": "passed"}
+    assert verdicts() == passed | {"bad": "failed", "known": "xfailed", "fixed": "failed"}
+    assert launch.module(*command.split(), "-m", "slow").returncode == 0
+    assert verdicts() == {"{1+1}": "passed"}
+
+
+@pytest.mark.process
+def test_diff_compares_rows_and_not_their_spelling(planc):
+    for command in ("init -q", "add .", "-c user.name=a -c user.email=a@b commit -qm rows"):
+        subprocess.run(["git", *command.split()], check=True)
+
+    def changes(rows: str) -> list[tuple[str, str]]:
+        ROWS_FILE.write_text(rows)
+        document = json.loads(planc("diff", "--against", "HEAD", "--format", "json").out)
+        return [(each["verdict"], each["kind"]) for each in document["changes"]]
+
+    assert changes(ROWS.replace(",", ";").replace("pen;3\n", "") + "pen;3") == []
+    assert changes(ROWS.replace("pen,3\n", "")) == [("weaker", "cases")]
+    assert changes(ROWS + "cup,3") == [("stronger", "cases")]
+    assert changes(ROWS.replace("pen,3", "pen,4")) == [("different", "cases")]
+    assert changes(ROWS.replace("pen,3", "pen,3,,BUG")) == [("weaker", "xfail")]
+    assert changes(ROWS.replace("pen,3", "pen,3,skip")) == [("weaker", "tags")]
+    PLAN_FILE.write_text(INLINE_PLAN)
+    assert changes(ROWS) == []
+    PLAN_FILE.write_text(INLINE_PLAN.replace("tags slow", 'tags slow xfail "BUG"'))
+    assert changes(ROWS) == [("weaker", "xfail")]
+
+
+def test_the_cache_and_the_watcher_see_an_edit_of_a_broken_file_too(planc):
+    assert planc("compile").status == 0
+    project = Project.of([])
+    tracker = EditTracker(project, [])
+    for rows in (ROWS + "cup", ROWS + "cup,3"):
+        tracker.checkpoint()
+        tracker.track_inputs(project.generate([]))
+        assert not tracker.has_edits()
+        ROWS_FILE.write_text(rows)
+        assert tracker.has_edits()
+        assert planc("compile", "--check").status == 1
+
+
+def test_marks_are_formatted_and_their_words_are_still_names(planc):
+    names = "| tags | xfail |\n| tags | xfail |\n| tags in [1] | xfail + 1 |"
+    PLAN_FILE.write_text(INLINE_PLAN)
+    assert planc("fmt", "--check").status == 0
+    PLAN_FILE.write_text(
+        f'plan "x"\nlet tags = 1\nlet xfail = 2\nscenario "s" {{\ncases\n{names}\nwait 1s\n}}'
+    )
+    assert planc("check").status == 0
+
+
+@pytest.mark.parametrize(
+    ("plan", "rows", "message"),
+    [
+        (PLAN, ROWS + "pen,3", "plans/words.csv:7 repeats plans/words.csv:2"),
+        (PLAN + "\nlet length = 3\n", ROWS, "`length` hides a name"),
+        (PLAN.replace("words.csv", "../../words.csv"), ROWS, "not a file in this project"),
+        (PLAN.replace("count(word) == length", "true"), ROWS, "reads no column"),
+    ],
+    ids=["duplicate", "hidden", "outside", "unread"],
+)
+def test_mistakes_are_reported(planc, plan, rows, message):
+    PLAN_FILE.write_text(plan)
+    ROWS_FILE.write_text(rows)
+    done = planc("lint")
+    assert message in done.out + done.err
+
+
+def test_a_hunt_starts_from_each_row():
+    Path("app.py").write_text("async def main(node): ...")
+    PLAN_FILE.write_text(
+        """plan "Hunt"
+service app { python "app:main"; ports http 8000 }
+client kv over http on port http {
+  read(k) GET "/{k}" returns json.value
+  write(k, v) PUT "/{k}" json { value: v }
+}
+cluster store { nodes 3 of app }
+workload load on store { client kv; rate 10/s }
+scenario "{word}" {
+  cases from "words.csv"
+  call kv.write("a{word}", length)
+  run load for 2s { at 1s crash n1 for 100ms }
+  expect history is linearizable
+}
+""".replace("; ", "\n")
+    )
+    assert len(list(load_base_scenarios(Project.of([]), [str(PLAN_FILE)]))) == 5
