@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from planc.errors import UsageError, flag_of
 from planc.execution.runner.result import NO_TESTS
-from planc.execution.runner.source_snapshot import git_tree
+from planc_host.source_snapshot import git_tree
 from planc_runtime.results.manifest import Job
 
 if TYPE_CHECKING:

@@ -40,6 +40,7 @@ from planc_vocabulary.controls.argument_parser import SURVEY
 
 if TYPE_CHECKING:
     from planc_runtime.pytest_plugin.result_recorder import ResultRecorder
+    from planc_runtime.pytest_plugin.run_history import RunHistory
 
 SESSION = "planc-session"
 """The name under which `Session` is registered with pytest's plug-in manager."""
@@ -102,6 +103,8 @@ class Session:
         self._locked: dict[Path, ReportDir] = {}
         """The report directories that this session has locked. A runner holds its own lock."""
         self._indexes: list[Path] = []
+        self._histories: dict[Path, RunHistory] = {}
+        self._flaky: list[str] = []
         self._collected: dict[_Key, CollectedTest] = {}
         self._choices: dict[_Key, _Choice] = {}
         self._uncollected: list[CollectedTest] = []
@@ -329,6 +332,7 @@ class Session:
         selected = self._selected_plans()
         with self._exit_on_error():
             for reports, plans in selected.items():
+                self._keep_history(reports, plans)
                 prepare(reports, {plan.key for plan in plans}, new_baseline=request.new_baseline)
                 # A session that is killed must still have accounted for every scenario.
                 self._record_omitted(reports)
@@ -339,6 +343,13 @@ class Session:
         backend = self._backend_of(tests[0])
         self._emit(progress_messages.SessionStarted(len(tests), backend, request.seed, first))
         self._recorder.add_uncollected()
+
+    def _keep_history(self, reports: Path, plans: list[PlanInProject]) -> None:
+        if not is_started_by_planc(self._config) and not self._request.phase:
+            from planc_runtime.pytest_plugin.run_history import RunHistory
+
+            is_rerun = self._config.getoption("lf", False)
+            self._histories[reports] = RunHistory(reports, plans, is_rerun=is_rerun)
 
     def _backend_of(self, test: CollectedTest) -> str:
         return request_of(self._config, test.plan.root).backend
@@ -429,6 +440,8 @@ class Session:
         with self._exit_on_error():
             for reports, plans in self._selected_plans().items():
                 self._record_omitted(reports)
+                if reports in self._histories:
+                    self._flaky += self._histories[reports].finish()
                 if renders:
                     # Coverage reports name files relative to the working directory.
                     with chdir(os.path.commonpath([plan.root for plan in plans])):
@@ -493,7 +506,7 @@ class Session:
                 terminalreporter.write_line(f"[{count}] {reason}", yellow=True)
         if self._correction:
             terminalreporter.write_line(f"planc: {self._correction}", red=True)
-        for remark in self._recorder.notices if self._recorder else ():
+        for remark in (*self._recorder.notices, *self._flaky) if self._recorder else ():
             terminalreporter.write_line(f"planc: {remark}", yellow=True)
         for index in self._indexes:
             terminalreporter.write_line(f"planc report: {index}")

@@ -10,11 +10,13 @@ from __future__ import annotations
 from planc_runtime.report.assemble import Analysis, analyze, assemble, render, render_coverage
 from planc_runtime.report.code_coverage import RunCoverage, find_uninstrumented, read_unconverted
 from planc_runtime.report.model import WORST_FIRST
+from planc_runtime.report.rerun import Rerun
 from planc_runtime.report.results_reader import read_run, record_interruption
 
 __all__ = [
     "WORST_FIRST",
     "Analysis",
+    "Rerun",
     "RunCoverage",
     "analyze",
     "assemble",

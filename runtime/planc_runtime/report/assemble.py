@@ -5,8 +5,9 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from planc_runtime.atomic_files import write_whole
@@ -16,9 +17,12 @@ from planc_runtime.report.coverage_table import coverage_table
 from planc_runtime.report.join_jsonl import join_lines
 from planc_runtime.report.model import PlanReport, RunReport
 from planc_runtime.report.regressions import measure_trends
-from planc_runtime.report.results_reader import SCENARIOS, read_run
+from planc_runtime.report.rerun import as_scenario
+from planc_runtime.report.results_reader import SCENARIOS, plan_order, read_run
+from planc_runtime.results.carried_results import read_carried
 from planc_runtime.results.coverage_totals import Coverage
 from planc_runtime.results.json_record import write_record
+from planc_runtime.results.junit_xml_serializer import FILE_NAME as JUNIT
 from planc_runtime.results.manifest import RUN_COVERAGE
 from planc_runtime.results.quality_gate_results import GateResults, GateVerdict, read_gates
 from planc_runtime.results.run_summary import RunSummary
@@ -85,11 +89,12 @@ def render(analysis: Analysis, gates: GateResults | None = None) -> Assembled:
             write_coverage(run, coverage)
             write_whole(reports / RUN_COVERAGE / "table.md", markdown.render_coverage(code))
         measured = coverage.plans if coverage else {}
-        views = [_render_plan(plan, measured.get(plan.key), gates) for plan in run.current]
         for plan in run.not_begun:
             # This folder marks the results of a plan, so that they are found after it is deleted.
             (plan.folder / SCENARIOS).mkdir(parents=True, exist_ok=True)
-            _write_summaries(plan)
+            _write_summary(plan)
+        _write_junit(run)  # The pages link only to files that exist.
+        views = [_render_plan(plan, measured.get(plan.key), gates) for plan in run.current]
         views += [html.view(plan, None) for plan in run.earlier]
         junit.write_gates(reports, gates)
         summary_json.write_run_summary(reports / "summary.json", analysis.summary, gates)
@@ -114,12 +119,23 @@ def _render_plan(
     plan: PlanReport, coverage: Coverage | None, gates: GateResults | None
 ) -> html.PlanView:
     join_lines(plan)
-    _write_summaries(plan)
+    _write_summary(plan)
     view = html.view(plan, coverage)
     write_whole(plan.folder / INDEX, html.render_plan(view, gates))
     return view
 
 
-def _write_summaries(plan: PlanReport) -> None:
-    write_whole(plan.folder / "junit.xml", junit.render(plan))
+def _write_junit(run: RunReport) -> None:
+    """Write the file of each plan, with the earlier results that `--lf` has kept."""
+    carried = defaultdict(list)
+    for result in read_carried(run.folder):
+        carried[result.plan].append(as_scenario(result, run.folder / result.plan))
+    # The file of a deleted plan is gone, and must not return.
+    others = (e for e in run.earlier if e.key in carried and (e.folder / JUNIT).is_file())
+    for plan in (*run.current, *run.not_begun, *(replace(e, scenarios=()) for e in others)):
+        scenarios = tuple(sorted((*plan.scenarios, *carried[plan.key]), key=plan_order))
+        write_whole(plan.folder / JUNIT, junit.render(replace(plan, scenarios=scenarios)))
+
+
+def _write_summary(plan: PlanReport) -> None:
     write_record(plan.folder / "summary.json", summary_json.plan_summary(plan))

@@ -14,6 +14,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain, count
 from pathlib import Path
+from xml.etree.ElementTree import Element
 
 from junit_xml import TestCase, TestSuite
 
@@ -38,6 +39,12 @@ def render(plan: PlanReport) -> str:
     for case, (_, summary) in zip(element.iter("testcase"), named, strict=False):
         if summary.skip != "declared" and (skipped := case.find("skipped")) is not None:
             skipped.set("type", summary.skip or summary.verdict.value)
+        if summary.verdict is ScenarioVerdict.PASSED:
+            # This is how Surefire marks a test that passed only when it was repeated.
+            case[:0] = [
+                Element("flakyFailure", type="flaky", message=failure)
+                for failure in summary.earlier_attempts
+            ]
     return junit_document([element])
 
 

@@ -53,7 +53,7 @@ def read_plan(reports: Path, folder: Path) -> PlanReport:
     key = folder.relative_to(reports).as_posix()
     folders = sorted(each for each in (folder / SCENARIOS).iterdir() if each.is_dir())
     scenarios = [ScenarioReport(read_scenario(key, each), each) for each in folders]
-    scenarios.sort(key=_plan_order)
+    scenarios.sort(key=plan_order)
     return PlanReport(key, folder, tuple(scenarios))
 
 
@@ -87,5 +87,5 @@ def _progress_of(folder: Path) -> str:
     return "" if event is None else f"; its last event was {event.kind} at {event.t:.1f} s"
 
 
-def _plan_order(scenario: ScenarioReport) -> tuple[int, str]:
+def plan_order(scenario: ScenarioReport) -> tuple[int, str]:
     return (line_number(scenario.summary.line), scenario.name)

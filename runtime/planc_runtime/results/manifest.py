@@ -25,6 +25,8 @@ from planc_vocabulary.format_versions import RUN
 FILE_NAME = "run.json"
 SOURCES = "sources.json"
 """The versions of the files that the run tested."""
+CARRIED = "carried.json"
+"""The earlier results of the tests that `--lf` did not run."""
 DID_NOT_RUN = "did not run"
 GATES_JUNIT = "_gates/junit.xml"
 """The gates as test cases. The top of the folder is left to a project's own `--junitxml`."""
@@ -47,6 +49,7 @@ _RUN_OUTPUTS = (
     GATES_JUNIT,
     RUN_COVERAGE,
     SOURCES,
+    CARRIED,
     "summary.json",
     "summary.md",
 )

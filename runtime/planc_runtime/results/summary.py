@@ -316,7 +316,9 @@ class ScenarioSummary(Record):
     known_bug: str = ""
     """The reason why the scenario is expected to fail, whatever its verdict is."""
     earlier_attempts: list[str] = Field(default_factory=list)
-    """The failures after which a pytest plug-in ran the test again."""
+    """The failures after which `--lf` or a pytest plug-in ran the test again."""
+    carried: str = Field(default="", exclude=True)
+    """The note with which JUnit shows the result of an earlier run. It is not stored."""
     discarded_runs: list[DiscardedRun] = Field(default_factory=list)
     duration: float = 0.0
     """Seconds on the controller's clock, which is simulated on sim."""
@@ -395,6 +397,7 @@ class ScenarioSummary(Record):
         return [
             *([f"{killed} outlived the stop signal, and needed SIGKILL"] if killed else []),
             *([f"known bug{only}: {self.known_bug}"] if is_unsaid else []),
+            *([self.carried] if self.carried else []),
             *(f"attempt {n} failed: {text}" for n, text in enumerate(self.earlier_attempts, 1)),
             *(each.remark for each in self.discarded_runs),
             *(text + run for text in shortfalls(self.faults)),

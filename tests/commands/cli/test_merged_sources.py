@@ -13,7 +13,7 @@ import pytest
 
 from planc.errors import UsageError
 from planc.execution.runner.source_comparison import require_same_sources
-from planc.execution.runner.source_snapshot import SourceSnapshot
+from planc_host.source_snapshot import SourceSnapshot
 
 from .conftest import Planc
 

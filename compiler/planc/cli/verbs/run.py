@@ -49,7 +49,6 @@ from planc.execution.runner.report_pipeline import RunReports, preload, report_c
 from planc.execution.runner.request import RunRequest, new_run_id
 from planc.execution.runner.result import NO_TESTS, RunResult, record_errors
 from planc.execution.runner.selection import ScenarioFilter, Selection, at_least
-from planc.execution.runner.source_snapshot import SourceSnapshot
 from planc.execution.runner.stack_backend import (
     default_backends,
     unavailable_stacks,
@@ -61,6 +60,7 @@ from planc.project.requirements_catalogue import read_catalogue
 from planc_host import optional_parts
 from planc_host.platform_support import with_backend
 from planc_host.report_dir_lock import ReportDir
+from planc_host.source_snapshot import SourceSnapshot
 from planc_runtime.results.quality_gate_results import GateResults, GateVerdict
 from planc_runtime.session_request import stack_backend_for
 
@@ -132,6 +132,8 @@ def _run(options: argparse.Namespace, own: list[str], extra: list[str]) -> int:
         run = _Run(options, extra, project, compiled, selection, directory, _sources(project))
         if not selection.compiled.plans:
             return run.report_unaffected(gates)
+        if options.lf:
+            run.reports.keep_earlier_results(run.sources)
         with run.reporting_no_start():
             pod = kubernetes_options.runner_pod_for(
                 options, target, project, selection.compiled, selection.only

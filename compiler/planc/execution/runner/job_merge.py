@@ -17,7 +17,7 @@ from planc.errors import UsageError, flag_of
 from planc.execution.runner.report_dir import LOG, as_usage_error
 from planc.execution.runner.result import NO_TESTS, RunProgress, RunResult
 from planc.execution.runner.source_comparison import SAME_SOURCES, require_same_sources
-from planc.execution.runner.source_snapshot import SourceSnapshot, git_tree
+from planc_host.source_snapshot import SourceSnapshot, git_tree
 from planc_runtime.report import WORST_FIRST, read_run
 from planc_runtime.results.manifest import (
     DID_NOT_RUN,

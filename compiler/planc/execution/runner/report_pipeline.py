@@ -22,7 +22,8 @@ from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.results.write_errors import explain_write_errors
 
 if TYPE_CHECKING:
-    from planc_runtime.report import Analysis, RunCoverage
+    from planc_host.source_snapshot import SourceSnapshot
+    from planc_runtime.report import Analysis, Rerun, RunCoverage
 
 
 def preload() -> None:
@@ -50,6 +51,7 @@ class RunReports:
         self._directory = directory
         self._root = root
         self._analysis: Analysis | None = None
+        self._rerun: Rerun | None = None
 
     @property
     def folder(self) -> Path:
@@ -64,6 +66,12 @@ class RunReports:
     def coverage(self) -> RunCoverage | None:
         """The code coverage of this run, if it was measured."""
         return None if self._analysis is None else self._analysis.coverage
+
+    def keep_earlier_results(self, sources: SourceSnapshot) -> None:
+        """Read the results that a run with `--lf` is about to replace."""
+        from planc_runtime.report import Rerun
+
+        self._rerun = Rerun.begin(self.folder, sources)
 
     def analyze(
         self, result: RunResult, plans: Sequence[str], unaffected: Sequence[UnaffectedScenario] = ()
@@ -82,6 +90,8 @@ class RunReports:
                 manifest.record_unaffected(self.folder, map(_omitted, unaffected))
             if result.ended_abruptly and not result.progress.error:
                 _record_abrupt_end(self.folder, result.status)
+            if self._rerun is not None:
+                self._rerun.finish(self.folder)
             self._analysis = _analyze(self.folder)
             result.progress.outcomes = stored_results(self._analysis, plans, result.outcomes)
 

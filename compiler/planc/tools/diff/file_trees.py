@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator
 from functools import cached_property
 from pathlib import Path
 
-from planc.git_process import unignored_files
+from planc_host.git_process import unignored_files
 
 _TOOL_FOLDERS = frozenset({"__pycache__", "node_modules", ".git", ".planc", ".pytest_cache"})
 

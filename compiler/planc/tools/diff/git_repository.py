@@ -17,7 +17,6 @@ from hashlib import sha1, sha256
 from pathlib import Path, PurePosixPath
 
 from planc.config import CONFIGS, ConfigError, load_config
-from planc.git_process import run_git
 from planc.tools.diff.file_trees import FolderTree, Tree
 from planc.tools.diff.referenced_code_discovery import SUFFIX as PYTHON
 from planc.tools.diff.referenced_code_discovery import (
@@ -28,6 +27,7 @@ from planc.tools.diff.referenced_code_discovery import (
     with_schema_refs,
 )
 from planc.tools.diff.stack_files import NAMES_CONTAINER_INPUT
+from planc_host.git_process import run_git
 
 SUFFIX = ".plan"
 _COPIES = re.compile(rb'(?:"|\benv)\s*from\s*"')

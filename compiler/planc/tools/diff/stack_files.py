@@ -10,8 +10,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from planc.config import CONFIGS, ConfigError, load_config
-from planc.git_process import unignored_files
 from planc_formats.build_context import IGNORE_FILE, IgnoreRules, PatternError, walk
+from planc_host.git_process import unignored_files
 
 NAMES_CONTAINER_INPUT = re.compile(
     rb'\buse\b[^"\n]*"[^"\n]*\.(?i:ya?ml)"|\b(?:build|chart|manifests|values)[ \t]+"'

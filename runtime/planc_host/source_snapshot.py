@@ -1,4 +1,4 @@
-"""The record of the sources that a job tested, which a merge compares with its own checkout.
+"""The record of the sources that a run tested, which `--merge` and `--lf` compare with theirs.
 
 It covers the whole repository, because a service's source may be next to the project. Paths are
 relative to the project, and files are identified by their content, so clones are comparable
@@ -142,7 +142,7 @@ def git_tree(root: Path) -> str:
 
 
 def _git(folder: Path, *arguments: str) -> list[str] | None:
-    from planc.git_process import run_git
+    from planc_host.git_process import run_git
 
     try:
         done = run_git(folder, arguments)

@@ -1,0 +1,82 @@
+"""The JUnit files after `--lf`, under `planc run` and under bare pytest."""
+
+from __future__ import annotations
+
+import os
+import xml.etree.ElementTree as ET
+from pathlib import Path
+
+import pytest
+
+from support import launch
+
+pytestmark = pytest.mark.process
+
+PLAN = """plan "Weather"
+
+scenario "steady" {
+  steps "part" { wait 1ms }
+}
+
+scenario "moody" {
+  expect env.MOOD == "ok"
+}
+
+scenario "wrong" {
+  let two = 2
+  expect two == 3
+}
+"""
+STEADY = ("a moment passes", "this is so", "steady", "steady / part")
+
+
+@pytest.fixture(params=["planc run", "pytest plans"])
+def run(request, project):
+    Path("plans/weather.plan").write_text(PLAN)
+
+    def call(*options: str, mood: str = "ok"):
+        return launch.module(*request.param.split(), *options, env=os.environ | {"MOOD": mood})
+
+    return call
+
+
+def cases() -> dict[str, ET.Element]:
+    files = Path("reports").glob("*/junit.xml")
+    return {case.get("name"): case for file in files for case in ET.parse(file).iter("testcase")}
+
+
+def outcomes() -> dict[str, str]:
+    return {name: case[0].tag.replace("system-out", "pass") for name, case in cases().items()}
+
+
+def test_reruns_keep_every_test_until_an_edit_makes_it_stale(run):
+    run(mood="bad")
+    expected = dict.fromkeys(STEADY, "pass") | {"moody": "flakyFailure", "wrong": "failure"}
+    assert "flaky: " in run("--lf").stdout
+    assert outcomes() == expected
+    assert all("of an earlier run" in cases()[name].findtext("system-out") for name in STEADY)
+
+    run("--lf")
+    assert outcomes() == expected
+
+    Path("plans/weather.plan").write_text(PLAN.replace("== 3", "== 1 + 1"))
+    assert run("--lf").returncode == 0
+    assert outcomes() == dict.fromkeys((*STEADY, "moody"), "skipped") | {"wrong": "pass"}
+    assert all("plans/weather.plan" in cases()[name][0].get("message") for name in STEADY)
+
+
+def test_a_failure_that_is_not_repeated_stays_until_its_test_is_removed(run):
+    run(mood="bad")
+    Path("service.py").write_text("VERSION = 2\n")
+    run("--lf", "-k", "moody", mood="bad")
+    assert outcomes() == dict.fromkeys(STEADY, "skipped") | {"moody": "failure", "wrong": "failure"}
+
+    Path("plans/weather.plan").write_text(PLAN.partition('scenario "wrong"')[0])
+    run("--lf")
+    assert "wrong" not in outcomes()
+
+
+def test_a_test_that_neither_run_reached_is_still_listed(run):
+    run("-x", mood="bad")
+    run("--lf")
+    assert "did not run" in cases()["wrong"][0].get("message")
