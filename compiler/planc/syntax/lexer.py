@@ -50,7 +50,7 @@ _NAMES_WHEN_CALLED = frozenset(
 _DEADLINE_FOLLOWS = re.compile(r"[ \t]*(?!(?:within|and|or|in|contains|matches)\b)[\w(]")
 """What distinguishes `wait until within 5s X` from a condition on a variable named `within`."""
 _NAME_FOLLOWS = re.compile(r"[ \t]+\w")
-"""What distinguishes `set total = 1` from the use of `steps` named `set`."""
+"""What distinguishes `set total = 1` and `-> to provider` from the names `set` and `to`."""
 _OPERAND_FOLLOWS = re.compile(r'[ \t]*["\w{]')
 """What distinguishes a part or a clean-up from the use of `steps` named `steps` or `after`."""
 _MARK_FOLLOWS = re.compile(r'[ \t]*"|[ \t]+(?!(?:and|or|in|contains|matches)(?![\w-]))\w')
@@ -211,7 +211,7 @@ class Lexer:
             return not _OPERAND_FOLLOWS.match(self.text, end)
         if kind in ("TAGS", "XFAIL") and self.kind == "BAR":
             return not _MARK_FOLLOWS.match(self.text, end)
-        if kind == "SET":
+        if kind == "SET" or (kind == "TO" and self.text[self.start : self.end] == "->"):
             return not _NAME_FOLLOWS.match(self.text, end)
         return kind == "UNTIL" and self.kind == "REPEAT" and bool(_COUNT_ENDS.match(self.text, end))
 

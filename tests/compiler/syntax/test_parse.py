@@ -10,6 +10,7 @@ import pytest
 from planc.source.load import from_text
 from planc.syntax import nodes as n
 from planc.syntax import parse
+from planc.syntax.traversal import walk
 
 FOLDER = Path(__file__).parent
 ANY = n.Span("", 0, 0, 1, 1, 1, 1)
@@ -280,3 +281,9 @@ def test_headers_of_http_calls_are_collected() -> None:
     assert call.method == "m"
     assert [key.parts[0] for key, _ in call.headers] == ["X-Token", "b c"]
     assert call.json == number(1)
+
+
+@pytest.mark.parametrize("status", ["to", "to + 1", "to.code", "to[0]", 'to body "x"'])
+def test_the_status_of_a_mock_can_use_a_name_to(status: str) -> None:
+    [mock] = parsed(f'library "x"\nmock m {{\n  GET "/" -> {status}\n}}\n').declarations
+    assert name("to") in list(walk(mock))

@@ -272,13 +272,13 @@ class DeclarationBinder(StatementBinder):
                     self.local(name, "cluster", each, node.span.start)
         self.workloads = tuple(_workloads_in(node.body))
         self.visit(node.title)
-        for each in with_clean_up_last(node.body):
-            if isinstance(each, n.Cases):
-                self.visit_all(each.rows)
-            elif isinstance(each, n.Cluster):
-                self.of_cluster(each)
+        for line in with_clean_up_last(node.body):
+            if isinstance(line, n.Cases):
+                self.visit_all(line.rows)
+            elif isinstance(line, n.Cluster):
+                self.of_cluster(line)
             else:
-                self.visit(each)
+                self.visit(line)
 
 
 def _workloads_in(body: Any) -> Iterable[Owner]:
