@@ -69,7 +69,9 @@ not.
 """
 
 _NEXT_LINE_CONTINUES = re.compile(r"(?:and|or|else)\b")
-_MOCK_FALLBACK = re.compile(r"else[ \t]+to[ \t]+[\w.]+[ \t]*(?:[\r\n#}]|on[ \t]+port\b)")
+_MOCK_FALLBACK = re.compile(
+    r"else[ \t]+to[ \t]+\w+(?:[ \t]*\.[ \t]*\w+)*[ \t]*(?:[\r\n#}]|on[ \t]+port\b)"
+)
 """`else to provider` is a line of its own, and no branch of an `if` with a variable `to`."""
 _DECLARATION = re.compile(
     r"(?:plan|library|use|scenario|service|cluster|client|workload|fault|machine|mock|schedule)"
