@@ -51,11 +51,11 @@ DEFECTS = (
 )
 
 
-def summary_of(project, behaviour, backend="sim", **parts):
+def summary_of(project, behaviour, backend="sim", seed=0, **parts):
     usual = {"first": 1, "route": "leader", "load": LOADS[0], "run": PARTITION}
     usual |= {"check": LINEARIZABLE, "settings": "", "more": ""}
     text = PLAN.format(behaviour=behaviour, **(usual | parts))
-    return run_plan(project, text, backend=backend).summary
+    return run_plan(project, text, seed, backend).summary
 
 
 def grid():
@@ -91,8 +91,11 @@ def test_reads_without_a_probe_write_find_the_leader_too(tmp_path, first):
 
 
 def test_a_pause_that_ends_with_its_block_is_followed_by_reads(tmp_path):
+    """The stale read lasts only an instant, so about one seed in thirty misses it."""
     run = "run traffic for 4s { at 1s pause leader(store) }"
-    assert summary_of(tmp_path, "counts_its_lease_in_ticks", run=run).verdict == "failed"
+    defect = "counts_its_lease_in_ticks"
+    verdicts = [summary_of(tmp_path, defect, seed=seed, run=run).verdict for seed in range(10)]
+    assert verdicts.count("failed") >= 9
 
 
 def test_a_stall_of_each_node_finds_the_leader(tmp_path):
