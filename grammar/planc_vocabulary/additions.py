@@ -44,7 +44,7 @@ class Added(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Setup:
-    """What the additions depend on outside the statements of a scenario."""
+    """What the additions depend on besides the facts of a scenario."""
 
     verbs: frozenset[str]
     """The verbs of the operations of the plan's clients."""
@@ -53,6 +53,8 @@ class Setup:
     has_metrics: bool
     may_be_shared: bool
     """Whether it can run on a system that holds the data of earlier runs."""
+    may_duplicate: bool
+    """Whether an `appears ... per` forbids a second effect of a repeated request."""
     may_stress: bool = True
 
 
@@ -107,7 +109,7 @@ ADDITIONS = (
     Addition(
         Added.DUPLICATE,
         "with `appears ... per`, some requests from before a restart are sent again",
-        lambda f, _: Feature.APPEARS in f.features and bool(f.faults),
+        lambda f, s: s.may_duplicate and bool(f.faults),
     ),
     Addition(
         Added.RESTART_PROBE,

@@ -157,7 +157,7 @@ THROTTLED = Exemption(
 DEPENDS_ON_STATE = Exemption(
     "depends on state",
     "A change that may be refused, such as `acquire`, `enqueue` or `cas`, fails while another "
-    "operation works. With the tag, only those that may block are exempt.",
+    "operation works. With `tags serves-again`, only those that may block are exempt.",
     "it may block or be refused in a healthy service",
     Scope.OPERATION,
     _LOADS,

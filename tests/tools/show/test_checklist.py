@@ -15,6 +15,8 @@ from planc_vocabulary.result_kinds import ResultKind
 REFERENCE = Path(__file__).parents[3] / "docs/reference"
 CALM = "run traffic for 5s"
 DOWN = "run traffic for 5s { at 1s crash n1 }"
+PER = f"""{LOAD}
+expect every acknowledged kv.write per k appears exactly once in call kv.read(1) within 1s"""
 WRITTEN = {
     *("CHECK", "MISSED_DEADLINE", "STREAM_INTERRUPTED", "UNSTABLE", "FIELDS_NOT_COMPARED"),
     *("NOT_REJECTED", "RACE", "STEP", "USER_CODE", "ABORTED", "KNOWN_SYMPTOM", "UNEXPECTED_PASS"),
@@ -49,6 +51,8 @@ def show(tmp_path, capsys):
         ("requires restarted nodes answer", LOAD, LOAD.replace("crash", "pause")),
         ("runs stress run", LOAD, f"stress off\n{LOAD}"),
         ("adds final reads", f"{LOAD}\nexpect no acknowledged write is lost", LOAD),
+        ("adds duplicates", PER, PER.replace(" per ", " by ")),
+        ("adds duplicates", PER, PER.replace("exactly", "at least")),
         ("tag ", f"tags serves-again\n{LOAD}", f"tags quick\n{LOAD}"),
         (r"exempts left down: .*`crash n1` \(a.plan:29\)", DOWN, LOAD),
         ("exempts left down", DOWN, f"tags serves-again\n{DOWN}"),

@@ -118,11 +118,15 @@ def setup_of(plan: m.Plan, scenario: m.Scenario, facts: Facts) -> Setup:
     clusters = (*map(plan.find, scenario.clusters), *scenario.own_clusters)
     applied = (e.function for e in m.walk_scenario(plan, scenario) if isinstance(e, m.Apply))
     fetches = any(name in FUNCTIONS and FUNCTIONS[name].fetches for name in applied)
+    appears = (e for e in m.walk_scenario(plan, scenario) if isinstance(e, m.ExpectAppears))
     return Setup(
         verbs=frozenset(o.means.partition("(")[0] for each in clients for o in each.operations),
         has_login=any(each.token for each in clients),
         has_status=any(each.status for each in services),
         has_metrics=fetches or METRIC in facts.measures or any(e.metrics for e in services),
+        may_duplicate=any(
+            each.shared_ids and each.times in ("exactly once", "at most once") for each in appears
+        ),
         may_stress=plan.stress_of(scenario) is not False,
         may_be_shared=any(isinstance(e, m.Cluster) and (e.addresses or e.pods) for e in clusters),
     )
