@@ -81,6 +81,15 @@ def assignments(text: str, *, skips_errors: bool = False) -> list[Assignment]:
     return found
 
 
+def without_layout(text: str) -> list[tuple[str | None, str | None]]:
+    """Return the entries of a file for a comparison. Where dialects may differ, the text stays."""
+    return [
+        (name, source.strip() if is_error or {"$", "\\"} & set(source) else value)
+        for name, value, (source, _), is_error in parse_stream(io.StringIO(text))
+        if name or is_error
+    ]
+
+
 def valid_assignments(path: Path) -> list[Assignment]:
     """Return what can be read of a file that may be missing or malformed."""
     try:

@@ -26,6 +26,7 @@ from planc.source import SourceFile, Span
 from planc.syntax import nodes as n
 from planc.tools.diff import Snapshot
 from planc.tools.diff.config_comparison import Settings
+from planc.tools.diff.coverage_comparison import read_coverage_configs
 from planc.tools.diff.file_trees import FolderTree, Tree
 from planc.tools.diff.referenced_code_discovery import (
     CodeReference,
@@ -34,7 +35,7 @@ from planc.tools.diff.referenced_code_discovery import (
     possible_references,
     program_references,
 )
-from planc.tools.diff.stack_files import NAMES_CONTAINER_INPUT
+from planc.tools.diff.stack_files import COPIES_FILES, NAMES_CONTAINER_INPUT
 
 Progress = Callable[[int, int], None]
 """A callback that receives the number of plans read and the total."""
@@ -58,7 +59,8 @@ def snapshots(
     """
     sides = [Inputs(old_root), Inputs(new_root)]
     plans = list(files) if files else [_plans(each.root) for each in sides]
-    checks = CheckFiles(old_tree or FolderTree(old_root), FolderTree(new_root))
+    trees = old_tree or FolderTree(old_root), FolderTree(new_root)
+    checks = CheckFiles(*trees)
     changed_paths = _changed_plans(sides[0], sides[1], plans[0], plans[1])
     total = len(changed_paths[0]) + len(changed_paths[1])
     first = _snapshot(sides[0], changed_paths[0], lambda done: progress(done, total))
@@ -72,6 +74,9 @@ def snapshots(
     if not (first.settings.values or first.plans or _plans(old_root)):
         # The settings with which a project adopts planc replace none.
         return replace(first, settings=second.settings), second
+    if first.settings.has_coverage_gate and second.settings.has_coverage_gate:
+        first = replace(first, coverage=read_coverage_configs(trees[0]))
+        second = replace(second, coverage=read_coverage_configs(trees[1]))
     before, after = checks.pytest_setups(old_root, new_root)
     return replace(first, pytest=before), replace(second, pytest=after)
 
@@ -210,7 +215,7 @@ def _files_with_changed_code(old: Inputs, new: Inputs, paths: Iterable[str]) -> 
     for path in paths:
         # Only its model tells which files a container reads.
         data = new.data(path) or b""
-        if NAMES_CONTAINER_INPUT.search(data) or MAY_HAVE_CHECK_CODE.search(data):
+        if any(e.search(data) for e in (NAMES_CONTAINER_INPUT, COPIES_FILES, MAY_HAVE_CHECK_CODE)):
             found.add(path)
             continue
         for place in possible_references(data, posixpath.dirname(path)):

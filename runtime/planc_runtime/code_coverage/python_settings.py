@@ -16,9 +16,9 @@ from coverage.python import PythonFileReporter
 
 from planc_runtime.code_coverage.readers.tools import Unreadable
 from planc_runtime.code_coverage.source_tree import SourceTree
+from planc_vocabulary.coverage_settings import CONFIG_FILES
 from planc_vocabulary.source_languages import Language
 
-_CONFIG_FILES = (".coveragerc", ".coveragerc.toml", "setup.cfg", "tox.ini", "pyproject.toml")
 _COROUTINE_LIBRARIES = frozenset({"greenlet", "gevent", "eventlet"})
 
 
@@ -124,7 +124,7 @@ class PythonSettings:
 
     def _load(self, name: str) -> FolderSettings:
         folder = Path(os.path.normpath(self._tree.root / name))
-        if not name or any((folder / each).is_file() for each in _CONFIG_FILES):
+        if not name or any((folder / each).is_file() for each in CONFIG_FILES):
             found = FolderSettings(self._tree, folder)
             if found.is_configured or not name:
                 return found

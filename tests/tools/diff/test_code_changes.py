@@ -92,7 +92,8 @@ def test_changed_python_is_different(
     [change] = changes(tmp_path, {path: text})
 
     assert change.verdict is Verdict.DIFFERENT
-    assert change.subject.endswith(f" of `{named}` ({path})")
+    assert f" of `{named}` (" in change.subject
+    assert change.subject.endswith(f"{path})")
     assert len(change.reaches) == scenarios
 
 

@@ -453,7 +453,7 @@ def test_python_of_another_commit(git: Git, capfd: pytest.CaptureFixture[str]) -
 
     status, out, _ = diff(capfd, "--against", "HEAD", "--fail-on", "different")
     assert status == 1
-    assert "the code or data of `own.kv:step` (plans/own/base.py)" in out
+    assert "the code or data of `own.kv:step` (`LIMIT` in plans/own/base.py)" in out
     assert "1 different against HEAD (" in out
 
 

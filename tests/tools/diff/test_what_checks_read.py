@@ -12,8 +12,15 @@ AUTOUSE = "@pytest.fixture(autouse=True)\ndef off():\n    pytest.skip()\n"
 MARGIN = "def margin():\n    return 3\n"
 SECOND = PLAN[PLAN.index('scenario "the tests') :]
 DECLARATIONS = PLAN[PLAN.index("service") : PLAN.index("scenario")]
+EXTRACTED = [edit(RULES, "return 3", "return LEAST"), append(RULES, "LEAST = 3\n")]
 
 STOPPED = {
+    "a constant with another value": [*EXTRACTED, edit(RULES, "= 3", "= 0")],
+    "a constant that is bound again": [*EXTRACTED, append(RULES, "LEAST = 0\n")],
+    "a constant that a function sets": [
+        *EXTRACTED,
+        append(RULES, "def relax():\n    global LEAST\n    LEAST = 0\n"),
+    ],
     "a helper in another module": [edit(RULES, "return 3", "return 0")],
     "a registered rule": [edit(RULES, "@rule\n", "")],
     "a statement of a module": [append(RULES, "RULES.clear()\n")],
@@ -72,6 +79,12 @@ OF_PYTEST = {
     "ignored modules": [append("conftest.py", "collect_ignore_glob = ['gen*']\n")],
 }
 PASSED = {
+    "an extracted constant": EXTRACTED,
+    "an imported constant that names a file": [
+        edit(CHECKS, '"rows.csv"', "TABLE"),
+        edit(CHECKS, ", margin", ", margin, TABLE"),
+        append(RULES, "TABLE: str = 'rows.csv'\n"),
+    ],
     "a function beside a check": [append(CHECKS, "import json\ndef total():\n    return json\n")],
     "a constant beside a check": [append(CHECKS, "OTHER = Path('other.csv')\n")],
     "an unused function": [edit(CHECKS, "return 1", "return 2")],
@@ -163,3 +176,23 @@ def test_isolated_runs_ignore_the_hooks_of_the_project(tmp_path):
 @pytest.mark.parametrize("edits", PASSED.values(), ids=PASSED)
 def test_any_other_edit_passes(tmp_path, edits):
     assert [each.text for each in unproven(tmp_path, edits)] == []
+
+
+@pytest.mark.parametrize(
+    "shared",
+    [
+        append(CHECKS, "import rules\nrules.LEAST = 0\n"),
+        append(CHECKS, "from unittest import mock\nmock.patch('rules.LEAST', 0).start()\n"),
+    ],
+)
+def test_a_patched_constant_is_not_its_literal(tmp_path, shared):
+    assert unproven(tmp_path, EXTRACTED[:1], [EXTRACTED[1], shared])
+
+
+def test_a_change_names_its_definitions_and_data_files(tmp_path):
+    edits = [*STOPPED["a helper in another module"], *STOPPED["a row of a table"]]
+
+    [change] = unproven(tmp_path / "first", edits)
+    [renamed] = unproven(tmp_path / "second", [*edits, *PASSED["a renamed helper"]])
+    assert change.text.endswith("(plans/data/rows.csv, `margin` in plans/rules.py)")
+    assert renamed.name == change.name

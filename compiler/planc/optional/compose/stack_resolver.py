@@ -180,7 +180,7 @@ class _StackDeclarer:
             for node in self.stack.spellings.get((section, name), ())
         ]
         for key, node in entries:
-            layers.setdefault(key, []).append(node.spelling())
+            layers.setdefault(key, []).append(_in_one_form(key, node.spelling()))
             spans[key] = self.used.span(node.location)
         for key, values in sorted(layers.items()):
             spelling = json.dumps(values if values[1:] else values[0], sort_keys=True)
@@ -191,3 +191,15 @@ class _StackDeclarer:
             if (inner := self.used.relative(path)) is not None:
                 span = self.used.span(source.at(key).location)
                 yield m.ComposeInput(span=span, role=role, path=inner, dockerfile=dockerfile)
+
+
+def _in_one_form(key: str, value: object) -> object:
+    """Variables mean the same in a list as in a map, and a number the same as its text."""
+    if key != "environment":
+        return value
+    if isinstance(value, list) and all(isinstance(each, str) for each in value):
+        entries = (each.partition("=") for each in value)
+        return {name: text if equals else None for name, equals, text in entries}
+    if isinstance(value, dict):
+        return {name: str(each) if type(each) is int else each for name, each in value.items()}
+    return value

@@ -43,7 +43,8 @@ def with_acceptances(changes: Sequence[Change], old: Snapshot, new: Snapshot) ->
 
 
 def _names(change: Change) -> Iterator[str]:
-    facts = (change.plan, change.scenario, change.kind, change.text, change.content)
+    text = change.stable_text or change.text
+    facts = (change.plan, change.scenario, change.kind, text, change.content)
     return (f"change-{digest(facts, attempt)[:_DIGITS]}" for attempt in count())
 
 

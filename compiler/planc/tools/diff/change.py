@@ -102,6 +102,8 @@ class Change:
     is_tested_code: bool = False
     content: str = ""
     """A digest of whatever `text` leaves out."""
+    stable_text: str = ""
+    """What stands for `text` in its name, if a harmless edit can change `text`."""
     name: str = ""
     """The name by which a line accepts it, if it may weaken the tests."""
 
@@ -190,6 +192,7 @@ KINDS = {
     "schedule": "the steps of a transaction schedule",
     "python": "code that a plan names, or a file that its checks read",
     "pytest": "a setting or a hook of pytest that applies to the scenarios",
+    "coverage": "a setting of coverage.py that the gate `code-coverage` depends on",
     "container-input": "a build context, an env file or a mounted file",
     "let": "a named value",
     "header": "the header of a plan",

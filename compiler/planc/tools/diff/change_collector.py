@@ -107,7 +107,6 @@ class Differ:
         texts: tuple[str, str] | None = None,
         lines: tuple[Span | None, Span | None] | None = None,
         caveat: Caveat | None = None,
-        is_tested_code: bool = False,
     ) -> None:
         """Add a change, unless `verdict` is None.
 
@@ -119,7 +118,7 @@ class Differ:
         spans = lines or (_span(old), _span(new))
         shown = texts or (self.old.text(_span(old)), self.new.text(_span(new)))
         let = self.responsible_let(old, new, scope or Scope())
-        change = Change(verdict, kind, subject, *shown, *spans, is_tested_code=is_tested_code)
+        change = Change(verdict, kind, subject, *shown, *spans)
         caveat = caveat if verdict is STRONGER else None
         self.found.append(PendingChange(change, let, caveat, (old, new), scope or Scope()))
 

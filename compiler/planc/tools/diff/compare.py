@@ -32,6 +32,7 @@ from planc.tools.diff.change_contents import Contents
 from planc.tools.diff.check_code.comparison import compare_check_code, compare_pytest
 from planc.tools.diff.check_code.renaming import with_current_references
 from planc.tools.diff.config_comparison import compare as compare_settings
+from planc.tools.diff.coverage_comparison import compare_coverage
 from planc.tools.diff.declaration_comparison import compare as compare_declarations
 from planc.tools.diff.declaration_usage import DeclarationUsage
 from planc.tools.diff.entity_matching import LocatedScenario, Matches, identify
@@ -146,6 +147,7 @@ class _Comparator:
             self.old, self.new, self.reaches[1], self.matches.files
         )
         self.found += compare_check_code(self.old, self.new, self.reaches[1], self.matches.files)
+        self.found += compare_coverage(self.old.snapshot.coverage, self.new.snapshot.coverage)
         self.found += compare_pytest(self.old.snapshot, self.new.snapshot)
         for before, after in self.matches.scenario_pairs:
             if before and after:

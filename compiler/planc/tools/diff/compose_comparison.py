@@ -32,9 +32,10 @@ def compare_compose_services(differ: Differ, old: m.Service, new: m.Service) -> 
             DIFFERENT,
             "service",
             subject,
+            a and a.spelling,
+            b and b.spelling,
             texts=texts,
             lines=((a or old).span, (b or new).span),
-            is_tested_code=True,
         )
 
 

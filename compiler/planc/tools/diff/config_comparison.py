@@ -43,6 +43,11 @@ class Settings:
     catalogue: Catalogue | None = None
     """The rows that plans should cover."""
 
+    @property
+    def has_coverage_gate(self) -> bool:
+        names = (name for name, value in self.values.items() if value is not None)
+        return any(each.endswith("gates.code-coverage") for each in names)
+
     def span(self, name: str) -> Span:
         line = self.lines.get(name, 1)
         return Span(CONFIG, 0, 0, line, 1, line, 1)

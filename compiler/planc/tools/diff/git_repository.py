@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import os
 import posixpath
-import re
 import subprocess
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
@@ -26,12 +25,10 @@ from planc.tools.diff.referenced_code_discovery import (
     possible_references,
     with_schema_refs,
 )
-from planc.tools.diff.stack_files import NAMES_CONTAINER_INPUT
+from planc.tools.diff.stack_files import COPIES_FILES, NAMES_CONTAINER_INPUT
 from planc_host.git_process import run_git
 
 SUFFIX = ".plan"
-_COPIES = re.compile(rb'(?:"|\benv)\s*from\s*"')
-"""Matches every plan that may copy a folder to its nodes, or read an env file."""
 _LINK, _FILES = "120000", ("100644", "100755")
 
 
@@ -154,7 +151,7 @@ class Repository:
         plans = {
             path: data[name]
             for path, name in blobs.items()
-            if NAMES_CONTAINER_INPUT.search(data[name]) or _COPIES.search(data[name])
+            if NAMES_CONTAINER_INPUT.search(data[name]) or COPIES_FILES.search(data[name])
         }
         if plans:
             self._extract_stacks(plans, others, other_links, folder)

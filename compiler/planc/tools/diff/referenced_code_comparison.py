@@ -1,4 +1,7 @@
-"""Detection of changes in the files that services run and read, which have the label *code*."""
+"""Detection of changes in the files that services run and read.
+
+A program has the label *code*. Another setting is *different*, because it can weaken a test.
+"""
 
 from __future__ import annotations
 
@@ -8,8 +11,10 @@ from collections.abc import Iterator, Mapping
 from planc import model as m
 from planc.tools.diff.change import DIFFERENT, Change, ScenarioRef
 from planc.tools.diff.declaration_usage import DeclarationUsage
+from planc.tools.diff.digests import digest
 from planc.tools.diff.referenced_code_discovery import CodeReference, program_references
 from planc.tools.diff.revision_snapshot import Revision
+from planc.tools.diff.setting_files import holds_settings
 
 _MAX_LISTED_FILES = 3
 
@@ -29,6 +34,10 @@ def compare(
     for reference, (item, users) in uses.items():
         path = item.span.path
         previous = reference._replace(folder=posixpath.dirname(former.get(path, path)))
+        if reference.copied:
+            # Its path does not depend on the plan, from which the service may have moved.
+            same = (e for e in old.snapshot.code if e._replace(folder=previous.folder) == previous)
+            previous = next(same, previous)
         sides = (_relative_file_hashes(old, previous), _relative_file_hashes(new, reference))
         # A plan may move with its code, or without it.
         has_stayed = old.snapshot.code.get(previous) == new.snapshot.code.get(reference)
@@ -36,13 +45,22 @@ def compare(
             continue
         both = {*sides[0]} & {*sides[1]}
         changed = sorted(path for path in both if sides[0][path] != sides[1][path])
-        changed += sorted({*sides[0]} ^ {*sides[1]}) if reference.role else []
+        changed += sorted({*sides[0]} ^ {*sides[1]}) if reference.copied else []
         # If no common file changed, the name now resolves to a module in another folder.
         changed = changed or sorted({*sides[0]} ^ {*sides[1]})
         reached = sorted(users, key=lambda each: (each.plan, each.scenario))
         kind = "container-input" if reference.role else "python"
-        yield Change(DIFFERENT, kind, _subject(reference, changed), "", "", None, item.span,
-                     path, reaches=tuple(reached), is_tested_code=True)  # fmt: skip
+        is_setting = reference.copied and holds_settings(reference.role, *sides)
+        yield Change(
+            DIFFERENT,
+            kind,
+            _subject(reference, changed),
+            new_span=item.span,
+            plan=path,
+            reaches=tuple(reached),
+            is_tested_code=not (is_setting and reached),
+            content=digest([(each, sides[1].get(each)) for each in changed]),
+        )
 
 
 def _relative_file_hashes(side: Revision, reference: CodeReference) -> dict[str, str]:
@@ -54,13 +72,14 @@ def _relative_file_hashes(side: Revision, reference: CodeReference) -> dict[str,
 
 
 def _subject(reference: CodeReference, changed: list[str]) -> str:
-    if reference.copied and (not reference.role or changed == [reference.name]):
+    if reference.copied and changed == [reference.name]:
         return f"the {reference.role or 'file'} {reference.name}"
-    folder = "" if reference.role else reference.folder
+    folder = "" if reference.copied else reference.folder
     paths = [posixpath.normpath(posixpath.join(folder, each)) for each in changed]
-    return f"the {reference.role or 'code of'} `{reference.name}` ({listed_files(paths)})"
+    role = reference.role or ("copy of" if reference.copied else "code of")
+    return f"the {role} `{reference.name}` ({listed_files(paths)})"
 
 
-def listed_files(paths: list[str]) -> str:
-    more = len(paths) - _MAX_LISTED_FILES
-    return ", ".join(paths[:_MAX_LISTED_FILES]) + (f" and {more} more" if more > 0 else "")
+def listed_files(paths: list[str], limit: int = _MAX_LISTED_FILES) -> str:
+    more = len(paths) - limit
+    return ", ".join(paths[:limit]) + (f" and {more} more" if more > 0 else "")

@@ -25,6 +25,7 @@ from planc.source.load import decode
 from planc.syntax import nodes as n
 from planc.syntax import parse
 from planc.syntax.traversal import walk
+from planc.tools.diff.setting_files import holds_settings, settings_digest
 from planc.tools.diff.stack_files import InputFilter, input_files
 from planc_host.python_syntax import syntax_tree
 
@@ -350,6 +351,12 @@ def hash_references(
     both: tuple[dict[CodeReference, dict[str, str]], dict[CodeReference, dict[str, str]]] = ({}, {})
     for reference in wanted:
         old, new = (files_of(reference, side) for side in sides)
+        if reference.copied and holds_settings(reference.role, old, new):
+            edited = {path for path, _ in old.items() ^ new.items()}
+            for hashes, side in zip((old, new), sides, strict=True):
+                # The named file also needs its digest if it is unchanged, to find a renaming.
+                for path in (e for e in {reference.name, *edited} if hashes.get(e, "-") != "-"):
+                    hashes[path] = settings_digest(reference.role, path, side.data(path) or b"")
         for path in {*old} & {*new}:
             if old[path] != new[path] and path.endswith(SUFFIX):
                 old[path], new[path] = (semantic_hash(side.data(path) or b"") for side in sides)

@@ -17,6 +17,7 @@ from planc.source import SourceFile, Span
 from planc.tools.diff.check_code.reader import CheckCode, PytestSetup
 from planc.tools.diff.check_code.references import CheckReference
 from planc.tools.diff.config_comparison import Settings
+from planc.tools.diff.coverage_comparison import CoverageConfigs
 from planc.tools.diff.referenced_code_discovery import Code
 
 _MAX_TEXT_LENGTH = 90
@@ -40,6 +41,8 @@ class Snapshot:
     """What the checks, the clients and the test commands run and read."""
     pytest: PytestSetup | None = None
     """None if runs ignore the project's pytest settings."""
+    coverage: CoverageConfigs = field(default_factory=dict)
+    """The settings of coverage.py, if both revisions have a gate that depends on them."""
     settings: Settings = field(default_factory=Settings)
     """The other settings of planc.yaml."""
 

@@ -17,6 +17,8 @@ NAMES_CONTAINER_INPUT = re.compile(
     rb'\buse\b[^"\n]*"[^"\n]*\.(?i:ya?ml)"|\b(?:build|chart|manifests|values)[ \t]+"'
 )
 """Matches every plan that names a Compose file, a build context, a chart or manifests."""
+COPIES_FILES = re.compile(rb'(?:"|\benv)\s*from\s*"')
+"""Matches every plan that may copy a folder to its nodes, or read an env file."""
 
 
 class InputFilter:

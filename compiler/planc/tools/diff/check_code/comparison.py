@@ -12,13 +12,14 @@ from collections.abc import Iterator, Mapping
 from planc import model as m
 from planc.source.span import Span
 from planc.tools.diff.change import DIFFERENT, Change, ScenarioRef
-from planc.tools.diff.check_code.reader import CheckCode
+from planc.tools.diff.check_code.reader import CheckCode, Place
 from planc.tools.diff.check_code.references import CheckReference, Kind, check_references
 from planc.tools.diff.declaration_usage import DeclarationUsage
 from planc.tools.diff.digests import digest
 from planc.tools.diff.referenced_code_comparison import listed_files
 from planc.tools.diff.revision_snapshot import Revision, Snapshot
 
+_MAX_LISTED_PLACES = 10
 _SUBJECTS = {
     Kind.PYTHON: "the code or data of",
     Kind.COMMAND: "the files of the command",
@@ -41,11 +42,12 @@ def compare_check_code(
         before = _previous(old.snapshot.checks, reference._replace(folder=folder))
         after = new.snapshot.checks.get(reference)
         if before and after and not before.units <= after.units:
-            changed = listed_files(_changed_files(before, after))
+            subject = f"{_SUBJECTS[reference.kind]} `{reference.text}`"
             yield Change(
                 DIFFERENT,
                 "python",
-                f"{_SUBJECTS[reference.kind]} `{reference.text}` ({changed})",
+                f"{subject} ({_listed(_changed_places(before, after))})",
+                stable_text=subject,
                 new_span=item.span,
                 plan=item.span.path,
                 reaches=tuple(sorted(reached, key=lambda each: (each.plan, each.scenario))),
@@ -65,9 +67,10 @@ def compare_pytest(old: Snapshot, new: Snapshot) -> Iterator[Change]:
             change = _of_pytest(after.path or before.path, f"`{key}` of pytest")
             yield change.changed(old=was, new=now)
     if old.pytest.plugins.units != new.pytest.plugins.units:
-        changed = _changed_files(old.pytest.plugins, new.pytest.plugins) or ["conftest.py"]
-        subject = f"the code that pytest runs with each scenario ({listed_files(changed)})"
-        yield _of_pytest(changed[0], subject).changed(content=digest(*new.pytest.plugins.units))
+        changed = _changed_places(old.pytest.plugins, new.pytest.plugins) or [Place("conftest.py")]
+        subject = "the code that pytest runs with each scenario"
+        change = _of_pytest(changed[0].path, f"{subject} ({_listed(changed)})")
+        yield change.changed(stable_text=subject, content=digest(*new.pytest.plugins.units))
 
 
 def _of_pytest(path: str, subject: str) -> Change:
@@ -82,6 +85,12 @@ def _previous(
     return checks.get(reference) or next(elsewhere, None)
 
 
-def _changed_files(old: CheckCode, new: CheckCode) -> list[str]:
-    paths = sorted({*old.files, *new.files})
-    return [path for path in paths if old.files.get(path) != new.files.get(path)] or paths
+def _changed_places(old: CheckCode, new: CheckCode) -> list[Place]:
+    """If only an import has changed, return all the files."""
+    places = sorted({*old.places, *new.places})
+    changed = [each for each in places if old.places.get(each) != new.places.get(each)]
+    return changed or sorted({Place(each.path) for each in places})
+
+
+def _listed(places: list[Place]) -> str:
+    return listed_files([each.text for each in places], _MAX_LISTED_PLACES)

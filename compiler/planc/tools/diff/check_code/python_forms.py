@@ -17,6 +17,7 @@ from planc.tools.diff.check_code.python_modules import (
     bound_names,
     imports_of,
     is_inert,
+    literal_text,
 )
 from planc.tools.diff.digests import digest
 
@@ -26,8 +27,8 @@ Locals = Mapping[str, tuple[int | Import, ...]]
 _IGNORED_FIELDS = ("ctx", "kind", "type_comment", "type_params")
 _IMPORTERS = ("import_module", "__import__", "importorskip")
 
-Use = Import | tuple[str, ...]
-"""What a function imports itself, or a dotted name that begins with a name of the module."""
+Use = Import | tuple[str, ...] | str
+"""What a function imports itself, a dotted name of the module, or the text of a literal."""
 
 
 class Summary(NamedTuple):
@@ -40,6 +41,8 @@ class Summary(NamedTuple):
     parameters: list[str]
     keywords: set[str | None]
     """Those of its calls. None stands for `**`."""
+    patched: set[str]
+    """The names that it may assign in any module, as attributes or by their text."""
 
 
 @lru_cache(maxsize=CACHED_STATEMENTS)
@@ -53,6 +56,7 @@ def summary_of(module: Module, statement: ast.stmt, *, reads_output: bool) -> Su
         [name for node in nodes for name in imports_of(node)],
         [each.arg for each in nodes if isinstance(each, ast.arg)],
         {each.arg for each in nodes if isinstance(each, ast.keyword)},
+        set(filter(None, map(_patched_name, nodes))),
     )
 
 
@@ -69,8 +73,9 @@ class _FormBuilder:
                 return [self.of(e, local) for e in node if not self._is_left_out(e)]
             case ast.Name() | ast.Attribute() if parts := _dotted(node):
                 return self._name(parts, local)
-            case ast.Constant():
-                return ascii(node.value)
+            case ast.expr() if literal := literal_text(node):
+                self.uses.append(literal)
+                return ["use"]
             case ast.AnnAssign(value=ast.expr() as value):
                 return self.of(ast.Assign([node.target], value), local)
             case ast.Assert():
@@ -146,6 +151,15 @@ def _dotted(node: ast.expr) -> tuple[str, ...]:
         owner = _dotted(node.value)
         return owner and (*owner, node.attr)
     return (node.id,) if isinstance(node, ast.Name) else ()
+
+
+def _patched_name(node: ast.AST) -> str:
+    match node:
+        case ast.Attribute(ctx=ast.Store() | ast.Del()):
+            return node.attr
+        case ast.Constant(value=str(text)) | ast.keyword(arg=str(text)):
+            return text.rpartition(".")[2]
+    return ""
 
 
 def _imported_by_call(node: ast.AST) -> Import | None:

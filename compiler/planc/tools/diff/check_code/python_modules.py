@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 import posixpath
 import sys
+from collections import Counter
 from collections.abc import Iterable, Iterator
 from functools import cache, cached_property
 from typing import NamedTuple
@@ -43,6 +44,26 @@ class Module:
     @cached_property
     def effects(self) -> list[ast.stmt]:
         return [each for each in self.body if self._has_effect(each) and not is_main(each)]
+
+    @cached_property
+    def constants(self) -> dict[ast.stmt, str]:
+        """The assignments of literals to names that nothing in the module binds again."""
+        bound = Counter(name for name, _ in bound_names(self.body))
+        for node in (each for statement in self.body for each in ast.walk(statement)):
+            match node:
+                case ast.Global():
+                    bound.update(node.names)
+                case ast.ClassDef():
+                    bound.update(name for name, _ in bound_names(node.body))
+                case ast.ExceptHandler(name=str(name)) | ast.MatchAs(name=str(name)):
+                    bound[name] += 1
+        found: dict[ast.stmt, str] = {}
+        for statement in self.body:
+            match statement:
+                case ast.Assign(targets=[ast.Name(id=name)]) | ast.AnnAssign(ast.Name(id=name)):
+                    if bound[name] == 1 and (literal := literal_text(statement.value)):
+                        found[statement] = literal
+        return found
 
     def _has_effect(self, statement: ast.stmt) -> bool:
         """Return whether a statement of the top level may do more than define names."""
@@ -134,6 +155,18 @@ def imports_of(node: ast.AST) -> list[Import]:
         package = node.module.split(".") if node.module else []
         return [Import(node.level, (*package, each.name)) for each in node.names]
     return []
+
+
+def literal_text(node: object) -> str:
+    """Return the text of a literal that cannot be modified, or "" for anything else."""
+    match node:
+        case ast.Constant():
+            return ascii(node.value)
+        case ast.UnaryOp(op=ast.USub(), operand=ast.Constant(value=value)):
+            return f"-{value!a}"
+        case ast.Tuple() if all(items := [literal_text(each) for each in node.elts]):
+            return f"({', '.join(items)})"
+    return ""
 
 
 def is_inert(node: ast.AST) -> bool:

@@ -1,7 +1,7 @@
 """The part of a project's Python that some entry points can reach.
 
 Definitions are numbered in the order in which they are reached, so renaming a helper or moving it
-to another module leaves the slice as it is.
+to another module leaves the slice as it is. A constant counts as its literal.
 """
 
 from __future__ import annotations
@@ -38,7 +38,9 @@ class Slice:
         self._pending: deque[tuple[Module, ast.stmt]] = deque()
         self._resolving: set[tuple[str, str]] = set()
         self._forms: list[Form] = []
-        self.summaries: list[tuple[Module, Summary]] = []
+        self._summaries: list[Summary] = []
+        self._literals: list[str] = []
+        """For each use of a literal, the name of its constant if it has one."""
         self._wholes: list[Module] = []
         self._is_script = False
 
@@ -82,7 +84,7 @@ class Slice:
             for statement in module.effects:
                 self.add(module, statement)
             self._convert_pending()
-        return self._forms, self._named_parameters()
+        return self._forms, self._named_parameters(), self._patched_constants()
 
     # --- names ---
 
@@ -112,7 +114,7 @@ class Slice:
         forms = [
             self.of_import(source.path, Import(each.level, each.parts + parts[1:]))
             if isinstance(each, Import)
-            else (self._number(source, each), parts[1:])
+            else self._of_definition(source, each, parts)
             for source in self.sources(module)
             for each in dict.fromkeys(source.bindings.get(name, ()))
         ]
@@ -120,6 +122,13 @@ class Slice:
             forms.append(self._whole(module))
         self._resolving.remove((module.path, name))
         return forms[0] if len(forms) == 1 else forms or parts
+
+    def _of_definition(self, module: Module, statement: ast.stmt, parts: tuple[str, ...]) -> Form:
+        if parts[1:] or statement not in module.constants:
+            return self._number(module, statement), parts[1:]
+        self.statements.append((module, statement))
+        self._literals.append(parts[0])
+        return module.constants[statement]
 
     def _whole(self, module: Module) -> Form:
         if module not in self._wholes:
@@ -131,6 +140,9 @@ class Slice:
 
     # --- statements ---
 
+    def summary(self, module: Module, statement: ast.stmt) -> Summary:
+        return summary_of(module, statement, reads_output=self._is_script)
+
     def _number(self, module: Module, statement: ast.stmt) -> int:
         if statement not in self._numbers:
             self._numbers[statement] = len(self._numbers)
@@ -141,12 +153,15 @@ class Slice:
     def _convert_pending(self) -> None:
         while self._pending:
             module, statement = self._pending.popleft()
-            summary = summary_of(module, statement, reads_output=self._is_script)
-            self.summaries.append((module, summary))
+            summary = self.summary(module, statement)
+            self._summaries.append(summary)
             self._forms.append((summary.digest, [self._of_use(module, e) for e in summary.uses]))
             self._load_imports(module, summary.imports)
 
     def _of_use(self, module: Module, use: Use) -> Form:
+        if isinstance(use, str):
+            self._literals.append("")
+            return use
         if isinstance(use, Import):
             return self.of_import(module.path, use)
         return self.of_module(module, use)
@@ -158,6 +173,11 @@ class Slice:
 
     def _named_parameters(self) -> Form:
         """Return the parameters whose names matter, because some call has such a keyword."""
-        keywords = {word for _, each in self.summaries for word in each.keywords}
-        names = (name for _, each in self.summaries for name in each.parameters)
+        keywords = {word for each in self._summaries for word in each.keywords}
+        names = (name for each in self._summaries for name in each.parameters)
         return [name if name in keywords or None in keywords else "" for name in names]
+
+    def _patched_constants(self) -> Form:
+        """Return the constants whose names matter, because some statement may assign them."""
+        patched = {name for each in self._summaries for name in each.patched}
+        return [name if name in patched else "" for name in self._literals]

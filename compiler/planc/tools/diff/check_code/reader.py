@@ -8,6 +8,7 @@ from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from fnmatch import fnmatchcase
 from itertools import pairwise
+from typing import NamedTuple
 
 from planc.config import CONFIGS
 from planc.tools.diff.check_code import data_files, pytest_modules
@@ -18,7 +19,13 @@ from planc.tools.diff.check_code.file_contents import (
     without_comments,
 )
 from planc.tools.diff.check_code.pytest_settings import PytestSettings, settings_for
-from planc.tools.diff.check_code.python_modules import Import, Module, Modules, imports_of
+from planc.tools.diff.check_code.python_modules import (
+    Import,
+    Module,
+    Modules,
+    bound_names,
+    imports_of,
+)
 from planc.tools.diff.check_code.python_slice import Slice
 from planc.tools.diff.check_code.recipes import RECIPE_FILES, commands_of
 from planc.tools.diff.check_code.references import CheckReference, Kind
@@ -32,12 +39,22 @@ _PYTHON_TESTS = ("test*.py", "*_test.py")
 _OTHER_TESTS = re.compile(r"(^|/)(tests?|__tests__|e2e|spec|testdata)/|[._](test|spec)\.\w+$")
 
 
+class Place(NamedTuple):
+    path: str
+    definition: str = ""
+    """In Python, the name of a function, a class or a variable."""
+
+    @property
+    def text(self) -> str:
+        return f"`{self.definition}` in {self.path}" if self.definition else self.path
+
+
 @dataclass
 class CheckCode:
     units: set[str] = field(default_factory=set)
     """A digest of each part that must stay. Only a test command has several, one for each test."""
-    files: dict[str, set[str]] = field(default_factory=dict)
-    """Digests of what it uses of each file, which only serve to name the files that changed."""
+    places: dict[Place, set[str]] = field(default_factory=dict)
+    """Digests of each file or definition that it uses, which only serve to name what changed."""
 
 
 @dataclass(frozen=True)
@@ -87,8 +104,8 @@ class _Reader:
         self.found = CheckCode()
         self._digests: dict[str, str] = {}
 
-    def _note(self, path: str, content: str) -> str:
-        self.found.files.setdefault(path, set()).add(content)
+    def _note(self, path: str, content: str, definition: str = "") -> str:
+        self.found.places.setdefault(Place(path, definition), set()).add(content)
         return content
 
     # --- Python ---
@@ -99,8 +116,10 @@ class _Reader:
     def python(self, code: Slice, *, with_effects: bool = True) -> str:
         try:
             form = digest(code.form(with_effects=with_effects))
-            for module, summary in code.summaries:
-                self._note(module.path, digest(summary.digest, summary.uses))
+            for module, statement in code.statements:
+                summary = code.summary(module, statement)
+                name = next((name for name, _ in bound_names([statement])), "")
+                self._note(module.path, digest(summary.digest, summary.uses), name)
             mentions = data_files.mentions_of(statement for _, statement in code.statements)
         except RecursionError:
             return digest(sorted(map(self._content, code.loaded)))

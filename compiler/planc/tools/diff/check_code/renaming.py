@@ -33,7 +33,7 @@ def with_current_references(old: Snapshot, new: Snapshot) -> Snapshot:
 def _contents(snapshot: Snapshot) -> dict[str, set[str]]:
     found: dict[str, set[str]] = {}
     for reference, code in snapshot.checks.items():
-        if reference.kind is Kind.PYTHON and code.files:
+        if reference.kind is Kind.PYTHON and code.places:
             found.setdefault(reference.text, set()).update(code.units)
     for copy, hashes in snapshot.code.items():
         if copy.copied and list(hashes) == [copy.name] and hashes[copy.name] != "-":
