@@ -23,7 +23,8 @@ BOTH_SIDES = 9
 CONFIRMS = 10
 """The first version that confirms a repeated final read, and an `eventually` after a fault."""
 READS_AFRESH = 11
-"""The first version that polls a node again before a line reads its status or its role."""
+"""The first version that polls a node again before a line reads its status or its role, and
+whose TCP client leaves a connection with unread data."""
 CURRENT = 11
 VERSIONS = range(FIRST, CURRENT + 1)
 SEED_ADVICE = f"write `simulator {CURRENT}` below it, or `simulator {FIRST}` to keep a saved run"

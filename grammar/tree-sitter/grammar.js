@@ -417,7 +417,7 @@ module.exports = grammar({
 
     redis_command: $ => seq('command', $.list),
 
-    tcp_line: $ => seq('line', $.text),
+    tcp_line: $ => seq('line', $.text, optional(seq('until', $._expr))),
 
     grpc_call: $ => seq('grpc', $.grpc_method, optional($._grpc_message), repeat($._grpc_option)),
 

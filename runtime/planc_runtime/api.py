@@ -55,6 +55,7 @@ from planc_runtime.plan.builtin_functions import endpoint as endpoint
 from planc_runtime.plan.builtin_functions import failed as failed
 from planc_runtime.plan.builtin_functions import failed_over as failed_over
 from planc_runtime.plan.builtin_functions import file as file
+from planc_runtime.plan.builtin_functions import file_size as file_size
 from planc_runtime.plan.builtin_functions import files as files
 from planc_runtime.plan.builtin_functions import first as first
 from planc_runtime.plan.builtin_functions import float_ as float_

@@ -17,6 +17,8 @@ class PlancError(Exception):
         self.message = message
         self.help = help
         self.location: object = None
+        self.follows_a_round = False
+        """True if a loop raised it after it had run its body."""
 
 
 class CannotRun(PlancError):

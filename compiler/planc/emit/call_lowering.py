@@ -37,7 +37,7 @@ def request(exprs: Expressions, node: m.Probe | m.Action) -> Code:
         case m.RedisCommand(words=words):
             return planc("redis", *map(exprs.lower, words))
         case m.TcpLine(text=text):
-            return planc("line", exprs.lower(text))
+            return planc("line", exprs.lower(text), *exprs.options(until=node.until))
         case m.SqlQuery(texts=texts):
             return planc("query", *map(exprs.sql, texts))
         case m.SqlTransaction(operations=operations):

@@ -67,6 +67,7 @@ class RedisCommand(Item):
 class TcpLine(Item):
     kind: Literal["line"] = "line"
     text: Expression
+    until: Expression | None = None
 
 
 class SqlQuery(Item):

@@ -795,6 +795,7 @@ class RedisCommand(Node):
 class TcpLine(Node):
     form: ClassVar[str] = "line"
     line: Text
+    until: Expr | None = None
 
 
 class SqlQuery(Node):

@@ -110,6 +110,7 @@ FUNCTIONS: dict[str, FunctionDefinition] = {
         _function("status", "nodes", "any", needs="world"),
         _function("log", "nodes", "text", needs="world"),
         _function("file", "nodes text", "text", needs="world"),
+        _function("file_size", "nodes text", "number", needs="world"),
         _function("files", "nodes text", "list", needs="world"),
         _function("metric", "nodes text", "number", needs="world", fetches=True),
         _function("memory", "nodes", "size", needs="world", fetches=True),

@@ -14,7 +14,7 @@ from planc_runtime.clients.spec import Arguments, HttpRequest, HttpTemplate, Sco
 from planc_runtime.interfaces.reply_class import ReplyClass
 
 WITHOUT_LENGTH = frozenset({"GET", "HEAD"})
-"""Methods that omit Content-Length when the body is empty."""
+"""Methods that omit Content-Length when the body is empty, unless the plan sets the header."""
 
 _MAX_CACHED_HEADS = 4096
 """Maximum number of cached request heads."""
@@ -41,6 +41,8 @@ class _Head(NamedTuple):
     """All header lines except Content-Length."""
     chunked: bool
     closes: bool
+    needs_length: bool
+    """Whether Content-Length is sent even if the body is empty."""
 
 
 class RequestEncoder:
@@ -63,7 +65,7 @@ class RequestEncoder:
         if head.chunked:
             chunk = b"%x\r\n%b\r\n" % (len(body), body) if body else b""
             return begin + b"\r\n" + chunk + b"0\r\n\r\n"
-        return _with_body(request.method, begin, body)
+        return _with_body(head, begin, body)
 
     def closes(self, host: str, request: HttpRequest) -> bool:
         """Return whether a request asks the server to close the connection."""
@@ -83,7 +85,7 @@ class RequestEncoder:
             return None
         at = parameters.index(varies[0]) if len(varies) == 1 else None
         constant = None if varies else ""
-        ending = b"" if body else _with_body(method, b"", b"")
+        needs_length = _needs_length(method, {**self._headers, **template.request.headers})
 
         def to(host: str) -> Callable[[Arguments], bytes | None]:
             prefixes = template.prefixes.setdefault(host, {})
@@ -96,6 +98,7 @@ class RequestEncoder:
                 head, path = heads[0], template.path(scope)
                 if head.chunked or head.closes or _PATH.fullmatch(path) is None:
                     return None
+                ending = b"" if body else _with_body(head, b"", b"")
                 return f"{method} {path} HTTP/1.1\r\n".encode() + head.lines + ending
 
             def begun(key: str) -> bytes | None:
@@ -114,7 +117,7 @@ class RequestEncoder:
                 if begin is None or body is None:
                     return begin
                 body_bytes = body(args)
-                if not body_bytes and method in WITHOUT_LENGTH:
+                if not body_bytes and not needs_length:
                     return begin + b"\r\n"
                 return begin + _length(len(body_bytes)) + body_bytes
 
@@ -162,7 +165,12 @@ def _head_of(request: HttpRequest, headers: Mapping[str, str]) -> _Head:
     if values.get("transfer-encoding", "chunked") != "chunked":
         raise InvalidRequest('the only Transfer-Encoding that can be sent is "chunked"')
     closes = "close" in map(str.strip, values.get("connection", "").split(","))
-    return _Head("".join(lines).encode(), "transfer-encoding" in values, closes)
+    needs_length = _needs_length(request.method, headers)
+    return _Head("".join(lines).encode(), "transfer-encoding" in values, closes, needs_length)
+
+
+def _needs_length(method: str, headers: Mapping[str, str]) -> bool:
+    return method not in WITHOUT_LENGTH or "content-length" in map(str.lower, headers)
 
 
 def request_target(path: str) -> str:
@@ -173,8 +181,8 @@ def request_target(path: str) -> str:
     return target if target.startswith("/") else f"/{target}"
 
 
-def _with_body(method: str, begin: bytes, body: bytes) -> bytes:
-    if not body and method in WITHOUT_LENGTH:
+def _with_body(head: _Head, begin: bytes, body: bytes) -> bytes:
+    if not body and not head.needs_length:
         return begin + b"\r\n"
     return begin + _length(len(body)) + body
 

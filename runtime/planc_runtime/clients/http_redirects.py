@@ -23,7 +23,7 @@ MISDIRECTED = REPEATS | {421}
 _READS = frozenset({"GET", "HEAD", "OPTIONS"})
 _BODY_HEADERS = frozenset(
     {"content-encoding", "content-language", "content-location", "content-type"}
-    | {"transfer-encoding"}
+    | {"content-length", "transfer-encoding"}
 )
 
 

@@ -1,4 +1,4 @@
-"""Transport for line-based TCP protocols: it sends one line and reads one line."""
+"""Transport for line-based TCP protocols: it sends a line and reads the lines of its reply."""
 
 from __future__ import annotations
 
@@ -18,6 +18,7 @@ Streams = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 class LineTransport:
     def __init__(self, spec: ClientSpec) -> None:
         self._streams: dict[str, Streams] = {}
+        self._keeps_unread_lines = spec.keeps_unread_lines
         self.sent = False
 
     async def ask(self, endpoint: Endpoint, operation: OperationSpec, scope: Scope) -> Reply:
@@ -34,14 +35,12 @@ class LineTransport:
         try:
             writer.write(line)
             await writer.drain()
-            response = await reader.readline()
+            reply = await _read_reply(reader, request, scope)
         except (OSError, ValueError) as error:
             if is_handshake_alert(error):
                 raise HandshakeFailed(reason_of(error, endpoint.tls)) from error
             raise NoResponse(str(error)) from error
-        if not response.endswith(b"\n"):
-            raise NoResponse("the connection was closed before the end of a line")
-        fields = {"reply": response.decode("utf-8", "surrogateescape").rstrip("\r\n")}
+        fields = {"reply": reply}
         return build_reply(operation, Outcome.OK, {**fields, **scope}, fields)
 
     async def drop(self, endpoint: Endpoint) -> None:
@@ -54,10 +53,7 @@ class LineTransport:
         self._streams.clear()
 
     async def _open(self, endpoint: Endpoint) -> Streams:
-        # A request on a connection that the server has closed would count as an outage.
-        if (idle := self._streams.get(endpoint.node)) and (
-            idle[0].at_eof() or idle[1].is_closing()
-        ):
+        if (idle := self._streams.get(endpoint.node)) and not self._is_reusable(*idle):
             await self.drop(endpoint)
         if endpoint.node not in self._streams:
             try:
@@ -67,3 +63,39 @@ class LineTransport:
             except OSError as error:
                 raise NotSent(str(error)) from error
         return self._streams[endpoint.node]
+
+    def _is_reusable(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> bool:
+        # A request on a connection that the server has closed would count as an outage.
+        if reader.at_eof() or writer.is_closing():
+            return False
+        # Skipping the unread data would not be enough, because more of it may be on its way.
+        return self._keeps_unread_lines or not _has_unread_data(reader)
+
+
+def _has_unread_data(reader: asyncio.StreamReader) -> bool:
+    """asyncio has no public way to ask this without waiting."""
+    return bool(reader._buffer)  # type: ignore[attr-defined]
+
+
+async def _read_reply(reader: asyncio.StreamReader, request: Line, scope: Scope) -> str:
+    reply = await _read_line(reader)
+    while not _is_complete(reply, request, scope):
+        # Reading a buffered line does not yield, so a flood of lines would delay the timeout.
+        await asyncio.sleep(0)
+        reply += "\n" + await _read_line(reader)
+    return reply
+
+
+async def _read_line(reader: asyncio.StreamReader) -> str:
+    line = await reader.readline()
+    if not line.endswith(b"\n"):
+        raise NoResponse("the connection was closed before the end of the reply")
+    return line.decode("utf-8", "surrogateescape").rstrip("\r\n")
+
+
+def _is_complete(reply: str, request: Line, scope: Scope) -> bool:
+    try:
+        return request.until is None or bool(request.until({"reply": reply, **scope}))
+    except (LookupError, TypeError, ValueError):
+        # The condition reads a part that has not arrived yet.
+        return False

@@ -111,8 +111,16 @@ def _read_log(node: NodeView) -> str:
 
 
 def _read_file(node: NodeView, path: str) -> str:
+    return _file_text(_read_bytes(node, path))
+
+
+def _file_size(node: NodeView, path: str) -> int:
+    return len(_read_bytes(node, path))
+
+
+def _read_bytes(node: NodeView, path: str) -> bytes:
     try:
-        return _file_text(node.files.read(path))
+        return node.files.read(path)
     except FileNotFoundError:
         raise Missing(f"{node.display_name} has no file {path!r}") from None
 
@@ -459,6 +467,11 @@ def log_of(target: Any) -> Expr:
 def file(target: Any, path: Any) -> Expr:
     """Return the contents of a file in a node's data directory."""
     return Call("file", lambda t, p: _text_per_node(lambda n: _read_file(n, p), t), (target, path))
+
+
+def file_size(target: Any, path: Any) -> Expr:
+    """Return the number of bytes of a file in a node's data directory."""
+    return Call("file_size", lambda t, p: _per_node(lambda n: _file_size(n, p), t), (target, path))
 
 
 def files(target: Any, pattern: Any) -> Expr:

@@ -79,6 +79,7 @@ class Transaction:
 @dataclass(frozen=True, eq=False, slots=True)
 class Line:
     text: Any
+    until: Any = None
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -173,9 +174,9 @@ def redis(*words: Any) -> Redis:
     return Redis(words)
 
 
-def line(text: Any) -> Line:
-    """Describe a line sent over TCP."""
-    return Line(text)
+def line(text: Any, *, until: Any = None) -> Line:
+    """Describe a line sent over TCP. `until` says when a reply of several lines is complete."""
+    return Line(text, until)
 
 
 def request(

@@ -69,6 +69,8 @@ class ModuleMap:
     """Path of the plan or library that the module was generated from."""
     unresolved: dict[tuple[str, int], str] = field(default_factory=dict)
     """The quoted text of each mark that the plan does not have, by its place in the module."""
+    loops: dict[int, int] = field(default_factory=dict)
+    """The last line of each `async for` by its first line."""
 
     def comment_for(self, line: int) -> tuple[str, int] | None:
         """Return the plan file and line for a line of the module.
@@ -149,6 +151,12 @@ def _line(location: SourceLocation, plan: str, comment: tuple[str, int]) -> Plan
     return PlanLine(file, number, plan_text(Path(location.file), plan, file, number))
 
 
+def end_of_loop(location: SourceLocation) -> SourceLocation:
+    """Return the last line of the loop that begins at a location, or else that location."""
+    line = module_map(location.file).loops.get(location.line, location.line)
+    return SourceLocation(location.file, line)
+
+
 def statements_after(location: SourceLocation, plan: str) -> list[PlanLine]:
     """Return the plan lines of the statements between a location and the end of its function."""
     found = module_map(location.file)
@@ -204,13 +212,18 @@ def module_map(file: str) -> ModuleMap:
     comments = dict(_trailing_marks(tokens))
     comments |= {last_lines[line]: mark for line, mark in above.items() if line in last_lines}
     parts = tuple(part for part in ranges if part[1] in comments)
-    blocks = {
+    blocks, loops = _last_lines(tree, ast.AsyncWith), _last_lines(tree, ast.AsyncFor)
+    functions = tuple(_functions(tree))
+    return ModuleMap(comments, spans, parts, functions, blocks, names, path, unresolved, loops)
+
+
+def _last_lines(tree: ast.Module, kind: type[ast.stmt]) -> dict[int, int]:
+    """Return the last line of each statement of a kind by its first line."""
+    return {
         node.lineno: node.end_lineno or node.lineno
         for node in ast.walk(tree)
-        if isinstance(node, ast.AsyncWith)
+        if isinstance(node, kind)
     }
-    functions = tuple(_functions(tree))
-    return ModuleMap(comments, spans, parts, functions, blocks, names, path, unresolved)
 
 
 def _marks_above(

@@ -343,6 +343,13 @@ def test_an_error_takes_precedence_over_the_interrupt_that_it_caused() -> None:
         status_of(ended, Path("reports"))
 
 
+def test_an_interrupt_does_not_vouch_for_the_clean_up() -> None:
+    ended = RunResult(status=2, progress=RunProgress(), wall=1.0, interrupted=True)
+    with pytest.raises(UsageError) as raised:
+        status_of(ended, Path("reports"))
+    assert raised.value.help == "everything it had started was stopped"
+
+
 SLEEPING = "import asyncio\n\n\nasync def main(node):\n    await asyncio.Event().wait()\n"
 MISSED = """plan "An inconclusive run" {
   owner "us"

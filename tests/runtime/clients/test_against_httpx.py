@@ -319,6 +319,15 @@ def test_the_whole_body_is_sent_whatever_the_plan_says_of_its_framing(headers: A
     assert [body for *_, body in server.requests] == [b"abcdef"] * 5
 
 
+@pytest.mark.parametrize("body", [None, ""])
+@pytest.mark.parametrize("headers", [{}, {"Content-Length": "0"}])
+def test_an_empty_get_has_a_length_only_if_the_plan_sets_it(headers: Any, body: Any) -> None:
+    server = Server([response(b"")])
+    values_of(server, TEXT, planc.http("GET", "/", headers=headers, body=body))
+    lengths = [dict(sent).get("content-length") for _, _, sent, _ in server.requests]
+    assert lengths == [headers.get("Content-Length")] * 5
+
+
 @pytest.mark.parametrize("headers", [{"X": "a\r\nY: b"}, {"a b": ""}, {"Transfer-Encoding": "br"}])
 def test_an_invalid_request_is_not_sent(headers: Any) -> None:
     server = Server([response(b"")])

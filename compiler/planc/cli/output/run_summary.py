@@ -120,7 +120,7 @@ def status_of(result: RunResult, reports: Path, root: Path | None = None) -> int
     if result.progress.error:
         raise UsageError(result.progress.error, result.progress.help)
     if result.interrupted or (result.status == INTERRUPTED and result.started):
-        raise UsageError("the run was interrupted", "everything it had started was cleaned up")
+        raise UsageError("the run was interrupted", "everything it had started was stopped")
     if result.status == NO_TESTS:
         raise UsageError("no scenario was selected", "`planc list` shows names, tags and bugs")
     help = f"its output is in {display_path(reports / LOG)}"

@@ -136,9 +136,7 @@ class Executor(ExitStack):
     def check(self) -> None:
         """Raise UsageError if `stop` was called."""
         if self._is_stopped:
-            raise UsageError(
-                "the runs were interrupted", "everything they had started was cleaned up"
-            )
+            raise UsageError("the runs were interrupted", "everything they had started was stopped")
 
     def _complete(self, request: RunRequest, purpose: Purpose) -> RunRequest:
         return replace(

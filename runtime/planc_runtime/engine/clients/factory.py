@@ -58,7 +58,7 @@ from planc_runtime.plan.requests import (
 from planc_runtime.plan.scope import Scope
 from planc_runtime.plan.status_code_extraction import statuses_in
 from planc_vocabulary.port_selection import having_port, port_number
-from planc_vocabulary.simulator_versions import STRESS_RUNS
+from planc_vocabulary.simulator_versions import READS_AFRESH, STRESS_RUNS
 
 if TYPE_CHECKING:
     from planc_runtime.clients.hang_ups import HangUps
@@ -122,6 +122,7 @@ class ClientFactory:
             if is_at_least(STRESS_RUNS, self.config)
             else 0.0,
             filter=self.earlier_data[client].filtered if client in self.earlier_data else None,
+            keeps_unread_lines=not is_at_least(READS_AFRESH, self.config),
             hang_ups=self._hang_ups_of(client),
             reply_cuts=self.topology.watched_cuts() if client.over == "http" else None,
             timeout=seconds,
@@ -347,6 +348,7 @@ def _compiled(expression: Any, scope: Scope) -> Callable[[clients.Scope], Any] |
 def _builder(action: Request, scope: Scope) -> Callable[[clients.Scope], clients.Request]:
     if isinstance(action, ProtocolRequest):
         return protocol_request_builder(action, scope)
+    until = _compiled(action.until, scope) if isinstance(action, Line) else None
 
     def build(names: clients.Scope) -> clients.Request:
         inner = Scope(names, scope.view)
@@ -361,7 +363,7 @@ def _builder(action: Request, scope: Scope) -> Callable[[clients.Scope], clients
             case Transaction():
                 return clients.TransactionSteps(action.operations)
             case Line():
-                return clients.Line(render_template(action.text, inner))
+                return clients.Line(render_template(action.text, inner), until)
             case Command():
                 return clients.Command(render_argv(action.text, inner))
         raise CannotRun(f"a client cannot send {type(action).__name__}")

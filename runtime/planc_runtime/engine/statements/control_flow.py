@@ -146,7 +146,9 @@ class ControlFlow:
                 self.recorder.pending.loop(location, f"repeat until {describe(condition)}", count)
                 return
             if (began := clock()) >= since + seconds:
-                raise self.conditions.load_expired(last, seconds, since, "")
+                error = self.conditions.load_expired(last, seconds, since, "")
+                error.follows_a_round = count > 0
+                raise error
             yield count
             await asyncio.sleep(max(0.0, began + _SHORTEST_ROUND - clock()))
 

@@ -32,7 +32,7 @@ from planc_runtime.interfaces.exchange import examples_in
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.plan.scope import Missing
-from planc_runtime.plan.sourcemap import PlanLine, locate, module_map, statements_after
+from planc_runtime.plan.sourcemap import PlanLine, end_of_loop, locate, module_map, statements_after
 from planc_runtime.results.summary import (
     WITHIN_BUDGET,
     ExpectationSummary,
@@ -93,6 +93,8 @@ def record_error(
         notes.ending = ending
         set_verdict(summary, ending, because, has_all_results=False)
     if location is not None:
+        if isinstance(error, PlancError) and error.follows_a_round:
+            location = end_of_loop(location)
         summary.not_reached = [
             StatementSummary(line=str(line), text=line.text)
             for line in statements_after(location, declaration.plan.source)
