@@ -83,8 +83,10 @@ def test_a_loop_that_timed_out_has_reached_its_body(project):
     body = """let answer = "none so far, and this text makes the head of the loop a long one"
     repeat until answer == "a reply that the server will not give in any round at all" within 1s {
       let said = call c.ask("count")
-      set answer = said.value
+      set answer = said
     }
     expect ready(app)
     """
-    assert [each.text for each in run(project, body).not_reached] == ["expect ready(app)"]
+    summary = run(project, body)
+    assert "did not become true" in summary.because
+    assert [each.text for each in summary.not_reached] == ["expect ready(app)"]
