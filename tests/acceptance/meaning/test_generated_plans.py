@@ -21,11 +21,30 @@ from .generator import Case, cases, numbered_case
 SEED = 1
 UNHURRIED = [topic for topic in TOPICS if topic not in ("timelines", "measures", "nodes")]
 """The topics whose verdicts do not depend on how fast a real node is."""
+BLOCKS = (n.FaultDeclaration, n.At, n.Together, n.For, n.When, n.RepeatUntil, n.RepeatEvery)
+STATEMENTS = (n.Let, n.Assign, n.For, n.When, n.RepeatUntil, n.FaultCall, n.Eventually)
+NESTINGS = {(block, statement) for block in BLOCKS for statement in STATEMENTS}
+NESTINGS |= {(n.FaultDeclaration, each) for each in (n.Run, n.Over, n.Always)}
+
+
+def nestings_in(case: Case) -> set[tuple[type, type]]:
+    blocks = (each for each in walk(parsed(case.plan)) if isinstance(each, BLOCKS))
+    return {(type(block), type(statement)) for block in blocks for statement in walk(block.body)}
 
 
 @pytest.fixture(scope="module")
 def sample() -> list[Case]:
-    return [numbered_case(SEED, number) for number in range(400)]
+    """The first 400 plans, and a later one for each rare nesting that they lack."""
+    chosen = [numbered_case(SEED, number) for number in range(400)]
+    missing = NESTINGS.difference(*map(nestings_in, chosen))
+    for number in range(400, 5000):
+        if not missing:
+            break
+        case = numbered_case(SEED, number)
+        if found := missing & nestings_in(case):
+            chosen.append(case)
+            missing -= found
+    return chosen
 
 
 def assert_agreement(project: Project, chosen: list[Case]) -> None:
@@ -62,20 +81,7 @@ def test_the_verdicts_are_balanced(sample: list[Case]) -> None:
 
 @pytest.mark.process
 def test_the_sample_has_the_statements_in_each_kind_of_block(sample: list[Case]) -> None:
-    blocks = (n.FaultDeclaration, n.At, n.Together, n.For, n.When, n.RepeatUntil, n.RepeatEvery)
-    statements = (n.Let, n.Assign, n.For, n.When, n.RepeatUntil, n.FaultCall, n.Eventually)
-    wanted = {(block, statement) for block in blocks for statement in statements}
-    wanted |= {(n.FaultDeclaration, each) for each in (n.Run, n.Over, n.Always)}
-
-    found = {
-        (type(block), type(statement))
-        for case in sample
-        for block in walk(parsed(case.plan))
-        if isinstance(block, blocks)
-        for statement in walk(block.body)
-    }
-
-    assert wanted - found == set()
+    assert NESTINGS.difference(*map(nestings_in, sample)) == set()
 
 
 def test_the_reference_imports_only_the_syntax_tree() -> None:

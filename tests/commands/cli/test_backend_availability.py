@@ -59,7 +59,7 @@ def test_a_capability_that_the_network_mode_lacks_is_named_with_its_fix(
 def test_other_backends_do_not_probe_the_host(
     planc: Planc, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(host_capabilities, "MODULE", "no_such_module")
+    monkeypatch.setattr(host_capabilities, "DOCTOR", "no_such_module")
 
     on_sim = planc("check", "--on", "sim")
     assert on_sim.status == 1
@@ -83,7 +83,7 @@ def test_the_probe_imports_nothing_from_the_project(planc: Planc, project: Path)
 def test_a_probe_that_crashes_is_a_plain_error(
     planc: Planc, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(host_capabilities, "MODULE", "no_such_module")
+    monkeypatch.setattr(host_capabilities, "DOCTOR", "no_such_module")
 
     done = planc("check", "--on", "local")
 

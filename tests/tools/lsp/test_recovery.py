@@ -62,13 +62,13 @@ def test_other_blocks_are_unaffected(path: Path) -> None:
         for index, names in outline(before).items():
             assert index == hurt or set(names) <= set(shown), place
         for symbol, found in before.symbols.items():
-            if found.positioned.index != hurt:
+            if found[0].positioned.index != hurt:
                 assert reported(broken, name, symbol) == reported(project, name, symbol), place
 
 
 def reported(project: Project, path: str, symbol: str) -> str:
     """Return the first line of the hover text at a declaration."""
-    found = hover(project, path, project.document(path).symbols[symbol].start)
+    found = hover(project, path, project.document(path).symbols[symbol][0].start)
     assert found is not None
     return found[0].partition("\n")[0]
 
