@@ -104,7 +104,8 @@ def test_scenarios_stay_in_the_process_of_their_tests(project, planc, options, m
 
 @pytest.mark.process
 def test_a_starved_pass_is_repeated_alone_but_a_violation_stands(project, planc):
-    script = f"{MEET}, is_fork and options.on_cpu_wait(0.9)"
+    # A wait is a share of the real duration, so `b` must count as a rival even if it was faster.
+    script = f"{MEET}, is_fork and options.on_cpu_wait(0.9 if name == 'a' else 90)"
     write(project, script, a=PASSES, b=FAILS, c=f"tags exclusive\n{PASSES}")
     done = planc("run", "--on", "local")
     assert runs(project)[2:] == [("a", False), ("c", False)]
