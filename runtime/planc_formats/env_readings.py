@@ -24,9 +24,16 @@ _ASSIGNMENT = re.compile(
 )
 _LINE_START = re.compile(r"^", re.M)
 _REST_OF_LINE = re.compile(r".*")
-_QUOTED = re.compile(r"""\s*+("{3}|'{3}|["'`])((?:\\.|(?!\1)[^\\])*+)\1""", re.S)
+# Python 3.11.2 misreads a lookahead inside `*+` or `++`, so those patterns use `(?>...)`.
+_QUOTED = re.compile(r"""\s*+("{3}|'{3}|["'`])((?>(?:\\.|(?!\1)[^\\])*))\1""", re.S)
 _QUOTED_WITHOUT_ESCAPES = re.compile(r"""\s*+(["'`])(.*?)\1""", re.S)
-_SHELL_PART = re.compile(r"""'([^']*+)'|"((?:\\.|[^"\\])*+)"|((?:\\.|[^ \t\n'"\\;&|<>])++)""", re.S)
+_SHELL_PART = re.compile(
+    r"""'([^']*+)'|\$'((?:\\.|[^'\\])*+)'|\$?"((?:\\.|[^"\\])*+)"|"""
+    r"""((?>(?:\\.|(?!\$['"])[^ \t\n'"\\;&|<>])+))""",
+    re.S,
+)
+"""A part of a word: in single quotes, in bash's `$'...'`, in double quotes, or without quotes."""
+_C_ESCAPE = re.compile(r"""\\(?:[abfnrtv\\'"]|[0-3]?[0-7]{1,2}|x[\da-fA-F]{2}|u[\da-fA-F]{4})""")
 _SHELL_WORD = re.compile(rf"[ \t;&|]*+(?!#)(?:{_SHELL_PART.pattern})+", re.S)
 _CONTROLS = dict(zip("abfnrtv", "\a\b\f\n\r\t\v", strict=True))
 _ESCAPED = ("nr", "nr$", "'", "\\'", "\\'\"abfnrtv", '\\"$abfnrtv')
@@ -118,17 +125,19 @@ def _shell_variables(text: str) -> Iterator[Variable]:
         while position not in visited and (word := _SHELL_WORD.match(text, position)):
             visited.add(position)
             position = word.end()
-            unquoted = "".join(
-                single + re.sub(r'\\(?:\n|([\\"$`]))', r"\1", double) + _without_backslashes(bare)
-                for single, double, bare in _SHELL_PART.findall(word[0])
-            )
+            unquoted = "".join(_unquoted(*part) for part in _SHELL_PART.findall(word[0]))
             name, equals, value = unquoted.partition("=")
             if equals and name.isidentifier():
                 yield name, value
 
 
-def _without_backslashes(text: str) -> str:
-    return re.sub(r"\\(?:\n|(.))", r"\1", text)
+def _unquoted(single: str, with_escapes: str, double: str, bare: str) -> str:
+    """Return the text of a `_SHELL_PART`, which has only one of these forms."""
+    if single or with_escapes:
+        return single + _C_ESCAPE.sub(lambda m: codecs.decode(m[0], "unicode_escape"), with_escapes)
+    # A quote ends the name of a reference, as in `"$name"suffix`.
+    text = re.sub(r"(?<!\\)\$([A-Za-z_]\w*)\Z", r"${\1}", double or bare, flags=re.ASCII)
+    return re.sub(r'\\(?:\n|([\\"$`]))' if double else r"\\(?:\n|(.))", r"\1", text)
 
 
 def _expanded(

@@ -28,6 +28,10 @@ READINGS = {
     "A=q7L\nDB_PASS=${A}w2x": "q7Lw2x",
     "DB_PASS='q7L'\\''w2x'": "q7L'w2x",
     "export A=1 DB_PASS=q7L\\ w2x; B=2": "q7L w2x",
+    "DB_PASS=$'q7L\\t\\x77\\062\\'x'": "q7L\tw2'x",
+    'DB_PASS=$"q7Lw2x"': "q7Lw2x",
+    'DB_PASS="q7L$unset"w2x': "q7Lw2x",
+    "DB_PASS='q7L\\'w #2x' # comment": "q7L'w #2x",
     "DB_PASS=q7Löw2x": "q7Löw2x",
 }
 
