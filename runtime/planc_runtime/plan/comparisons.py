@@ -234,8 +234,16 @@ def _has_fields(record: Mapping[Any, Any], part: Mapping[Any, Any]) -> bool:
         # An empty response is not to be found in every record.
         return not record
     # Each field is compared, so that one of a wrong type is noticed behind one that differs.
-    results = [name in record and _is_part_of(value, record[name]) for name, value in part.items()]
+    results = [
+        name in record and _field_matches(value, record[name]) for name, value in part.items()
+    ]
     return all(results)
+
+
+def _field_matches(wanted: Any, value: Any) -> bool:
+    if isinstance(wanted, Range):
+        return value is not None and _contains(wanted, value)
+    return _is_part_of(wanted, value)
 
 
 def _matches(value: Any, pattern: Any) -> bool:
