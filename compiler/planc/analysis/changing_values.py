@@ -21,7 +21,7 @@ def taken_parameters(
     """Return the parameters whose arguments must be evaluated when the block starts."""
     taken = []
     for name, argument in zip(use.parameters, use.arguments, strict=False):
-        if name in declared.watched and argument.type != "nodes" and _reads_state(argument):
+        if name in declared.watched and _reads_state(argument):
             message = f"`{use.name}` watches `{name}`, so this argument is read again at each use"
             help = "pass the node or the cluster, and write the condition inside the block"
         elif name in declared.repeated and _selects(argument):
@@ -88,9 +88,15 @@ def _parameters_in(part: m.Part) -> set[str]:
 
 
 def _reads_state(argument: m.Expression) -> bool:
-    """A value of unknown type without a field, such as `followers(store)[0]`, may be a node."""
+    """Values such as `followers(store)[0]` and `[leader(store)]` only select nodes."""
+    match argument:
+        case m.ListOf(items=items):
+            return any(map(_reads_state, items))
+        case m.RecordOf(fields=fields):
+            return any(_reads_state(value) for _, value in fields)
     has_field = any(isinstance(each, m.Member) for each in m.walk(argument))
-    return reads_system(argument) and (has_field or argument.type != "any")
+    may_be_nodes = argument.type == "nodes" or (argument.type == "any" and not has_field)
+    return reads_system(argument) and not may_be_nodes
 
 
 def _selects(argument: m.Expression) -> bool:

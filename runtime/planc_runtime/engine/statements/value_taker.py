@@ -79,7 +79,8 @@ class ValueTaker:
                 return replace(value, targets=(await self._argument(name, target, earlier),))
             case Variable():
                 return replace(value, name=name)
-            case MultiNodeResult():
+            case Expr() if any(isinstance(each, MultiNodeResult) for each in subexpressions(value)):
+                # It has no single value, because an `expect` applies to the result of each node.
                 return value
         await self.context.refresh(value)
         # As for the target of a fault, an election may have to end first.
