@@ -19,6 +19,7 @@ from planc.optional.container_engine.host_paths import in_runner
 from planc.optional.container_engine.project_mirror import ProjectMirror
 from planc.optional.container_engine.registry_logins import RegistryLogins
 from planc.optional.container_engine.site import EngineSite
+from planc.optional.init.learning.stores.doubts import Doubt
 from planc.optional.init.recording.survey.entries import Entry
 from planc.optional.init.starting import survey_exchange
 from planc.optional.runner_image.project_packages import named_modules, used_packages
@@ -185,6 +186,7 @@ def test_the_engine_gets_its_own_paths(tmp_path: Path) -> None:
 def test_a_survey_in_a_runner_can_return_only_data() -> None:
     with session_launchers.registered("docker", pytest.fail):
         assert survey_exchange.loads(pickle.dumps([Entry("web", 80)])) == [Entry("web", 80)]
+        assert survey_exchange.loads(survey_exchange.dumps([*Doubt])) == [*Doubt]
         with pytest.raises(pickle.UnpicklingError, match="is not data"):
             survey_exchange.loads(pickle.dumps(os.getcwd))
 

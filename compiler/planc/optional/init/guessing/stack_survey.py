@@ -28,6 +28,7 @@ from planc.optional.init.recording.survey.entries import MAX_ENTRIES, NEEDS_LOGI
 from planc.optional.init.recording.survey.node_networks import NodeNetworks, running_nodes
 from planc.optional.init.recording.survey.open_doors import STARTS_WITHIN, open_ports, responding
 from planc.optional.init.recording.survey.openapi_requests import Api
+from planc.optional.init.starting.survey_exchange import dumps
 from planc_formats.json_schema import Document
 from planc_formats.optional.compose.stack import plan_name
 
@@ -61,7 +62,7 @@ def survey(order_file: str, *groups: Any) -> bool:
     order: SurveyOrder = pickle.loads(Path(order_file).read_bytes())
     with closing(NodeNetworks(running_nodes(order.services, groups))) as networks:
         guesses = StackSurvey(order, networks).guesses()
-    Path(order_file).write_bytes(pickle.dumps(guesses))
+    Path(order_file).write_bytes(dumps(guesses))
     return True
 
 

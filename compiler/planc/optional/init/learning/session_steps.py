@@ -25,7 +25,7 @@ from planc.optional.init.recording.survey.entries import Entry
 from planc.optional.init.recording.survey.node_networks import NodeNetworks, running_nodes
 from planc.optional.init.recording.survey.open_doors import STARTS_WITHIN, responding
 from planc.optional.init.starting.stack_facts import has_containers
-from planc.optional.init.starting.survey_exchange import progress_file
+from planc.optional.init.starting.survey_exchange import dumps, progress_file
 from planc_formats.optional.compose.stack import Stack
 
 _QUIET_SECONDS = 1.0
@@ -127,5 +127,5 @@ def write(order_file: str, *_: Any) -> bool:
 
 def conclude(order_file: str, *groups: Any) -> bool:
     """Replace the pickled order with the pickled `StackFacts`."""
-    Path(order_file).write_bytes(pickle.dumps(_RUNNING.pop(order_file).conclude(groups)))
+    Path(order_file).write_bytes(dumps(_RUNNING.pop(order_file).conclude(groups)))
     return True

@@ -47,7 +47,12 @@ def loads(data: bytes) -> Any:
 
 class _Pickler(pickle.Pickler):
     def reducer_override(self, value: Any) -> Any:
-        return (Path, (str(session_path(value)),)) if isinstance(value, Path) else NotImplemented
+        if isinstance(value, Path):
+            return Path, (str(session_path(value)),)
+        if isinstance(value, enum.Enum):
+            # Some releases of Python 3.11 pickle a member as a call of getattr, which is not data.
+            return type(value), (value.value,)
+        return NotImplemented
 
 
 class _Unpickler(pickle.Unpickler):
