@@ -66,5 +66,6 @@ def advise_on_gitignore(folder: Path, reports: str) -> None:
 def next_steps(folder: Path, commands: Mapping[str, str]) -> None:
     cd_prefix = "" if folder == Path(".") else f"cd {shlex.quote(str(folder))} && "
     print("\ntry it:")
+    width = max(23, *map(len, commands))
     for command, description in commands.items():
-        print(f"  {cd_prefix}{command:<23} # {description}")
+        print(f"  {cd_prefix}{command:<{width}} # {description}")

@@ -147,11 +147,12 @@ def main(arguments: Sequence[str]) -> int:
     next_steps(
         folder,
         {
-            "planc check": "reports errors",
-            "planc run": f"runs the plan on the simulator{where('sim')}",
+            "planc compile": "checks the plans, and writes their pytest modules",
+            "pytest": "runs those modules",
+            "planc run": f"does both on the simulator{where('sim')}",
             "planc run --on local": f"runs it on real processes{where('local')}",
             "planc mutate": "shows that the scenarios catch the planted bug",
-            "planc mutate --controls": "shows that each expectation can fail",
+            "planc diff --against main": "shows whether a branch has weakened a plan",
         },
     )
     return CLEAN
