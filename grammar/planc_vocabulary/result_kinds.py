@@ -106,8 +106,6 @@ class Routine(str):
     __slots__ = ()
 
 
-DETAIL = "\n  | "
-"""What begins each line of evidence in a remark. Other lines after the first are not printed."""
 LOST, DUPLICATED, LATE = "lost", "duplicated", "late"
 """Symptoms that several checks share. Others are the names of anomalies, exceptions and signals."""
 IS_CHECK = "is_check"

@@ -6,7 +6,6 @@ import re
 from collections.abc import Callable, Iterable, Sequence
 
 from planc_runtime.results.progress_messages import ScenarioResult
-from planc_vocabulary.result_kinds import DETAIL
 
 _MAX_PLACES = 4
 _FIGURE = re.compile(r"(?<!\S)\d[\d,.]*")
@@ -19,27 +18,19 @@ def notable_remarks(outcome: ScenarioResult) -> list[str]:
 def once_each(
     outcomes: Sequence[ScenarioResult], texts_of: Callable[[ScenarioResult], Iterable[str]]
 ) -> list[str]:
-    """Return the first line of each text with its scenarios, and then its details.
+    """Return the first line of each text with its scenarios.
 
     A repetition adds no text that differs from that of an earlier one only in its figures.
     """
     sources: dict[str, list[ScenarioResult]] = {}
     first_runs: dict[tuple[str, str, str], ScenarioResult] = {}
     for outcome in outcomes:
-        for text in map(_with_details, texts_of(outcome)):
+        for text in (each.partition("\n")[0] for each in texts_of(outcome)):
             subject = outcome.plan, outcome.case, _FIGURE.sub("", text)
             if first_runs.setdefault(subject, outcome) is outcome:
                 sources.setdefault(text, []).append(outcome)
     total = _count(outcomes)
-    texts = []
-    for text, found in sources.items():
-        headline, *details = text.split(DETAIL)
-        texts.append(DETAIL.join([headline + _places(found, total), *details]))
-    return texts
-
-
-def _with_details(text: str) -> str:
-    return DETAIL.join(each.partition("\n")[0] for each in text.split(DETAIL))
+    return [text + _places(found, total) for text, found in sources.items()]
 
 
 def _count(outcomes: Sequence[ScenarioResult]) -> int:

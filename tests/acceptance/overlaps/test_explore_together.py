@@ -146,7 +146,9 @@ def test_the_healthy_service_passes(tmp_path, product):
 
     assert summary.verdict == "passed"
     assert summary.expectations[-1].data["trials_left"] == 0
-    assert not [each for each in summary.remarks if each.startswith("advisory")]
+    assert not [each for each in summary.remarks if not summary.is_routine(each)]
+    data = summary.expectations[-1].data
+    assert [each["result"] for each in data["trial_list"]].count("no difference") == data["trials"]
 
 
 def test_a_finding_shows_its_statements_and_its_replay_passes_on_the_fix(tmp_path):

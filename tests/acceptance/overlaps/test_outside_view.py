@@ -189,7 +189,9 @@ def test_an_advisory_has_its_evidence_and_the_line_that_makes_it_fail(tmp_path):
     [race] = races(explore(tmp_path, "buggy", [*calls("draw"), line]))
 
     assert summary.verdict == "passed"
-    assert all(each in advisory for each in race.evidence)
+    assert "\n" not in advisory
+    [reported] = summary.expectations[-1].data["advisories"]
+    assert reported["evidence"] == race.evidence
 
 
 def test_a_write_outside_the_tables_needs_a_line(tmp_path):

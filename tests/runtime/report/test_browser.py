@@ -167,6 +167,27 @@ def test_a_page_tells_each_race_once(page: Any, tmp_path: Path) -> None:
         assert [shown.count(start + table) for table in ("users", "orders", "carts")] == [1, 1, 1]
 
 
+def test_a_page_lists_every_trial_and_the_evidence_of_each_advisory(page: Any, tmp_path: Path):
+    trials = [
+        {"calls": "shop.pay", "schedule": f"at <b>UPDATE {number}", "result": result}
+        for number, result in enumerate(["no difference", "advisory", "no difference"])
+    ]
+    advisories = [{"headline": "a cart stays", "evidence": ["now: 1 new row"]}]
+    data = {"trial_list": trials, "advisories": advisories}
+    block = ExpectationSummary(line="first.plan:3", text="explore", result="passed", data=data)
+    scenario = summary(**failed(expectations=[block, race("users", "failed")]))
+    scenario.write(tmp_path / scenario.plan / "scenarios" / scenario.test)
+    assemble(tmp_path)
+    page.goto((tmp_path / scenario.plan / "index.html").as_uri())
+
+    page.get_by_text("advisory: 1; no difference: 2").click()
+    page.get_by_text("Advisory: a cart stays").click()
+
+    rows = page.locator(".trials tbody tr").all_inner_texts()
+    assert [row.split("\t") for row in rows] == [list(each.values()) for each in trials]
+    assert page.get_by_text("now: 1 new row").is_visible()
+
+
 def first_screen(page: Any, path: Path) -> list[str]:
     """Return the texts of the first diagram's steps, which must be visible without scrolling."""
     page.set_viewport_size(SCREEN)

@@ -97,10 +97,7 @@ class Transcript:
         terms = explain_terms([*(each.verdict for each in outcomes), *reasons, *notes])
         self._leave_gap()
         for note in notes:
-            headline, *details = note.split("\n")
-            self._print(headline, 2, "yellow")
-            for line in details:
-                self._print(line, 6)
+            self._print(note, 2, "yellow")
         for term in terms:
             self._print(term, 2, "bright_black")
         self._leave_gap()

@@ -31,17 +31,9 @@ from planc_runtime.optional.overlaps.worker_start import LONGEST_START, WorkerSt
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.overlaps import ExploreTogether, KnownHarm
 from planc_vocabulary.overlaps import ADVISORY, UNTESTED, Harm
-from planc_vocabulary.result_kinds import DETAIL, ResultKind, Routine
+from planc_vocabulary.result_kinds import ResultKind, Routine
 
 TEXT = "explore together"
-_METHODS = {
-    Method.HOLD: "with one call held",
-    Method.NO_HOLD: "without a hold",
-    Method.LOST_ANSWER: "with a lost answer",
-    Method.SLOW_COMMIT: "with a slow commit",
-    Method.CRASH: "between two commits",
-    Method.INCIDENT: "under an incident",
-}
 _LISTED = 6
 _TESTED = "tested"
 
@@ -94,10 +86,13 @@ class Conclusion:
         untested += gaps_without_trials(self.search) if is_dry else gaps_of(self.search)
         untested += gaps_of_missed_jobs(self.missed_jobs, untested)
         unaccepted = [each for each in untested if not self._is_accepted(each)]
+        advisories = list(self._advisories([alarm for alarm, _ in findings]))
         remarks = [
             *_gap_texts([each for each in untested if each not in unaccepted], with_line=False),
-            *self._advisories([alarm for alarm, _ in findings]),
+            *map(_advisory_line, advisories),
+            *self._server_errors(),
             *self._omissions(),
+            *map(Routine, self._routine_notes()),
         ]
         for known in self.block.known:
             if self.search.selection or any(known is each for _, each in findings):
@@ -107,11 +102,20 @@ class Conclusion:
             else:
                 verdict = Verdict(Result.PASSED, "no trial has shown it")
                 self.recorder.record_expectation(known.location, TEXT, verdict)
-        kinds = (f"{tally.done[e]:,} {text}" for e, text in _METHODS.items() if tally.done[e])
+        kinds = (f"{tally.done[e]:,} {e.value}" for e in Method if tally.done[e])
         measured = f"{plural(tally.done.total(), 'trial')}: {', '.join(kinds)}".removesuffix(": ")
         writes = (each.call.name for each in self.search.runner.session.writes)
         account = dict.fromkeys(writes, _TESTED) | {e.call: e.reason for e in untested}
-        data = {"trials": tally.done.total(), "trials_left": tally.left_out, "writes": account}
+        data = {
+            "trials": tally.done.total(),
+            "trials_left": tally.left_out,
+            "writes": account,
+            "trial_list": [each._asdict() for each in tally.listed],
+            "advisories": [
+                {"headline": finding_text.headline(each), "evidence": finding_text.evidence(each)}
+                for each in advisories
+            ],
+        }
         tested = [name for name, state in account.items() if state is _TESTED]
         if tested and tally.done and not self.search.selection:
             remarks.insert(0, Routine(f"tested: {', '.join(tested)}"))
@@ -153,7 +157,7 @@ class Conclusion:
             evidence=[*finding_text.evidence(alarm), *xfails],
             data=data,
             kind=ResultKind.RACE,
-            symptom=_symptom(alarm),
+            symptom=alarm.symptom,
         )
 
     def _harms(self) -> list[Alarm]:
@@ -167,14 +171,14 @@ class Conclusion:
         for each in (*others.values(), finding):
             yield f'xfail {each.kind} {finding_text.target(each)} "REASON"'
 
-    def _advisories(self, findings: Sequence[Alarm]) -> Iterator[str]:
+    def _advisories(self, findings: Sequence[Alarm]) -> Iterator[Alarm]:
         reported = list(findings)
         for alarm in sorted(self.search.alarms, key=lambda each: each.kind is Advisory.REMAINDER):
             if isinstance(alarm.kind, Advisory) and not any(map(alarm.has_cause_of, reported)):
                 reported.append(alarm)
-                lines = [f"advisory: {finding_text.headline(alarm)}", *finding_text.evidence(alarm)]
-                line = f"expect no {ADVISORY} {finding_text.target(alarm)}"
-                yield DETAIL.join([*lines, f"to fail on it, add to the block: {line}"])
+                yield alarm
+
+    def _server_errors(self) -> Iterator[str]:
         if calls := self.search.tally.server_errors:
             yield (
                 "got a server error or no response only in an overlap, without harm to the "
@@ -207,7 +211,7 @@ class Conclusion:
             alike = (each for each in self._harms() if each.kind is alarm.kind)
             if known is None and not any(map(alarm.has_cause_of, alike)):
                 yield (
-                    f"a trial went wrong once and could not be repeated: {_symptom(alarm)} by "
+                    f"a trial went wrong once and could not be repeated: {alarm.symptom} by "
                     f"{alarm.culprit.call.name}; try `{self._replay(alarm)}`"
                 )
         for worker in sorted(self.workers.late):
@@ -237,12 +241,34 @@ class Conclusion:
             yield "most trials tested nothing: if the service has a rate limit, turn it off"
 
     def _omissions(self) -> Iterator[str]:
+        """Yield what was not tested, although no line of the plan is needed to accept that."""
         tally, session = self.search.tally, self.search.runner.session
         observer = self.search.runner.observer
         # A hunt counts them itself.
         if tally.left_out and self.config.options.overlap_seconds is None:
             total = plural(tally.left_out + tally.done.total() + tally.void, "trial")
             yield f"left out: the last {tally.left_out} of {total}; `planc hunt` runs them"
+        for place, entry in tally.without_limit.items():
+            yield (
+                f"{entry.call.name} kept lowering {place.table}.{place.column} and reached no "
+                "limit, so overdrawing is not tested: begin with a smaller amount"
+            )
+        if idle := [each.call.name for each in session.reads if each.call.may_write]:
+            yield f"taken for reads, because they changed no record: {_listed(idle)}"
+        if reads := [each.entry.call.name for each in tally.writing_reads if not each.is_write]:
+            yield f"taken for reads, but they change a table: {_listed(reads)}; {DECLARE_WRITE}"
+        of_timers = observer.relevance.timed | session.slow_work.unawaited
+        if timed := sorted(map(_timed_text, of_timers)):
+            yield f"not tested: what a timer or a job of over {WINDOW} s does to {_listed(timed)}"
+        if silent := sorted(self.workers.silent):
+            yield f"not tested: any jobs of {_listed(silent)}, which opened no connection"
+        yield from observer.databases.unread
+        yield from observer.watch.blind_spots if observer.watch else ()
+
+    def _routine_notes(self) -> Iterator[str]:
+        """Yield how the trials were run and compared. Only the report and `-v` show that."""
+        tally, session = self.search.tally, self.search.runner.session
+        observer = self.search.runner.observer
         if tally.spared:
             yield (
                 f"only some writes met {' and '.join(tally.spared)}; `planc hunt` tries the others"
@@ -254,23 +280,14 @@ class Conclusion:
                 f"in {plural(tally.behind_mutex, 'trial')}, the service made the second call wait; "
                 "a lock of one process or one session does not stop other replicas or users"
             )
-        for place, entry in tally.without_limit.items():
-            yield (
-                f"{entry.call.name} kept lowering {place.table}.{place.column} and reached no "
-                "limit, so overdrawing is not tested: begin with a smaller amount"
-            )
         for reason in dict.fromkeys(tally.unreached_limits.values()):
             names = [e.call.name for e, own in tally.unreached_limits.items() if own == reason]
             yield f"not tried at a limit, because {reason}: {_listed(names)}"
         for alarm in tally.allowed:
-            yield Routine(f"the plan allows {alarm.kind} {finding_text.target(alarm)}")
+            yield f"the plan allows {alarm.kind} {finding_text.target(alarm)}"
         if fresh := [each.call.name for each in session.writes if each.needs_fresh_records]:
             cause = session.restore_obstacle or "they behave differently after a restore"
             yield f"tried on fresh records ({cause}): {_listed(fresh)}"
-        if idle := [each.call.name for each in session.reads if each.call.may_write]:
-            yield f"taken for reads, because they changed no record: {_listed(idle)}"
-        if reads := [each.entry.call.name for each in tally.writing_reads if not each.is_write]:
-            yield f"taken for reads, but they change a table: {_listed(reads)}; {DECLARE_WRITE}"
         if single := [each.call.name for each in tally.one_job_at_a_time]:
             yield (
                 f"acknowledged but ignored while the same job is pending: {_listed(single)}; "
@@ -284,11 +301,6 @@ class Conclusion:
             yield f"taken for logs or sessions, unless a read shows harm: {_listed(omitted)}"
         if periodic := sorted(map(_timed_text, observer.effects.periodic)):
             yield f"not compared, because they also arrive without a call: {_listed(periodic)}"
-        of_timers = observer.relevance.timed | session.slow_work.unawaited
-        if timed := sorted(map(_timed_text, of_timers)):
-            yield f"not tested: what a timer or a job of over {WINDOW} s does to {_listed(timed)}"
-        if silent := sorted(self.workers.silent):
-            yield f"not tested: any jobs of {_listed(silent)}, which opened no connection"
         if refused := [each.call.name for each in self.missed_jobs.refused]:
             yield f"refused after the trials, so not checked for a late worker: {_listed(refused)}"
         if shared := sorted(observer.relevance.timer_rows):
@@ -299,18 +311,15 @@ class Conclusion:
             yield f"got a server error in order, and worked at another attempt: {_listed(broken)}"
         if random := observer.relevance.random_columns:
             yield f"not compared, because they differ between equal runs: {_listed(random)}"
-        yield from observer.databases.unread
-        yield from observer.watch.blind_spots if observer.watch else ()
+
+
+def _advisory_line(alarm: Alarm) -> str:
+    line = f"expect no {ADVISORY} {finding_text.target(alarm)}"
+    return f"advisory: {finding_text.headline(alarm)}; to fail on it, write: {line}"
 
 
 def _location_of(alarm: Alarm) -> SourceLocation:
     return alarm.kind.location if isinstance(alarm.kind, Violation) else alarm.culprit.location
-
-
-def _symptom(alarm: Alarm) -> str:
-    if isinstance(alarm.kind, Violation):
-        return "invariant"
-    return ADVISORY if isinstance(alarm.kind, Advisory) else str(alarm.kind)
 
 
 def _timed_text(place: Place) -> str:

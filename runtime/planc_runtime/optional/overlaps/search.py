@@ -7,6 +7,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from math import isfinite
 
+from planc_runtime.optional.overlaps import trial_list
 from planc_runtime.optional.overlaps.changes import Aspect, Place, parts_of
 from planc_runtime.optional.overlaps.incidents import Incidents
 from planc_runtime.optional.overlaps.invariants import Violation
@@ -117,6 +118,7 @@ class Search:
         self.tally.spared = list(dict.fromkeys(f"`{fault.describe()}`" for fault in slow))
         self.tally.out_of_time.update(unwalked if is_counted else ())
         for subject in self._subjects:
+            self._list(subject, subject.pending, trial_list.LEFT_OUT)
             if any(trial.rank.round in needed for trial in subject.pending):
                 self.tally.out_of_time.update(subject.entries)
 
@@ -140,7 +142,7 @@ class Search:
                 if subject in self._studied:
                     subject.pending.remove(trial)
                     self._further_trials += trial.rank.round is Round.FURTHER
-                    await self._try(subject, trial)
+                    self._list(subject, [trial], await self._try(subject, trial))
                 elif await subject.study():
                     self._studied.add(subject)
                 elif len(set(subject.entries)) > 1 or not await self._renews(subject):
@@ -150,11 +152,16 @@ class Search:
                     subject.pending.append(trial)
                     continue
                 self.tally.void += 1
+                self._list(subject, [trial], trial_list.VOID)
                 self._note_unmet(subject, trial)
             except NoFreshRecords:
                 self.tally.void += len(subject.pending)
+                self._list(subject, subject.pending, trial_list.VOID)
                 self._note_unmet(subject, trial)
                 self._subjects.remove(subject)
+
+    def _list(self, subject: Subject, trials: Sequence[Trial], result: str) -> None:
+        self.tally.listed += (trial_list.listed(subject, each, result) for each in trials)
 
     async def _renews(self, subject: Subject) -> bool:
         """Return whether a refused write works on fresh records, which it gets from now on."""
@@ -210,8 +217,12 @@ class Search:
         bookkeeping = self.runner.observer.relevance.bookkeeping
         return replace(alarm, places=sorted(alarm.places, key=bookkeeping.is_secondary))
 
-    async def _try(self, subject: Subject, trial: Trial) -> None:
-        alarms = [each for each in await self._attempt(subject, trial) if not self._is_known(each)]
+    async def _try(self, subject: Subject, trial: Trial) -> str:
+        """Return the result for the list of trials."""
+        allowed, reported = len(self.tally.allowed), len(self.alarms)
+        alarms = await self._attempt(subject, trial)
+        known = [each for each in alarms if self._is_known(each)]
+        alarms = [each for each in alarms if not self._is_known(each)]
         self.tally.done[trial.method] += 1
         if trial.method.is_overlap and len(set(subject.entries)) == 1:
             self.tally.overlapped.update(subject.entries)
@@ -230,6 +241,9 @@ class Search:
             self._report(alarm)
             if alarm.fails:
                 self._harmed.add(subject)
+        found = [*known, *alarms, *self.alarms[reported:]]
+        is_allowed = self.tally.allowed[allowed:] and not found
+        return trial_list.ALLOWED if is_allowed else trial_list.result_of(found)
 
     async def _without_ticks(self, subject: Subject, alarms: list[Alarm]) -> list[Alarm]:
         """Watch the harmed places that a timer may change, and ignore its ticks."""

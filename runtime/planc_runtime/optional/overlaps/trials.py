@@ -17,6 +17,7 @@ from planc_runtime.optional.overlaps.points import Point, Tier
 from planc_runtime.optional.overlaps.runs import Run
 from planc_runtime.optional.overlaps.sql_traces import without_literals
 from planc_runtime.optional.overlaps.stages import Entry
+from planc_runtime.optional.overlaps.trial_list import ListedTrial
 from planc_runtime.optional.overlaps.views import Telltale
 from planc_runtime.optional.overlaps.writing_reads import WritingRead
 from planc_runtime.plan.actions import Fault
@@ -30,12 +31,14 @@ _OF_BOTH_CALLS = (Harm.BOTH_SUCCEED, Harm.NOT_SERIAL)
 
 
 class Method(Enum):
-    HOLD = auto()
-    NO_HOLD = auto()
-    LOST_ANSWER = auto()
-    SLOW_COMMIT = auto()
-    CRASH = auto()
-    INCIDENT = auto()
+    """Each value can follow the word "trial"."""
+
+    HOLD = "with one call held"
+    NO_HOLD = "without a hold"
+    LOST_ANSWER = "with a lost answer"
+    SLOW_COMMIT = "with a slow commit"
+    CRASH = "between two commits"
+    INCIDENT = "under an incident"
 
     @property
     def is_overlap(self) -> bool:
@@ -123,6 +126,12 @@ class Alarm:
     def fails(self) -> bool:
         return self.is_forbidden or not isinstance(self.kind, Advisory)
 
+    @property
+    def symptom(self) -> str:
+        if isinstance(self.kind, Violation):
+            return "invariant"
+        return ADVISORY if isinstance(self.kind, Advisory) else str(self.kind)
+
     def of_violations(self, violations: Sequence[Violation]) -> list[Alarm]:
         """Return an alarm with the same evidence for each broken invariant."""
         return [replace(self, kind=each) for each in violations]
@@ -196,6 +205,7 @@ class Void(Exception):
 @dataclass(slots=True)
 class Tally:
     done: Counter[Method] = field(default_factory=Counter)
+    listed: list[ListedTrial] = field(default_factory=list)
     void: int = 0
     left_out: int = 0
     overlapped: set[Entry] = field(default_factory=set)

@@ -135,7 +135,8 @@ def test_only_random_values_refute_an_advisory(still_differs):
 
 
 def test_the_search_after_a_failed_restore_gets_all_its_further_trials(monkeypatch):
-    first, second = (Mock(Pair, entries=(), pending=[TRIAL] * 30) for _ in range(2))
+    entries = [Mock(**{"call.name": "api.vote"})]
+    first, second = (Mock(Pair, entries=entries, pending=[TRIAL] * 30) for _ in range(2))
     first.attempt.side_effect = [[], [], RestoreFailed]
     second.attempt.return_value = []
     subjects = AsyncMock(under=lambda *_: [])

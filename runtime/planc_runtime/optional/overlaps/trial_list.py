@@ -1,0 +1,38 @@
+"""The list of a block's trials in the report: what each one did, and how it ended."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, NamedTuple
+
+if TYPE_CHECKING:
+    from planc_runtime.optional.overlaps.trials import Alarm, Subject, Trial
+
+NO_DIFFERENCE, ALLOWED, VOID, LEFT_OUT = "no difference", "allowed", "tested nothing", "left out"
+
+
+class ListedTrial(NamedTuple):
+    calls: str
+    schedule: str
+    result: str
+
+
+def listed(subject: Subject, trial: Trial, result: str) -> ListedTrial:
+    names = [entry.call.name for entry in subject.entries]
+    return ListedTrial(" with ".join(names), _schedule(trial, names), result)
+
+
+def result_of(alarms: Sequence[Alarm]) -> str:
+    return ", ".join(dict.fromkeys(each.symptom for each in alarms)) or NO_DIFFERENCE
+
+
+def _schedule(trial: Trial, names: Sequence[str]) -> str:
+    if trial.incident is not None:
+        start = ", and a start of the service" if trial.is_thorough else ""
+        return f"{trial.incident.describe()}{start}"
+    if trial.point is None:
+        return f"{trial.method.value}, {names[trial.first]} first"
+    statement, occurrence = trial.point.statement, trial.point.occurrence
+    number = f" (no. {occurrence})" if occurrence > 1 else ""
+    sender = f"the job of {names[trial.first]}" if trial.is_late else names[trial.first]
+    return f"{trial.method.value}, at {statement.label}{number} of {sender}"
