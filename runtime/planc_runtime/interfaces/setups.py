@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
 from dataclasses import dataclass
-from enum import StrEnum
+from enum import Enum, StrEnum, auto
 from pathlib import Path
 from typing import Protocol, runtime_checkable
 
@@ -20,6 +20,13 @@ class Reuse(StrEnum):
     ONCE = "once"
     """Even if it contains times or random values."""
     NEVER = "always"
+
+
+class ReplayRole(Enum):
+    """A scenario's part in passing a result on to the replays of its `explore together`."""
+
+    PROVIDES = auto()
+    REPLAYS = auto()
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,6 +49,10 @@ class SharedSetup:
 
     folder: Path
     """The place for the results, which the scenarios of one run share."""
+    run_id: str
+    replay: ReplayRole | None
+    modules: Path
+    """The folder of the generated modules, which are no sources of the commands."""
     files_folder: Path
     """The folder of this scenario in which its programs may save files."""
     host: str

@@ -299,9 +299,14 @@ def options_of(item: pytest.Function, declaration: ScenarioDeclaration) -> Optio
 
 
 def _may_share_setup(item: pytest.Item, declaration: ScenarioDeclaration) -> bool:
-    """A scenario that is the only one with such a `setup` must not pay for a copy."""
+    """A scenario must not pay for a copy that nothing uses. An exploration has its replays."""
+    from planc_vocabulary.scenario_facts import Feature
+
     others = (declaration_of(other) for other in item.session.items if other is not item)
-    return _has_setup_to_share(declaration) and any(map(_has_setup_to_share, filter(None, others)))
+    return _has_setup_to_share(declaration) and (
+        Feature.OVERLAPS in declaration.facts.features
+        or any(map(_has_setup_to_share, filter(None, others)))
+    )
 
 
 def _has_setup_to_share(declaration: ScenarioDeclaration) -> bool:

@@ -6,6 +6,7 @@ import os
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import dataclass
+from pathlib import Path
 
 from planc_host import optional_parts
 from planc_runtime.engine.calls.executor import CallExecutor
@@ -19,8 +20,9 @@ from planc_runtime.engine.startup.launch_settings import template_variables
 from planc_runtime.engine.startup.start_waiter import StartWaiter
 from planc_runtime.engine.usercode.dispatcher import UserCode
 from planc_runtime.errors import StepFailed
-from planc_runtime.interfaces.setups import SetupStep, SharedSetup, SharesSetups
+from planc_runtime.interfaces.setups import ReplayRole, SetupStep, SharedSetup, SharesSetups
 from planc_runtime.plan.location import SourceLocation
+from planc_vocabulary.scenario_facts import Feature
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,9 +58,12 @@ class SetupSharing:
         ]
         builds = sorted(self.config.builds.services.values())
         preparations = [self._preparation(other) for other in others if other.usable.is_set()]
-        facts = options.run_id, self.config.root, builds, sorted(self.topology.mocks), preparations
+        facts = self.config.root, builds, sorted(self.topology.mocks), preparations
         setup = SharedSetup(
             folder=options.setup_copies,
+            run_id=options.run_id,
+            replay=self._replay_role(),
+            modules=Path(self.config.declaration.body.__code__.co_filename).parent,
             files_folder=(self.config.folder / FILES).absolute(),
             host=node.machine,
             launch=node.launch,
@@ -72,6 +77,11 @@ class SetupSharing:
             hiding_restart=self._hiding_restart,
         )
         await world.share_setup(setup)
+
+    def _replay_role(self) -> ReplayRole | None:
+        if Feature.OVERLAPS not in self.config.declaration.facts.features:
+            return None
+        return ReplayRole.REPLAYS if self.config.options.calls else ReplayRole.PROVIDES
 
     def _obstacle(self, node: ClusterNode, others: Sequence[ClusterNode]) -> str:
         """A copy would undo the work of another node, and that node would notice the restart."""

@@ -8,6 +8,7 @@ which empties PostgreSQL's unlogged tables and skips numbers of its sequences.
 
 from __future__ import annotations
 
+import hashlib
 import os
 import stat
 import tempfile
@@ -21,13 +22,14 @@ from planc_runtime.backend_support.launch import command_line
 from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.backend import Settings
 from planc_runtime.interfaces.node import Launch
-from planc_runtime.interfaces.setups import SharedSetup
+from planc_runtime.interfaces.setups import ReplayRole, SharedSetup
 from planc_runtime.optional.backends.local.node import LocalNode
 from planc_runtime.optional.backends.local.sandbox import LocalSandbox
 from planc_runtime.optional.backends.local.setups import packed_tree, view_changes
 from planc_runtime.optional.backends.local.setups.configuration import Configuration
 from planc_runtime.optional.backends.local.setups.judgement import MAX_RESULT
 from planc_runtime.optional.backends.local.setups.packed_tree import Entry, NotCopyable
+from planc_runtime.optional.backends.local.setups.replay_copy import ReplayCopy
 from planc_runtime.optional.backends.local.setups.runner import in_thread, log
 from planc_runtime.optional.backends.local.setups.store import Record, Store
 from planc_runtime.optional.backends.local.setups.write_back import write_back
@@ -48,17 +50,29 @@ class SharedRunner:
     async def run(self) -> None:
         if obstacle := self.setup.obstacle or self._obstacle():
             return await self._run_plainly(obstacle)
-        store, key = Store(self.setup.folder), self._key()
+        configuration = self._key()
+        store = Store(self.setup.folder)
+        key = hashlib.sha256(f"{self.setup.run_id} {configuration}".encode()).hexdigest()
+        for_replays = self.setup.replay and await in_thread(ReplayCopy, self.setup, configuration)
         with tempfile.TemporaryDirectory("", ".", self._data, True) as name:
-            scratch = Path(name)
+            scratch, copy = Path(name), Path(name, "copy")
+            is_replay = self.setup.replay is ReplayRole.REPLAYS
+            if for_replays and is_replay and (kept := await in_thread(for_replays.unpack, copy)):
+                return await self._use(kept, copy, "an earlier run")
             async with store.turn(key, _PATIENCE):
-                if (record := await in_thread(_unpack, store, key, scratch / "copy")) is None:
-                    return await self._prepare(store, key, scratch)
-            if record.objection:
-                return await self._run_plainly(record.objection)
-            await self._adopt(scratch / "copy")
-        seconds = record.ended - record.started
-        self._log(f"copied the result that took {seconds:.1f} s in another scenario of this run")
+                if (record := await in_thread(_unpack, store, key, copy)) is None:
+                    await self._prepare(store, key, scratch)
+            if for_replays:
+                await in_thread(for_replays.keep, store, key)
+            if record is not None:
+                await self._use(record, copy, "another scenario of this run")
+        return None
+
+    async def _use(self, record: Record, copy: Path, origin: str) -> None:
+        if record.objection:
+            return await self._run_plainly(record.objection)
+        await self._adopt(copy)
+        self._log(f"copied the result that took {record.ended - record.started:.1f} s in {origin}")
         self.setup.steps[0].report_copy()
         return None
 

@@ -63,12 +63,15 @@ class Store:
                     return cls(folder)
         return None
 
+    def path_of(self, key: str) -> Path:
+        return self._folder / key
+
     @contextlib.contextmanager
     def reading(self, key: str) -> Iterator[tuple[Record, int] | None]:
         """Provide a key's record and the descriptor of its pack, unless it is absent or damaged."""
         with contextlib.ExitStack() as stack:
             try:
-                file = stack.enter_context((self._folder / key).open("rb"))
+                file = stack.enter_context(self.path_of(key).open("rb"))
                 end = file.seek(-_LENGTH - _CHECKSUM, os.SEEK_END)
                 length = int.from_bytes(file.read(_LENGTH))
                 if file.read() != _checksum(file.fileno(), end + _LENGTH):
