@@ -442,6 +442,9 @@ def _update_evidence(injected: ActiveFault) -> None:
         for evidence in found
         for each in evidence.rolled_back
     ]
+    hit = {each.node for each in injected.record.rolled_back}
+    unflushed = (e.cluster for e in injected.nodes if e.display_name in hit and not e.was_flushed)
+    injected.record.unflushed_clusters = list(dict.fromkeys(unflushed))
     injected.record.spared = list(dict.fromkeys(e for evidence in found for e in evidence.spared))
 
 

@@ -226,7 +226,8 @@ def background_rows(summary: ScenarioSummary) -> list[Row]:
         rows += (*exchange_rows(each), Row("output", each.output))
     for ended in summary.exits[-LISTED:]:
         rows.append(Row("exit", f"{ended.node} at {ended.at:.3f} s: {ended.reason or ended.cause}"))
-    rows += (Row("note", each) for each in summary.describe_rollbacks())
+    notes = (*summary.describe_rollbacks(), *summary.advise_on_first_start())
+    rows += (Row("note", each) for each in notes)
     return [row for row in rows if row.text]
 
 
@@ -281,7 +282,8 @@ class _Page:
         for line in summary.stacks:
             self.add("    ", line)
         notes = (note for each in reported[:_IN_FULL] for note in each.story.notes)
-        for note in dict.fromkeys(filter(None, (context, *notes, *_caveats(summary)))):
+        advice = summary.advise_on_first_start()
+        for note in dict.fromkeys(filter(None, (context, *notes, *advice, *_caveats(summary)))):
             self.add("note: ", note)
         if summary.not_reached:
             omitted, *rest = summary.not_reached

@@ -25,8 +25,8 @@ from planc_runtime.results.story import Story
 from planc_vocabulary.additions import Added, describe_added
 from planc_vocabulary.format_versions import SUMMARY
 from planc_vocabulary.implied_checks import NO_EXIT
-from planc_vocabulary.result_kinds import LATE, ResultKind, Routine
-from planc_vocabulary.rolled_back import RolledBack, describe_changes
+from planc_vocabulary.result_kinds import LATE, LOST, ResultKind, Routine
+from planc_vocabulary.rolled_back import FLUSH, RolledBack, describe_changes
 from planc_vocabulary.scenario_runs import Run
 
 FILE_NAME = "summary.json"
@@ -139,6 +139,8 @@ class FaultSummary(Record):
     """The effect, or the reason why there was none: "packets cut off: 31"."""
     rolled_back: list[RolledBack] = Field(default_factory=list)
     """The changes that a power cut undid, by node and path."""
+    unflushed_clusters: list[str] = Field(default_factory=list)
+    """The clusters in which it hit a node that the plan had never synced."""
     shortfall: str = ""
     """What the statement asks for and the fault did not do, such as tearing a write."""
     spared: list[str] = Field(default_factory=list)
@@ -366,6 +368,18 @@ class ScenarioSummary(Record):
     def describe_rollbacks(self) -> list[str]:
         """Return what the last power cuts rolled back. The report lists all of them."""
         return [line for fault in self.faults for line in fault.describe_rollback()][-_ROLLBACKS:]
+
+    def advise_on_first_start(self) -> list[str]:
+        """Say how to get past the files of the first start, unless a loss is already visible."""
+        clusters = [name for fault in self.faults for name in fault.unflushed_clusters]
+        shows_loss = any(each.symptom == LOST for each in self.expectations)
+        if not clusters or shows_loss or self.verdict is not ScenarioVerdict.FAILED:
+            return []
+        return [
+            "a power cut also undoes what the first start has not synced, which can hide the loss "
+            f'of later writes: to test those alone, put `exec "{FLUSH}" on {clusters[0]}` before '
+            "the load"
+        ]
 
     def describe_clean_up(self) -> list[str]:
         """Return what the clean-up has not done, unless the reason for the verdict says it."""

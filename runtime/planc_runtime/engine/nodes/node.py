@@ -173,6 +173,8 @@ class ClusterNode:
         self.forced_stop = ""
         """What happened at its last stop, if that needed SIGKILL."""
         self.had_forced_stop = False
+        self.was_flushed = False
+        """True once the plan has synced its disk, and with it the files of its first start."""
         self._earlier_exit: int | None = None
         self._ends = 0
         self.held_down = False

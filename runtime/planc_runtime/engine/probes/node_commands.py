@@ -71,6 +71,7 @@ class NodeCommands:
         world = self.world
         if argv == (FLUSH,) and isinstance(world, ControlsWriteBack):
             await world.flush_disk(node.machine)
+            node.was_flushed = True
             return {"exit": 0, "output": "", "errors": ""}
         program = (self._program(node, argv[0]), *argv[1:])
         if node.launch is None:

@@ -7,6 +7,7 @@ from typing import NamedTuple
 
 from planc.optional.init.cluster.cluster_client import ClusterClient
 from planc.vocabulary.data_kinds import DataKind
+from planc_vocabulary.rolled_back import FLUSH
 
 _ACTION = "at 2s {\n      compact()\n      wait 2s\n    }"
 _MAJORITY = "invariant always majority_serves(store, 20s)"
@@ -19,6 +20,7 @@ class _Scenario(NamedTuple):
     needs_leader: bool = True
     promise: str = ""
     keeps_majority: bool = True
+    begins_synced: bool = True
 
 
 def _in_turn(*incidents: str) -> str:
@@ -53,6 +55,15 @@ _SCENARIOS = (
         "next_leader_loses_power(store)",
         promise="they survive a power cut of one node that must then lead",
     ),
+    # Many systems fail this one by not starting again, which would hide the checks of the data.
+    _Scenario(
+        "all nodes lose power after their first start",
+        "all_lose_power(store)",
+        needs_leader=False,
+        promise="the files of the first start survive too. The other scenarios sync them",
+        keeps_majority=False,
+        begins_synced=False,
+    ),
 )
 
 
@@ -86,6 +97,7 @@ def _scenario(scenario: _Scenario, data: DataKind, set_up: Sequence[str]) -> Ite
         body = ["wait until count(leaders(store)) == 1 within 30s", *set_up]
     else:
         body = [*set_up, "wait until call kv.read() within 30s"]
+    body += [f'exec "{FLUSH}" on store'] if scenario.begins_synced else []
     body += [_MAJORITY] if scenario.keeps_majority else []
     body += ["run traffic {", f"  {scenario.incidents}", "}"]
     body += (f"expect {check}" for check in data.checks)
