@@ -75,11 +75,11 @@ def _reads_back(facts: Facts, setup: Setup) -> bool:
     needed = bool(facts.properties & (NEED_FINAL_READS | NEED_FINAL_READS_OF_EACH_NODE))
     needed |= bool(facts.properties & SESSION_PROPERTIES and facts.faults & HEALED_BY_START)
     is_wanted = needed or Feature.DURABILITY in facts.features or _reads_survivors(facts)
-    return is_wanted and "read" in setup.verbs
+    return is_wanted and not {"read", "txn"}.isdisjoint(setup.verbs)
 
 
 def _probes(facts: Facts, setup: Setup) -> bool:
-    return _reads_back(facts, setup) and "write" in setup.verbs
+    return _reads_back(facts, setup) and {"read", "write"} <= set(setup.verbs)
 
 
 ADDITIONS = (

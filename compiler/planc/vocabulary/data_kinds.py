@@ -190,10 +190,9 @@ DATA_KINDS = {
     "transactions": DataKind(
         (TRANSACTION,),
         ("mix txn 100%", "keys 10 uniform"),
-        ("history is strict-serializable",),
+        ("history is strict-serializable", _DURABLE),
         '`txn` gets [["append", k, 7], ["r", k, none]], and returns that with each list it read.',
         _LISTS,
         has_missing_keys=False,
-        has_final_reads=False,
     ),
 }

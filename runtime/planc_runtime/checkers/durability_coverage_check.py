@@ -20,6 +20,7 @@ from planc_runtime.checkers.counter_bounds import COUNTS, CounterBounds
 from planc_runtime.checkers.linearizable.container_models import elements, number
 from planc_runtime.checkers.message_history_extraction import delivered_messages
 from planc_runtime.checkers.realtime_order import changed_nothing, invocation
+from planc_runtime.checkers.transactions.single_steps import as_single_steps
 from planc_runtime.history import History, Operation, Outcome
 from planc_runtime.history.operation import READS
 
@@ -65,7 +66,7 @@ class Evidence:
             self._first_invoked = min(
                 [self._first_invoked, *(o.invoked for o in islice(history, 1))]
             )
-            for operations in _by_object(history):
+            for operations in _by_object(as_single_steps(history)):
                 self._enter(operations)
         self._first = min((_acknowledged(o) for o in self.changes), default=inf)
 

@@ -15,7 +15,8 @@ any read is counted as unchecked.
 A final read of a register may return any write that can have been the last, meaning that no
 acknowledged write definitely followed it. An indeterminate write can always be the last. A set must
 contain every acknowledged element, unless a remove that did not definitely precede the add may have
-removed it. A counter must not be less than the sum of the acknowledged changes.
+removed it. A counter must not be less than the sum of the acknowledged changes. Each write or
+append of a committed transaction is an acknowledged write.
 """
 
 from __future__ import annotations
@@ -49,6 +50,7 @@ from planc_runtime.checkers.realtime_order import (
     invocation,
     precedes,
 )
+from planc_runtime.checkers.transactions.single_steps import as_single_steps
 from planc_runtime.checkers.verdicts import truncate_evidence, vacuous, violated
 from planc_runtime.checkers.witnesses import witness_of
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
@@ -131,7 +133,7 @@ def no_acknowledged_write_lost(
     passes the run's `faults` as an option. Without them, only the last read of each key can show a
     loss.
     """
-    keys = [key for key in _by_key(history).values() if key.acknowledged]
+    keys = [key for key in _by_key(as_single_steps(history)).values() if key.acknowledged]
     if not any(operation.f == "final_read" for operation in history):
         for key in keys:
             key.reads = [key.last] if key.last is not None else []
@@ -325,17 +327,19 @@ def _witness(losses: Sequence[_Loss]) -> Witness:
 def _lost(by_key: Sequence[Sequence[_Loss]], acknowledged: int) -> Verdict:
     losses = [loss for key_losses in by_key for loss in key_losses]
     lost = {write.index: write for loss in losses for write in loss.lost}
+    # The steps of a transaction share its index.
+    count = len({id(write) for loss in losses for write in loss.lost})
     evidence = [line for key_losses in by_key for line in _describe_losses(key_losses)]
     return Verdict(
         Result.FAILED,
-        f"{len(lost):,} of {plural(acknowledged, 'acknowledged write')} lost",
+        f"{count:,} of {plural(acknowledged, 'acknowledged write')} lost",
         wanted=_EXPECTATION,
         evidence=truncate_evidence(evidence),
         symptom=LOST,
         witness=_witness(losses),
         data={
             "acknowledged": acknowledged,
-            "lost": len(lost),
+            "lost": count,
             "operations": sorted({*lost, *(loss.read.index for loss in losses)}),
             "evidence": counterexample_data(
                 [*lost.values(), *(loss.read for loss in losses)],

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from functools import cache
 from typing import Any
 
+from planc_runtime.checkers.transactions.single_steps import as_single_steps
 from planc_runtime.detection_power.anomaly_generators.counters import lost_counts, wrong_counts
 from planc_runtime.detection_power.anomaly_generators.locks import (
     late_writes,
@@ -45,6 +46,8 @@ class InjectionMethod:
     """Slower generators, which are tried only if no other anomaly was detected."""
     early: bool = True
     """Whether a prefix of the history suffices. It does not if the check depends on final reads."""
+    view: Callable[[History], History] = lambda history: history
+    """The form in which the checker examines a normalized history."""
 
 
 _OBJECTS = (
@@ -109,6 +112,7 @@ _METHODS: Mapping[str, InjectionMethod] = {
         "no write was definitely the last of its key. Run more operations per key, or end the "
         "load without faults",
         early=False,
+        view=as_single_steps,
     ),
 }
 

@@ -104,7 +104,7 @@ def measure(
     work = max(_MIN_WORK, _SHARE_OF_WORK * len(history))
     power = Power(())
     for part in parts:
-        recorded = RecordedRun(form(part).operations, options, rng)
+        recorded = RecordedRun(method.view(form(part)).operations, options, rng)
         for generators in filter(None, (method.generators, method.otherwise)):
             power = _measure(name, generators, recorded, budget, work)
             if power.detected:

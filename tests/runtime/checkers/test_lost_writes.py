@@ -267,3 +267,38 @@ def test_no_history_of_a_store_without_a_disk_spans_its_crash(seed: int, counts:
     forgetful = run(forgets=True)
     evidence = Evidence([history(*forgetful)])
     assert not evidence.spans(CRASH)
+
+
+def txn(process: int, *steps: list[Any], at: tuple[float, float]) -> Operation:
+    return op(process, "txn", list(steps), at=at, value=list(steps))
+
+
+APPENDS = txn(0, ["append", "x", 1], ["append", "y", 2], ["append", "x", 3], at=(0, 1))
+
+
+def test_each_append_of_a_committed_transaction_is_a_write() -> None:
+    assert run_check(APPENDS, final("x", [1, 3]), final("y", [2])).result is Result.PASSED
+    verdict = run_check(APPENDS, final("x", [1]), final("y", None))
+    assert verdict.measured == "2 of 3 acknowledged writes lost"
+    assert "append x 1; append y 2; append x 3" in verdict.evidence[0]
+    assert run_check(APPENDS, final("x", [1, 3])).result is Result.INCONCLUSIVE
+
+
+@pytest.mark.parametrize("outcome", [Outcome.FAIL, Outcome.UNKNOWN])
+def test_a_transaction_without_a_commit_may_be_missing(outcome: Outcome) -> None:
+    open_one = replace(txn(1, ["append", "x", 4], at=(2, 3)), outcome=outcome, value=None)
+    verdict = run_check(APPENDS, open_one, final("x", [1, 3]), final("y", [2]))
+    assert verdict.result is Result.PASSED
+
+
+@pytest.mark.parametrize(("left", "result"), [(2, Result.PASSED), (1, Result.FAILED)])
+def test_only_the_last_write_of_a_transaction_may_remain(left: int, result: Result) -> None:
+    writes = txn(0, ["w", "x", 1], ["r", "x", 1], ["w", "x", 2], at=(0, 1))
+    assert run_check(writes, final("x", left)).result is result
+
+
+def test_a_read_in_a_transaction_shows_what_survived_a_restart() -> None:
+    crash = Fault("crash", 2, 3, restarts=True)
+    assert Evidence([history(APPENDS)]).unspanned([crash]) == [crash]
+    read = txn(1, ["r", "y", [2]], at=(4, 5))
+    assert Evidence([history(APPENDS, read)]).unspanned([crash]) == []

@@ -128,6 +128,8 @@ def _undecided_durability(
         if any(each.client.key != client.key for each in others):
             continue
         own = [each for owner, each in sent if owner is client]
+        if "txn" in _verbs(own):
+            continue  # A transaction names its keys, and can read them back.
         reads = [each for each in client.operations if meaning_of(each).verb == "read"]
         read = next((each for each in reads if each.name == "read"), reads[0] if reads else None)
         writes = [each for each in own if meaning_of(each).verb in PERSISTENT_VERBS]

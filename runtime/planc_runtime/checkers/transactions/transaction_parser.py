@@ -104,11 +104,11 @@ def _of_txn(operation: Operation) -> list[Step]:
             kind = "append" if f == "append" else "w" if f in _WRITES else OTHER
             steps.append(Step(kind, canonical(key), f if kind is OTHER else canonical(value)))
         elif results is not None:
-            steps.append(Step("r", canonical(key), _read_result(results[place])))
+            steps.append(Step("r", canonical(key), read_result(results[place])))
     return steps
 
 
-def _read_result(answer: Any) -> Any:
+def read_result(answer: Any) -> Any:
     """Return the result of a read, which is the third field of [f, key, value] or the whole
     response.
     """

@@ -45,6 +45,7 @@ from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import KEY_MISSING, ReplyClass
 from planc_runtime.plan.entities import Client, Workload
 from planc_vocabulary.hunt_faults import EVERY_REPLICA
+from planc_vocabulary.operation_verbs import STEPS
 from planc_vocabulary.simulator_versions import CONFIRMS
 
 _STORING_VERBS = frozenset({"write", "cas", "append"})
@@ -114,7 +115,8 @@ class FinalReads:
         if not is_at_least(CONFIRMS, self.config):
             return set()
         own = self.oplog.history.of_workload(workload.name)
-        known = {canonical(operation.key) for operation in own if operation.succeeded}
+        acknowledged = (each for each in own if each.succeeded)
+        known = {canonical(key) for each in acknowledged for key in _changed_keys(each)}
         return {args for args in keys if args and canonical(args[0]) not in known}
 
     def _retry_time(self) -> RetryTime:
@@ -179,8 +181,12 @@ class FinalReads:
                 yield reader, self._written(workload)
         yield from self._call_readers()
 
+    def _reading_client(self, workload: Workload) -> Client | None:
+        own = workload.client if operation_of(workload.client, "txn") else None
+        return self.reserved_keys.reader_of(workload) or own
+
     def _reader(self, workload: Workload) -> KeyReader | None:
-        client = self.reserved_keys.reader_of(workload)
+        client = self._reading_client(workload)
         if client is None:
             return None
         stream = ("final reads", workload.name)
@@ -242,12 +248,13 @@ class FinalReads:
 
     def _written(self, workload: Workload) -> list[Arguments]:
         """Return the read arguments for each written key, in the order of first writes."""
-        client = self.reserved_keys.reader_of(workload)
-        if client is None or keyed_read(client) is None:
+        client = self._reading_client(workload)
+        read = None if client is None else operation_of(client, "read")
+        if client is None or (read is not None and not read.parameters):
             return [()]
         reads = {name for name, o in workload.client.operations.items() if o.meaning.verb == "read"}
         writes = (o for o in self.oplog.history if o.workload == workload.name and o.f not in reads)
-        return list(dict.fromkeys((operation.key,) for operation in writes if operation.args))
+        return list(dict.fromkeys((key,) for each in writes for key in _changed_keys(each)))
 
     async def read_called(self, turn: int | None = None) -> list[History]:
         """Read back the keys that only calls wrote; return their history, one for each cluster.
@@ -317,6 +324,17 @@ class FinalReads:
                         await reader.read([(write.key,)], retry_for=0.0)
             found += [history] if last else []
         return found
+
+
+def _changed_keys(operation: Recorded) -> list[Hashable]:
+    """Return the key of an operation, or the keys that a transaction changes."""
+    if not operation.args:
+        return []
+    normalized = normalize_operation(operation)
+    if normalized.f == "txn":
+        return [key for f, key, _ in normalized.args[0] if f != STEPS["read"]]
+    # An operation without a key may begin with a generated record or list.
+    return [operation.key] if isinstance(operation.key, Hashable) else []
 
 
 def _unreadable(client: Client) -> str:

@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
 from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.checkers.transactions.transaction_parser import read_result
 from planc_runtime.clients.connect import connect
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.engine.clients.call_recording import complete_operation
@@ -22,13 +23,14 @@ from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation as Recorded
 from planc_runtime.interfaces.backend import World
-from planc_runtime.interfaces.client import Connection
+from planc_runtime.interfaces.client import Connection, Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import KEY_MISSING
 from planc_runtime.plan.entities import Client, Operation
 from planc_runtime.results.progress_messages import Phase
 from planc_vocabulary.additions import Added
 from planc_vocabulary.cluster_tag import ClusterTag
+from planc_vocabulary.operation_verbs import STEPS
 from planc_vocabulary.simulator_versions import BOTH_SIDES
 
 RECOVERY_TIMEOUT = 15.0
@@ -74,6 +76,15 @@ class KeyReader:
     stream: tuple[Any, ...]
     """The name of its random stream."""
     retry_time: RetryTime
+
+    @property
+    def read_operation(self) -> Operation:
+        """The client's `read`, or else its `txn`, which can read one key too."""
+        read = operation_of(self.client, "read")
+        if read is None or len(read.parameters) > 1:
+            read = operation_of(self.client, "txn")
+        assert read is not None
+        return read
 
     @property
     def running_nodes(self) -> list[str]:
@@ -200,17 +211,13 @@ class KeyReader:
         """Read one key until it succeeds or time runs out. Record each attempt and return the
         last.
         """
-        read = operation_of(self.client, "read")
-        assert read is not None
         deadline = self.world.now() + min(wait, self.retry_time.left)
         while True:
             now = self.world.now()
             operation = self.history.begin(Recorded(-1, process, "final_read", args, now, now))
             operation.cluster_tag = self.cluster_tag
             self.config.added[Added.FINAL_READ] += 1
-            reply = await connection.invoke(read.name, args)
-            absent = is_not_found(self.client, read.name, reply)
-            reply = self.absent_keys.interpreted(self.client, read.name, reply)
+            reply, absent = await self._ask(connection, args)
             complete_operation(operation, reply, self.world, self.oplog, self.history)
             operation.node = operation.node or node
             is_over = self.world.now() >= deadline or self._why_in_vain
@@ -219,6 +226,26 @@ class KeyReader:
             self.config.show_phase(Phase.CHECK, f"a final read ended with {operation.error}")
             await asyncio.sleep(PAUSE)
             self.retry_time.left -= self.world.now() - now
+
+    async def _ask(self, connection: Connection, args: Arguments) -> tuple[Reply, bool]:
+        """Return the reply to one read, and whether it says that the key was not found."""
+        read = self.read_operation
+        if read.meaning.verb == "txn":
+            reply = await connection.invoke(read.name, ([[STEPS["read"], *args, None]],))
+            return _as_reply_to_read(reply), False
+        reply = await connection.invoke(read.name, args)
+        absent = is_not_found(self.client, read.name, reply)
+        return self.absent_keys.interpreted(self.client, read.name, reply), absent
+
+
+def _as_reply_to_read(reply: Reply) -> Reply:
+    """Take the value out of the reply to a transaction whose only step is a read."""
+    if reply.outcome is not Outcome.OK:
+        return reply
+    if isinstance(reply.value, list | tuple) and len(reply.value) == 1:
+        return replace(reply, value=read_result(reply.value[0]))
+    error = "the transaction did not return the list of its steps"
+    return replace(reply, outcome=Outcome.UNKNOWN, value=None, error=error)
 
 
 def _is_unread(read: Recorded) -> bool:
