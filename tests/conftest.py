@@ -66,6 +66,8 @@ def pytest_configure(config: pytest.Config) -> None:
     # JUnit reports have more attributes on these services.
     for name in ("GITHUB_ACTIONS", "GITLAB_CI", "CIRCLECI"):
         os.environ.pop(name, None)
+    # The number of clusters that a test starts must not depend on the load of the host.
+    os.environ["PLANC_STACKS"] = "1"
     # Child processes import the same modules, so write their bytecode during collection.
     sys.dont_write_bytecode = False
     # Each worker would compile all of planc again, as pytest does for the package of a plug-in.

@@ -7,6 +7,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from planc_runtime.engine.stack_pool import StackPool
+
 Progress = Callable[[dict[str, Any]], None]
 
 
@@ -63,6 +65,10 @@ class Options:
     """True if a check that is marked as a known bug fails like any other."""
     seat: Path | None = None
     """The folder of the run's `Seat`, if other scenarios may run beside it."""
+    stack_pool: StackPool | None = None
+    """The means to divide the trials of `explore together` among several runs of the scenario."""
+    stack: int = 1
+    """The number of such a run. Only the first has a verdict that counts."""
     has_xfail_mark: bool = False
     """True if pytest may excuse a failure of the scenario, whatever the plan says."""
     lacks_opt_in: bool = False

@@ -28,6 +28,9 @@ def scenario_folder(plan_key: str, test: Test, options: Options) -> Path:
     parts += [f"plant-{bug}" for bug in options.plants]
     parts += [f"control-{options.control.partition(':')[0]}"] if options.control else []
     name = file_name("+".join(parts), ignores_case=IGNORES_LETTER_CASE)
+    if options.stack > 1:
+        # The reports would take a folder among the scenarios for another scenario.
+        return options.reports / plan_key / f"stack-{options.stack}" / name
     return options.reports / plan_key / "scenarios" / name
 
 

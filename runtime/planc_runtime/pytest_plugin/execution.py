@@ -84,7 +84,7 @@ def pytest_runtest_setup(item: pytest.Item) -> Generator[None]:
             if RESULT_AHEAD in item.stash:
                 item.stash[_FOLDER] = str(folder_of(item))
             else:
-                write_initial_summary(item, declaration)
+                write_initial_summary(item, declaration, options_of(item, declaration))
     return (yield)
 
 
@@ -95,18 +95,21 @@ def imported_declaration(item: pytest.Function) -> ScenarioDeclaration:
     return row_declaration(item) or declaration
 
 
-def folder_of(item: pytest.Function) -> Path:
+def folder_of(item: pytest.Function, options: Options | None = None) -> Path:
     from planc_runtime.engine.scenario_folder import scenario_folder
 
     declaration = imported_declaration(item)
-    return scenario_folder(declaration.plan.key, _test(item), options_of(item, declaration))
+    options = options or options_of(item, declaration)
+    return scenario_folder(declaration.plan.key, _test(item), options)
 
 
-def write_initial_summary(item: pytest.Function, declaration: ScenarioDeclaration) -> None:
+def write_initial_summary(
+    item: pytest.Function, declaration: ScenarioDeclaration, options: Options
+) -> None:
     from planc_runtime.engine.scenario_folder import copy_plan, reset_folder
     from planc_runtime.engine.summary.initial_summary import initial_summary
 
-    options, test, folder = options_of(item, declaration), _test(item), folder_of(item)
+    test, folder = _test(item), folder_of(item, options)
     item.stash[_FOLDER] = str(folder)
     reset_folder(folder)
     initial_summary(declaration, _parameters(item, declaration), options, test).write(folder)

@@ -55,7 +55,7 @@ class ForkedRun:
         session: Session,
         variables: Mapping[str, str],
     ) -> None:
-        self._folder = folder_of(item)
+        self._folder = folder_of(item, options)
         self.ending: Ending | None = None
         self._partial_line = b""
         self._ending_file = tempfile.TemporaryFile("w+", encoding="utf-8")  # noqa: SIM115
@@ -159,7 +159,7 @@ def run_capturing(item: pytest.Function, options: Options, output: IO[str]) -> E
     try:
         # The same error recurs in the run, where it is reported.
         with suppress(Exception):
-            write_initial_summary(item, declaration)
+            write_initial_summary(item, declaration, options)
         run_item(item, declaration, replace(options, on_cpu_wait=waits.append))
     except (KeyboardInterrupt, pytest.exit.Exception):
         ending = Ending(is_interrupted=True)

@@ -6,6 +6,8 @@ in sequence they would have found the evicted run's data.
 
 It has no thread and no event loop, because the session's process forks.
 
+If no test can start, the room goes to further stacks for the trials of an `explore together`.
+
 Only `planc run` without `-n` uses it. `shared_host` keeps separate processes apart.
 
 `planc_host.host_admission` and `load_demand` decide whether the host has room.
@@ -19,7 +21,7 @@ from collections import deque
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from dataclasses import dataclass, field, replace
-from functools import cache, cached_property
+from functools import cache, cached_property, partial
 from pathlib import Path
 from typing import Protocol, runtime_checkable
 
@@ -41,6 +43,7 @@ from planc_runtime.backends.catalog import BUILT_IN, traits_of
 from planc_runtime.engine.options import Options
 from planc_runtime.engine.overload.cpu_waits import SLOWED_SHARE
 from planc_runtime.engine.scenario_folder import alias_of
+from planc_runtime.engine.stack_pool import required_stacks
 from planc_runtime.engine.startup.backend_registry import find_backend
 from planc_runtime.errors import CannotRun
 from planc_runtime.pytest_plugin.exclusive_lock import EXCLUSIVE
@@ -51,6 +54,7 @@ from planc_runtime.pytest_plugin.execution import (
     options_of,
 )
 from planc_runtime.pytest_plugin.forked_run import ForkedRun
+from planc_runtime.pytest_plugin.further_stacks import FurtherStacks, may_divide
 from planc_runtime.pytest_plugin.load_demand import Activity, LoadDemand
 from planc_runtime.pytest_plugin.neighbours import Neighbours
 from planc_runtime.pytest_plugin.project_setup import setup_around
@@ -73,6 +77,7 @@ class _Run:
     slot: Slot
     seat: Path
     resources: ExitStack
+    stacks: FurtherStacks | None
     neighbours: list[_Run] = field(default_factory=list)
     phase: str = Phase.BUILD
     began: float = field(default_factory=time.monotonic)
@@ -81,6 +86,10 @@ class _Run:
     lack_of_cpu: str = ""
     waited: float = 0.0
     """The seconds in which it waited for a CPU."""
+
+    @property
+    def has_ended(self) -> bool:
+        return self.fork.ending is not None and not (self.stacks and self.stacks.running)
 
     @property
     def has_final_verdict(self) -> bool:
@@ -136,7 +145,7 @@ class Scheduler:
                 self._judge_starvation(run)
             elif _is_excluded(item) or not (self._running or self._needs_fork(item)):
                 yield self._queue.popleft(), self._following()
-            elif not self._start_next():
+            elif not (self._start_next() or self._start_further_stack()):
                 self._wait()
 
     @contextmanager
@@ -190,6 +199,8 @@ class Scheduler:
     def _needs_fork(self, item: pytest.Item) -> bool:
         if item in self._evictions or item in self._repeated_alone:
             return item in self._evictions
+        if is_divisible(item) and self._may_share(item):
+            return True
         # A test without a neighbour needs no guard.
         later = (each for each in self._queue if each is not item and not _is_excluded(each))
         following = next(later, None)
@@ -208,39 +219,72 @@ class Scheduler:
 
     def _start(self, item: pytest.Item) -> bool:
         assert isinstance(item, pytest.Function)
-        running = self._activities()
-        # All that wait for a build look idle, and would then start their clusters at once.
-        if len(self._running) >= most_clusters() or any(e.phase == Phase.BUILD for e in running):
-            return False
-        if any(each.void_because for each in self._running):
-            return False
-        further = _activity(item)
-        if not self._demand.has_room(running, further):
-            return False
-        if not self._admission.has_room(is_light=self._demand.is_known(further.plan)):
+        if not self._has_room(item):
             return False
         if (seat := self._neighbours.admit(imported_declaration(item))) is None:
             return False
         options, folder = _options(item), folder_of(item)
         resources = self._resources.enter_context(ExitStack())
-        tmpdir = resources.enter_context(
-            run_tmpdir(self._tmpdirs if options.backend == "local" else None)
-        )
-        _prepare_once(options.backend)
-        resume_collections()
+        # A repetition after an eviction must stay alone.
+        is_divided = is_divisible(item) and item not in self._evictions
+        stacks = FurtherStacks(item, options, resources) if is_divided else None
         self._session.pytest_runtest_logstart(item.nodeid)
-        variables = {TMPDIR_VARIABLE: str(tmpdir)} if tmpdir else {}
-        fork = ForkedRun(item, replace(options, seat=seat), self._session, variables)
-        run = _Run(item, fork, self._admission.admit(), seat, resources, list(self._running))
+        own = replace(options, seat=seat, stack_pool=stacks.pool if stacks else None)
+        fork = self._fork(item, own, resources)
+        slot = self._admission.admit()
+        run = _Run(item, fork, slot, seat, resources, stacks, list(self._running))
         for each in self._running:
             each.neighbours.append(run)
         self._running.append(run)
         self._records.setdefault(item, RunRecord(folder, alias_of(folder, options)))
         return True
 
+    def _start_further_stack(self) -> bool:
+        for run in self._running:
+            if run.stacks is None or not run.stacks.wants_another:
+                continue
+            if required_stacks() is None and not self._has_room(run.item):
+                return False
+            if (seat := self._neighbours.admit(imported_declaration(run.item))) is None:
+                run.stacks.give_up()
+                continue
+            options = replace(run.stacks.next_options(), seat=seat)
+            fork = self._fork(run.item, options, run.resources)
+            run.stacks.add(options, fork, partial(self._leave, seat, self._admission.admit()))
+            return True
+        return False
+
+    def _leave(self, seat: Path, slot: Slot) -> Departure:
+        self._admission.release(slot)
+        return self._neighbours.leave(seat)
+
+    def _has_room(self, item: pytest.Function) -> bool:
+        running, further = self._activities(), _activity(item)
+        # All that wait for a build look idle, and would then start their clusters at once.
+        if len(running) >= most_clusters() or any(each.phase == Phase.BUILD for each in running):
+            return False
+        if any(each.void_because for each in self._running):
+            return False
+        if not self._demand.has_room(running, further):
+            return False
+        return self._admission.has_room(is_light=self._demand.is_known(further.plan))
+
+    def _fork(self, item: pytest.Function, options: Options, resources: ExitStack) -> ForkedRun:
+        tmpdir = resources.enter_context(
+            run_tmpdir(self._tmpdirs if options.backend == "local" else None)
+        )
+        _prepare_once(options.backend)
+        resume_collections()
+        variables = {TMPDIR_VARIABLE: str(tmpdir)} if tmpdir else {}
+        return ForkedRun(item, options, self._session, variables)
+
     def _activities(self) -> list[Activity]:
         now = time.monotonic()
-        return [_activity(each.item, each.phase, now - each.began) for each in self._running]
+        return [
+            _activity(each.item, each.phase, now - each.began)
+            for each in self._running
+            for _ in range(1 + (each.stacks.running if each.stacks else 0))
+        ]
 
     @cached_property
     def _tmpdirs(self) -> Path:
@@ -258,7 +302,7 @@ class Scheduler:
         self._admission.sample()
         self._demand.observe(self._activities())
         for run in list(self._running):
-            if run.fork.ending is not None:
+            if run.has_ended:
                 self._conclude(run)
             elif not run.is_interrupted and self._neighbours.is_void(run.seat):
                 self._void_after(run.item)
@@ -274,11 +318,18 @@ class Scheduler:
                 if isinstance(message := decode(line), ScenarioAdvanced):
                     run.phase = message.phase or run.phase
                 self._session.write_line(line)
+        for run in self._running:
+            if run.stacks is not None:
+                run.stacks.collect()
+                if run.fork.ending is not None:
+                    run.stacks.interrupt()
 
     def _conclude(self, run: _Run) -> None:
         item, ending, record = run.item, run.fork.ending, self._records[run.item]
         assert ending is not None
         self._running.remove(run)
+        if run.stacks is not None:
+            run.stacks.keep_logs()
         departure, summary = self._neighbours.leave(run.seat), record.summary
         run.waited = ending.cpu_wait * summary.wall if summary else 0.0
         eviction = self._evictions.pop(item, None)
@@ -351,11 +402,13 @@ class Scheduler:
 
     def _stop(self) -> None:
         """Interrupt the forks, and wait until they have stopped their nodes."""
-        while any(each.fork.ending is None for each in self._running):
+        while not all(each.has_ended for each in self._running):
             for run in self._running:
                 run.fork.interrupt()
+                if run.stacks is not None:
+                    run.stacks.interrupt()
             try:
-                while any(each.fork.ending is None for each in self._running):
+                while not all(each.has_ended for each in self._running):
                     self._relay_progress()
             except KeyboardInterrupt:
                 continue
@@ -385,6 +438,12 @@ def starts_cluster(item: pytest.Item) -> bool:
     if may_be_skipped(item):
         return False
     return _is_allowed(item) and traits_of(options_of(item, declaration).backend).side_by_side
+
+
+def is_divisible(item: pytest.Item) -> bool:
+    if not isinstance(item, pytest.Function) or not starts_cluster(item):
+        return False
+    return may_divide(imported_declaration(item), _options(item))
 
 
 def _is_allowed(item: pytest.Function) -> bool:

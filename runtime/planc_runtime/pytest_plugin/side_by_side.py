@@ -20,6 +20,7 @@ from planc_runtime.pytest_plugin.execution import RESULT_AHEAD
 from planc_runtime.pytest_plugin.project_setup import has_own_loop
 from planc_runtime.pytest_plugin.scenario_items import declaration_of
 from planc_runtime.pytest_plugin.session import Session, request_of
+from planc_vocabulary.scenario_facts import Feature
 
 if TYPE_CHECKING:
     from planc_runtime.pytest_plugin.scheduler import Scheduler
@@ -41,7 +42,7 @@ class SideBySide:
         config = session.config
         is_chosen = config.getoption("numprocesses", None) is not None
         is_chosen |= config.getoption("dist", "no") != "no" or hasattr(config, "workerinput")
-        if is_chosen or session.testsfailed or len(session.items) < 2 or not FORKS_ANY_WORK:
+        if is_chosen or session.testsfailed or not _may_overlap(session) or not FORKS_ANY_WORK:
             return None
         if any(config.getoption(name, None) for name in _IN_SEQUENCE) or has_own_loop(config):
             return None
@@ -49,9 +50,11 @@ class SideBySide:
         if request.backend == "sim" and not (request.stack_backend and _has_stack(session)):
             self._start_lanes(session)
             return None
-        from planc_runtime.pytest_plugin.scheduler import Scheduler, starts_cluster
+        from planc_runtime.pytest_plugin.scheduler import Scheduler, is_divisible, starts_cluster
 
-        if sum(map(starts_cluster, session.items)) < 2:
+        if sum(map(starts_cluster, session.items)) < 2 and not any(
+            map(is_divisible, session.items)
+        ):
             return None
         with closing(Scheduler(self._session, session.items)) as scheduler:
             self._scheduler = scheduler
@@ -101,6 +104,12 @@ class SideBySide:
             return (yield)
         with self._scheduler.calling(pyfuncitem):
             return (yield)
+
+
+def _may_overlap(session: pytest.Session) -> bool:
+    """A single scenario may still divide the trials of its `explore together`."""
+    facts = (each.stated_facts for each in map(declaration_of, session.items) if each)
+    return len(session.items) > 1 or any(e and Feature.OVERLAPS in e.features for e in facts)
 
 
 def _has_stack(session: pytest.Session) -> bool:

@@ -79,9 +79,10 @@ class SetupSharing:
         await world.share_setup(setup)
 
     def _replay_role(self) -> ReplayRole | None:
-        if Feature.OVERLAPS not in self.config.declaration.facts.features:
+        options = self.config.options
+        if Feature.OVERLAPS not in self.config.declaration.facts.features or options.stack > 1:
             return None
-        return ReplayRole.REPLAYS if self.config.options.calls else ReplayRole.PROVIDES
+        return ReplayRole.REPLAYS if options.calls else ReplayRole.PROVIDES
 
     def _obstacle(self, node: ClusterNode, others: Sequence[ClusterNode]) -> str:
         """A copy would undo the work of another node, and that node would notice the restart."""

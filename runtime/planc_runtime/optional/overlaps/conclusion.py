@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from typing import NamedTuple
 
 from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.clients.exchange_text import error_text, exchange_of
@@ -38,6 +39,13 @@ _LISTED = 6
 _TESTED = "tested"
 
 
+class Observations(NamedTuple):
+    """What one stack has noticed about the system while it ran its trials."""
+
+    gaps: Sequence[Gap]
+    notes: Sequence[str]
+
+
 @dataclass(frozen=True, slots=True)
 class Conclusion:
     config: ScenarioConfig
@@ -46,10 +54,11 @@ class Conclusion:
     search: Search
     workers: WorkerStart
     missed_jobs: MissedJobs
+    of_further_stacks: dict[int, Observations] = field(default_factory=dict)
 
-    def announce_findings(self) -> None:
+    def announce_findings(self, alarms: Sequence[Alarm]) -> None:
         # A later alarm may show that an `xfail` line covers an earlier one.
-        for alarm, _ in () if self.block.known else self._findings():
+        for alarm, _ in () if self.block.known else findings_among(alarms, ()):
             self.recorder.announce(_location_of(alarm), TEXT, finding_text.headline(alarm))
 
     def record_broken_calls(self) -> bool:
@@ -77,13 +86,19 @@ class Conclusion:
         if len(new := [alarm for alarm, known in findings if known is None]) == 1:
             self.recorder.summary.replay = self._replay(new[0])
 
+    def observations(self) -> Observations:
+        notes = [*self._omissions(), *map(Routine, self._routine_notes())]
+        return Observations(list(gaps_of(self.search)), notes)
+
     def record(self, *, is_dry: bool) -> None:
         self.record_findings()
         self._record_invariants()
         findings, has_failed = self._findings(), self.recorder.has_failed
         tally, doubts = self.search.tally, list(self._doubts())
         untested = list(calls_without_a_run(self.search, self.recorder.line_of))
-        untested += gaps_without_trials(self.search) if is_dry else gaps_of(self.search)
+        stacks = [self.observations(), *self.of_further_stacks.values()]
+        gaps = (gap for each in stacks for gap in each.gaps)
+        untested += gaps_without_trials(self.search) if is_dry else gaps
         untested += gaps_of_missed_jobs(self.missed_jobs, untested)
         unaccepted = [each for each in untested if not self._is_accepted(each)]
         advisories = list(self._advisories([alarm for alarm, _ in findings]))
@@ -91,8 +106,7 @@ class Conclusion:
             *_gap_texts([each for each in untested if each not in unaccepted], with_line=False),
             *map(_advisory_line, advisories),
             *self._server_errors(),
-            *self._omissions(),
-            *map(Routine, self._routine_notes()),
+            *dict.fromkeys(note for each in stacks for note in each.notes),
         ]
         for known in self.block.known:
             if self.search.selection or any(known is each for _, each in findings):
@@ -110,6 +124,7 @@ class Conclusion:
             "trials": tally.done.total(),
             "trials_left": tally.left_out,
             "writes": account,
+            "stacks": len(stacks),
             "trial_list": [each._asdict() for each in tally.listed],
             "advisories": [
                 {"headline": finding_text.headline(each), "evidence": finding_text.evidence(each)}
@@ -269,10 +284,10 @@ class Conclusion:
         """Yield how the trials were run and compared. Only the report and `-v` show that."""
         tally, session = self.search.tally, self.search.runner.session
         observer = self.search.runner.observer
-        if tally.spared:
-            yield (
-                f"only some writes met {' and '.join(tally.spared)}; `planc hunt` tries the others"
-            )
+        if folders := [f"stack-{each}" for each in sorted(self.of_further_stacks)]:
+            yield f"further stacks ran some of the trials; their logs are in {', '.join(folders)}"
+        if spared := " and ".join(sorted(set(tally.spared))):
+            yield f"only some writes met {spared}; `planc hunt` tries the others"
         if tally.void:
             yield f"{plural(tally.void, 'trial')} tested nothing: no call was held or accepted"
         if tally.behind_mutex:

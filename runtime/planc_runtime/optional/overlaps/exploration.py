@@ -4,12 +4,16 @@ from __future__ import annotations
 
 from asyncio import CancelledError
 from functools import partial
+from math import inf
 
 from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.stack_pool import StackPool
 from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.errors import StepFailed
+from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.optional.databases.contents import DatabaseError
-from planc_runtime.optional.overlaps.conclusion import Conclusion
+from planc_runtime.optional.overlaps.conclusion import TEXT, Conclusion
+from planc_runtime.optional.overlaps.further_stacks import FirstStack, serve
 from planc_runtime.optional.overlaps.missed_jobs import MissedJobs
 from planc_runtime.optional.overlaps.runs import Runner
 from planc_runtime.optional.overlaps.search import Search
@@ -23,7 +27,7 @@ async def explore(
     config: ScenarioConfig, recorder: Recorder, block: ExploreTogether, search: Search
 ) -> None:
     session, now = search.runner.session, search.runner.observer.now
-    limits = (config.options.overlap_seconds, block.seconds)
+    limits = (config.options.overlap_seconds, inf if search.selection else block.seconds)
     seconds = next((each for each in limits if each is not None), None)
     workers = WorkerStart(search.services.topology, search.runner.observer)
     if seconds != 0 and search.services.workers:
@@ -35,7 +39,15 @@ async def explore(
     if not recorder.quiet:
         search.on_trial = partial(_show_progress, config)
     session.slow_work.is_sought = seconds != 0
+    # Only a scenario's first block is divided, because a further stack cannot wait for the next.
+    pool = None if recorder.notes.explorations else config.options.stack_pool
+    if config.options.stack > 1:
+        await _explore_on_further_stack(conclusion, pool)
+        return
+    first_stack = FirstStack(search, conclusion, pool)
     try:
+        if seconds is None:
+            await first_stack.invite()
         await session.run()
         if conclusion.record_broken_calls() and not block.is_whole_session:
             return
@@ -43,8 +55,10 @@ async def explore(
         is_usable = not (session.refused and block.invariants)
         if is_usable:
             await _check_run_in_order(search.runner)
-        if is_usable and seconds != 0:
-            await search.run(began + session.slow_work.seconds, seconds)
+        if is_usable and seconds is None:
+            await first_stack.run()
+        elif is_usable and seconds:
+            await search.run_for(began + session.slow_work.seconds, seconds)
         await workers.review(session.entries.values())
         if is_usable and seconds != 0 and not search.has_new_finding():
             await _find_missed_jobs(search, workers, missed_jobs)
@@ -55,7 +69,21 @@ async def explore(
     else:
         conclusion.record(is_dry=seconds == 0)
     finally:
+        first_stack.close()
         recorder.notes.explorations.append((began, now()))
+
+
+async def _explore_on_further_stack(conclusion: Conclusion, pool: StackPool | None) -> None:
+    search, recorder = conclusion.search, conclusion.recorder
+    began = search.runner.observer.now()
+    await search.runner.session.run()
+    if pool is not None:
+        await _check_run_in_order(search.runner)
+        await serve(search, conclusion, pool, conclusion.config.options.stack)
+    await search.runner.session.finish()
+    verdict = Verdict(Result.PASSED, "the first stack has the results")
+    recorder.record_expectation(search.block.location, TEXT, verdict)
+    recorder.notes.explorations.append((began, search.runner.observer.now()))
 
 
 async def _find_missed_jobs(search: Search, workers: WorkerStart, missed_jobs: MissedJobs) -> None:

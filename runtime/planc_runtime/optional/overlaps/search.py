@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
-from math import isfinite
+from math import inf, isfinite
 
 from planc_runtime.optional.overlaps import trial_list
 from planc_runtime.optional.overlaps.changes import Aspect, Place, parts_of
@@ -29,6 +29,7 @@ from planc_runtime.optional.overlaps.trials import (
     Advisory,
     Alarm,
     Method,
+    Priority,
     Rank,
     Round,
     Subject,
@@ -42,9 +43,6 @@ from planc_runtime.plan.overlaps import ExploreTogether
 from planc_vocabulary.overlaps import Harm
 
 _REPETITIONS, _REPETITIONS_WITHOUT_HOLD = 3, 40
-_FURTHER_TRIALS = 24
-"""The size of the round `FURTHER` without `for`. Unlike a time, it is the same on every host."""
-_LONGEST_SEARCH = 1200.0
 _SHARES = {Round.SECOND: 0.7, Round.FURTHER: 0.7, Round.LIMITS: 0.85}
 """The share of the time after which each round leaves the rest to the later ones."""
 _INCIDENT_SHARE = 0.3
@@ -60,30 +58,46 @@ class Search:
     incidents: Incidents
     tally: Tally = field(default_factory=Tally)
     alarms: list[Alarm] = field(default_factory=list)
-    on_alarm: Callable[[], None] = lambda: None
+    on_alarm: Callable[[Sequence[Alarm]], None] = lambda _alarms: None
+    """Gets all alarms so far."""
     on_trial: Callable[[Subject, Trial], None] = lambda _subject, _trial: None
-    _subjects: list[Subject] = field(default_factory=list)
+    writes: list[Entry] = field(default_factory=list)
+    """Those that can be repeated."""
+    subjects: list[Subject] = field(default_factory=list)
+    planned: list[list[Rank]] = field(default_factory=list)
+    """The ranks of each subject's trials before any of them has run."""
     _studied: set[Subject] = field(default_factory=set)
     _harmed: set[Subject] = field(default_factory=set)
-    _further_trials: int = 0
     _watched: set[Place] = field(default_factory=set)
     """The parts of tables that have been watched for the ticks of a timer."""
 
-    async def run(self, began: float, seconds: float | None) -> None:
-        try:
-            await self._run_rounds(began, seconds)
-        except RestoreFailed:
-            self._further_trials = 0
-            await self._run_rounds(began, seconds)
-
-    async def _run_rounds(self, began: float, seconds: float | None) -> None:
-        now, time = self.runner.observer.now, seconds or _LONGEST_SEARCH
-        subjects = Subjects(self.runner, self.services, self.tally, self.selection)
+    async def prepare(self) -> None:
+        """Choose the subjects. Raises RestoreFailed."""
+        subjects = self._chooser()
         await subjects.find_writes_outside_tables()
         if not self.selection:
             self.tally.writing_reads = await writing_reads(self.runner)
         runs = await subjects.repeatable_writes()
-        self._subjects = await subjects.of(runs) + subjects.under(self.incidents, runs)
+        self.writes = list(runs)
+        self.subjects = await subjects.of(runs) + subjects.under(self.incidents, runs)
+        self.planned = [[trial.rank for trial in each.pending] for each in self.subjects]
+
+    async def at_limit(self, entry: Entry) -> list[Subject]:
+        return await self._chooser().at_limit(entry, self.writes)
+
+    def _chooser(self) -> Subjects:
+        return Subjects(self.runner, self.services, self.tally, self.selection)
+
+    async def run_for(self, began: float, seconds: float) -> None:
+        """Run the trials that fit into a time. A block without one gets the `FixedSet`."""
+        try:
+            await self._run_rounds(began, seconds)
+        except RestoreFailed:
+            await self._run_rounds(began, seconds)
+
+    async def _run_rounds(self, began: float, time: float) -> None:
+        await self.prepare()
+        now, subjects = self.runner.observer.now, self.subjects
         # The first runs of a slow service must not leave the trials without any time.
         end = max(began + time, now() + time / 2)
         usable = 1 - _INCIDENT_SHARE if self.block.incidents else 1.0
@@ -91,62 +105,67 @@ class Search:
         # A replay has no end from which a share could be taken.
         if isfinite(time):
             ends |= {each: end - time * (1 - usable * share) for each, share in _SHARES.items()}
-        is_counted = seconds is None and not self.selection
         for each in (Round.FIRST, Round.SECOND):
-            await self._try_rounds([each], ends[each])
-        most = _FURTHER_TRIALS if is_counted else None
-        await self._try_rounds([Round.SECOND, Round.FURTHER], ends[Round.FURTHER], most)
-        unwalked = [entry for entry in runs if not self._loses_own_updates(entry)]
+            await self.try_rounds(subjects, [each], ends[each])
+        await self.try_rounds(subjects, [Round.SECOND, Round.FURTHER], ends[Round.FURTHER])
+        unwalked = [each for each in self.writes if not self.loses_own_updates(each, self.alarms)]
         while unwalked and now() < ends[Round.LIMITS] and not self._has_replayed():
-            self._subjects += await subjects.at_limit(unwalked.pop(0), list(runs))
-            await self._try_rounds([Round.FIRST], end)
-            await self._try_rounds([Round.SECOND], ends[Round.LIMITS])
-        await self._try_rounds([Round.SECOND, Round.FURTHER], ends[Round.LIMITS], most)
-        await self._try_rounds([Round.INCIDENTS, Round.CRASHES, Round.RESTARTS], end)
-        if not is_counted:
-            await self._try_rounds(list(Round), end)
-        if not self._has_replayed():
-            self._count_left_out(unwalked, is_counted=is_counted)
-
-    def _count_left_out(self, unwalked: Sequence[Entry], *, is_counted: bool) -> None:
-        """A time in the plan accepts that trials are left out, except those of the first round."""
-        rounds = [trial.rank.round for subject in self._subjects for trial in subject.pending]
-        self.tally.left_out = len(unwalked) + len(rounds) - rounds.count(Round.MORE_RESTARTS)
-        needed = set(Round) - {Round.FURTHER, Round.MORE_RESTARTS} if is_counted else {Round.FIRST}
-        faults = (trial.incident for subject in self._subjects for trial in subject.pending)
-        slow = (fault for fault in faults if fault and self.incidents.is_slow(fault))
-        self.tally.spared = list(dict.fromkeys(f"`{fault.describe()}`" for fault in slow))
-        self.tally.out_of_time.update(unwalked if is_counted else ())
-        for subject in self._subjects:
-            self._list(subject, subject.pending, trial_list.LEFT_OUT)
-            if any(trial.rank.round in needed for trial in subject.pending):
+            subjects += await self.at_limit(unwalked.pop(0))
+            await self.try_rounds(subjects, [Round.FIRST], end)
+            await self.try_rounds(subjects, [Round.SECOND], ends[Round.LIMITS])
+        await self.try_rounds(subjects, [Round.SECOND, Round.FURTHER], ends[Round.LIMITS])
+        await self.try_rounds(subjects, [Round.INCIDENTS, Round.CRASHES, Round.RESTARTS], end)
+        await self.try_rounds(subjects, list(Round), end)
+        if self._has_replayed():
+            return
+        self.tally.left_out += len(unwalked)
+        self.count_left_out(subjects, list(Round))
+        # A time in the plan accepts that trials are left out, except those of the first round.
+        for subject in subjects:
+            if any(trial.rank.round is Round.FIRST for trial in subject.pending):
                 self.tally.out_of_time.update(subject.entries)
 
-    async def _try_rounds(
-        self, rounds: Sequence[Round], end: float, most: int | None = None
+    def count_left_out(self, subjects: Sequence[Subject], rounds: Collection[Round]) -> None:
+        for subject in subjects:
+            trials = [each for each in subject.pending if each.rank.round in rounds]
+            self._list(subject, trials, trial_list.LEFT_OUT)
+            self.tally.left_out += sum(e.rank.round is not Round.MORE_RESTARTS for e in trials)
+            faults = filter(None, (each.incident for each in trials))
+            self.tally.spared += (f"`{e.describe()}`" for e in faults if self.incidents.is_slow(e))
+
+    async def try_rounds(
+        self,
+        subjects: Sequence[Subject],
+        rounds: Sequence[Round],
+        end: float = inf,
+        *,
+        most: int | None = None,
+        turn: int | None = None,
     ) -> None:
+        """Run the trials of some rounds, the best first. `most` limits the round `FURTHER`."""
+        further_trials = 0
         while self.runner.observer.now() < end and not self._has_replayed():
-            if self._further_trials == most:
+            if further_trials == most:
                 rounds = [each for each in rounds if each is not Round.FURTHER]
             trials = [
                 (subject, trial)
-                for subject in self._subjects
+                for subject in subjects
                 for trial in subject.pending
-                if trial.rank.round in rounds
+                if trial.rank.round in rounds and turn in (None, trial.rank.turn)
             ]
             if not trials:
                 return
-            subject, trial = min(trials, key=lambda each: self._priority(*each))
+            subject, trial = min(trials, key=lambda each: self.priority(*each))
             self.on_trial(subject, trial)
             try:
                 if subject in self._studied:
                     subject.pending.remove(trial)
-                    self._further_trials += trial.rank.round is Round.FURTHER
+                    further_trials += trial.rank.round is Round.FURTHER
                     self._list(subject, [trial], await self._try(subject, trial))
                 elif await subject.study():
                     self._studied.add(subject)
                 elif len(set(subject.entries)) > 1 or not await self._renews(subject):
-                    self._subjects.remove(subject)
+                    subject.pending.clear()
             except Void:
                 if await self._renews(subject):
                     subject.pending.append(trial)
@@ -158,7 +177,7 @@ class Search:
                 self.tally.void += len(subject.pending)
                 self._list(subject, subject.pending, trial_list.VOID)
                 self._note_unmet(subject, trial)
-                self._subjects.remove(subject)
+                subject.pending.clear()
 
     def _list(self, subject: Subject, trials: Sequence[Trial], result: str) -> None:
         self.tally.listed += (trial_list.listed(subject, each, result) for each in trials)
@@ -171,7 +190,7 @@ class Search:
                 return True
         return False
 
-    def _priority(self, subject: Subject, trial: Trial) -> tuple[Round, bool, Rank]:
+    def priority(self, subject: Subject, trial: Trial) -> Priority:
         """The further trials of a pair that has failed mostly show the same harm again."""
         is_postponed = trial.rank.round is Round.FURTHER and subject in self._harmed
         return trial.rank.round, is_postponed, trial.rank
@@ -180,12 +199,12 @@ class Search:
         if trial.incident is not None:
             self.tally.unmet[subject.entries[0]] = trial.incident
 
-    def _loses_own_updates(self, entry: Entry) -> bool:
+    def loses_own_updates(self, entry: Entry, alarms: Sequence[Alarm]) -> bool:
         """Such a write would also exceed its limit, which is no second finding.
 
         A line that accepts the lost update does not accept that, so the limit is then tried.
         """
-        losses = [each for each in self.alarms if each.kind is Harm.LOST_UPDATE]
+        losses = [each for each in alarms if each.kind is Harm.LOST_UPDATE]
         accepted = [each for each in losses if each.acceptance(self.block.known)]
         return any(
             not any(map(alarm.has_cause_of, accepted))
@@ -239,8 +258,9 @@ class Search:
             alarms = await self._without_ticks(subject, await self._confirmed(subject, failures))
         for alarm in alarms:
             self._report(alarm)
-            if alarm.fails:
-                self._harmed.add(subject)
+        # Whether another subject has shown the same cause before depends on the stack.
+        if any(each.fails for each in (*known, *alarms)):
+            self._harmed.add(subject)
         found = [*known, *alarms, *self.alarms[reported:]]
         is_allowed = self.tally.allowed[allowed:] and not found
         return trial_list.ALLOWED if is_allowed else trial_list.result_of(found)
@@ -289,16 +309,22 @@ class Search:
         if self._is_known(alarm):
             return
         self.alarms.append(alarm)
-        self.on_alarm()
+        self.on_alarm(self.alarms)
         session = self.runner.session
         if not session.may_restore:
             session.reads = [each for each in session.reads if each not in alarm.broken]
 
     def _is_known(self, alarm: Alarm) -> bool:
-        # Each call and kind keeps its own alarm, because an `xfail` line may name any of them.
-        own = (each for each in self.alarms if each.culprit.call.name == alarm.culprit.call.name)
-        alike = (each for each in own if (each.kind, each.fails) == (alarm.kind, alarm.fails))
-        return any(map(alarm.has_cause_of, alike))
+        return _is_among(alarm, self.alarms)
+
+    @staticmethod
+    def distinct(alarms: Sequence[Alarm]) -> list[Alarm]:
+        """Keep the first of the alarms that several stacks have reported."""
+        kept: list[Alarm] = []
+        for alarm in alarms:
+            if not _is_among(alarm, kept):
+                kept.append(alarm)
+        return kept
 
     async def _confirmed(self, subject: Subject, alarms: Sequence[Alarm]) -> list[Alarm]:
         """Repeat the serial runs and the trial, with more time for late work."""
@@ -317,3 +343,13 @@ class Search:
             return [replace(e, is_forbidden=e.is_forbidden_by(self.block.rules)) for e in once]
         self.tally.unconfirmed += alarms
         return []
+
+
+def _is_among(alarm: Alarm, others: Sequence[Alarm]) -> bool:
+    if isinstance(alarm.kind, Violation):
+        broken = (each.kind.location for each in others if isinstance(each.kind, Violation))
+        return alarm.kind.location in broken
+    # Each call and kind keeps its own alarm, because an `xfail` line may name any of them.
+    own = (each for each in others if each.culprit.call.name == alarm.culprit.call.name)
+    alike = (each for each in own if (each.kind, each.fails) == (alarm.kind, alarm.fails))
+    return any(map(alarm.has_cause_of, alike))

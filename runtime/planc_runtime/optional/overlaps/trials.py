@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections import Counter
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field, fields, replace
 from enum import Enum, IntEnum, auto
 from typing import Any, NamedTuple, Protocol
 
@@ -69,6 +69,10 @@ class Rank(NamedTuple):
     round: Round
     tier: Tier = Tier.AFTER_READ
     turn: int = 0
+
+
+Priority = tuple[Round, bool, Rank]
+"""The same, but the further trials of a subject that has failed come after the others."""
 
 
 class Trial(NamedTuple):
@@ -237,6 +241,19 @@ class Tally:
     """The pairs that work in no common state."""
     server_errors: list[str] = field(default_factory=list)
     """The calls that got a server error only in an overlap, each with the other call."""
+
+    def add(self, other: Tally) -> None:
+        """Add the tally of another stack."""
+        for name in (each.name for each in fields(self)):
+            own, more = getattr(self, name), getattr(other, name)
+            setattr(self, name, own + more if isinstance(own, Counter | int | list) else own | more)
+
+    def take(self) -> Tally:
+        """Return a copy, and begin again."""
+        taken, empty = replace(self), Tally()
+        for name in (each.name for each in fields(self)):
+            setattr(self, name, getattr(empty, name))
+        return taken
 
 
 class Subject(Protocol):

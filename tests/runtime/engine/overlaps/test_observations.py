@@ -6,9 +6,11 @@ from unittest.mock import AsyncMock, MagicMock, Mock
 
 import pytest
 
+from planc_runtime.engine.options import Options
 from planc_runtime.engine.startup.mock_server import MockServer
 from planc_runtime.optional.overlaps import exploration
 from planc_runtime.optional.overlaps.changes import Aspect, Place
+from planc_runtime.optional.overlaps.further_stacks import FirstStack
 from planc_runtime.optional.overlaps.mock_effects import MockEffects
 from planc_runtime.optional.overlaps.observer import LateWork
 from planc_runtime.optional.overlaps.pair_trials import Pair
@@ -144,7 +146,7 @@ def test_the_search_after_a_failed_restore_gets_all_its_further_trials(monkeypat
     subjects.of.side_effect = [[first], [second]]
     monkeypatch.setattr("planc_runtime.optional.overlaps.search.Subjects", lambda *_: subjects)
 
-    asyncio.run(new_search().run(0.0, None))
+    asyncio.run(FirstStack(new_search(), Mock(), None).run())
 
     assert second.attempt.call_count == 24
 
@@ -156,7 +158,7 @@ def test_an_interrupt_keeps_the_findings_so_far(monkeypatch):
     search.runner.session.run = AsyncMock(side_effect=asyncio.CancelledError)
 
     with pytest.raises(asyncio.CancelledError):
-        asyncio.run(exploration.explore(Mock(), Mock(), search.block, search))
+        asyncio.run(exploration.explore(Mock(options=Options()), Mock(), search.block, search))
 
     conclusion().record_findings.assert_called_once()
 

@@ -1,0 +1,208 @@
+"""The first stack's use of further ones, and the work of a further stack.
+
+A further stack runs the whole scenario in a process of its own. In the block, it prepares like the
+first stack, and then runs the batches that it is sent. Its results count only if it has learned the
+same about the writes, and if the rest of its scenario passes. Otherwise the first stack runs those
+batches itself, so a crashed node or an error in a log is found where the user can see it.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+from collections.abc import Callable, Sequence
+from contextlib import closing, suppress
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from planc_runtime.engine.stack_pool import StackPool, required_stacks
+from planc_runtime.optional.overlaps.conclusion import Conclusion, Observations
+from planc_runtime.optional.overlaps.division import Batch, BatchResult, Division, StackLost
+from planc_runtime.optional.overlaps.fixed_set import FixedSet, OwnStack
+from planc_runtime.optional.overlaps.invariants import Violation
+from planc_runtime.optional.overlaps.search import Search
+from planc_runtime.optional.overlaps.session import RestoreFailed
+from planc_runtime.optional.overlaps.stack_link import StackLink
+from planc_runtime.optional.overlaps.trials import Tally
+from planc_runtime.plan.location import SourceLocation
+
+_POLL = 0.05
+
+
+class _Finish(NamedTuple):
+    groups: Sequence[int]
+    """Those whose remaining trials the stack accounts for."""
+
+
+class _Account(NamedTuple):
+    """All that a further stack has seen besides its alarms."""
+
+    tally: Tally
+    observations: Observations
+    held: Counter[SourceLocation]
+    undecided: Counter[SourceLocation]
+    broken: set[SourceLocation]
+    in_series: Sequence[Violation]
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class _FurtherStack:
+    number: int
+    link: StackLink
+
+    async def run(self, batch: Batch) -> BatchResult:
+        await self.link.send(batch)
+        result: BatchResult = await self.link.receive()
+        return result
+
+
+class FirstStack:
+    """The runner of the fixed set of trials. Without a `pool`, it runs them all itself."""
+
+    def __init__(self, search: Search, conclusion: Conclusion, pool: StackPool | None) -> None:
+        self._search, self._conclusion, self._pool = search, conclusion, pool
+        self._server: asyncio.Server | None = None
+        self._links: list[StackLink] = []
+        self._joined: list[_FurtherStack] = []
+        self._prepared = asyncio.Event()
+        self._outline: object = None
+        self._begin_division()
+
+    async def invite(self) -> None:
+        """Ask for further stacks, if planc has created all data that the trials change."""
+        session = self._search.runner.session
+        is_own = self._search.runner.observer.databases.is_disposable and session.may_restore
+        if self._pool is not None and self._server is None and is_own:
+            with suppress(OSError):  # The path may be too long for a socket.
+                self._server = await asyncio.start_unix_server(self._greet, self._pool.socket)
+                self._pool.set_wanted(True)
+
+    async def run(self) -> None:
+        await self.invite()
+        try:
+            await self._run()
+        except RestoreFailed:
+            self.close()
+            self._begin_division()
+            await self._run()
+
+    def close(self) -> None:
+        if self._pool is not None:
+            self._pool.set_wanted(False)
+        if self._server is not None:
+            self._server.close()
+        for link in self._links:
+            link.writer.close()
+        self._pool, self._joined = None, []
+        self._prepared.set()
+
+    def _begin_division(self) -> None:
+        self._own = OwnStack(self._search)
+        self._division = Division(self._own, lambda: self._search.on_alarm(self._set.alarms))
+        self._set = FixedSet(self._search, self._division)
+
+    async def _run(self) -> None:
+        search = self._search
+        await search.prepare()
+        self._outline = self._own.outline
+        self._prepared.set()
+        try:
+            await self._await_required_stacks()
+            await self._set.run_sure_trials()
+            if self._pool is not None:
+                # A stack that started now would be ready too late to be of much use.
+                self._pool.set_wanted(False)
+            await self._set.run_the_rest()
+            await self._settle_accounts()
+        except BaseException:
+            # The alarms of an unfinished batch are in no result.
+            search.alarms = search.distinct([*self._set.alarms, *search.alarms])
+            raise
+        search.alarms = self._set.alarms
+        untouched = self._division.without_stack(range(len(search.subjects)))
+        self._own.count_left_out([*self._division.groups_of(self._own), *untouched])
+
+    async def _greet(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        self._links.append(link := _link(reader, writer, self._search))
+        with suppress(StackLost):
+            number, outline = await link.receive()
+            await self._prepared.wait()
+            if self._pool is not None and outline == self._outline:
+                self._joined.append(stack := _FurtherStack(number, link))
+                self._division.add(stack)
+                return
+        writer.close()
+
+    async def _await_required_stacks(self) -> None:
+        if (pool := self._pool) is None or self._server is None:
+            return
+
+        def have_joined_or_ended() -> bool:
+            missing = set(required_stacks() or ()) - {each.number for each in self._joined}
+            return all(pool.has_passed(each) is not None for each in missing)
+
+        await _until(have_joined_or_ended)
+
+    async def _settle_accounts(self) -> None:
+        pool, stacks = self._pool, [each for each in self._joined if self._division.has_used(each)]
+        self._pool = None  # No stack joins any more.
+        self._division.keep_only_first()
+        if pool is not None:
+            accounts = await asyncio.gather(*(self._account_of(each, pool) for each in stacks))
+            for stack, account in zip(stacks, accounts, strict=True):
+                if account is None:
+                    self._division.discard(stack)
+                else:
+                    self._add(stack.number, account)
+        await self._division.run([])
+
+    async def _account_of(self, stack: _FurtherStack, pool: StackPool) -> _Account | None:
+        try:
+            await stack.link.send(_Finish(self._division.groups_of(stack)))
+            account: _Account = await stack.link.receive()
+        except StackLost:
+            return None
+        await _until(lambda: pool.has_passed(stack.number) is not None)
+        return account if pool.has_passed(stack.number) else None
+
+    def _add(self, number: int, account: _Account) -> None:
+        self._search.tally.add(account.tally)
+        self._conclusion.of_further_stacks[number] = account.observations
+        invariants = self._search.runner.invariants
+        invariants.held += account.held
+        invariants.undecided += account.undecided
+        known = {each.location for each in invariants.in_series}
+        invariants.in_series += (each for each in account.in_series if each.location not in known)
+        invariants.broken |= account.broken
+
+
+async def serve(search: Search, conclusion: Conclusion, pool: StackPool, number: int) -> None:
+    """Run batches for the first stack, after the run in order."""
+    try:
+        reader, writer = await asyncio.open_unix_connection(pool.socket)
+    except OSError:
+        return  # The first stack has finished.
+    link, own = _link(reader, writer, search), OwnStack(search)
+    with closing(writer), suppress(StackLost, RestoreFailed):
+        await search.prepare()
+        search.tally.take()  # The first stack has counted the same.
+        await link.send((number, own.outline))
+        while isinstance(order := await link.receive(), Batch):
+            await link.send(await own.run(order))
+        own.count_left_out(order.groups)
+        tally, checks = search.tally.take(), search.runner.invariants
+        # Whether a write has had its overlaps is for the first stack to say.
+        search.tally.overlapped.update(search.runner.session.writes)
+        seen = conclusion.observations()
+        await link.send(
+            _Account(tally, seen, checks.held, checks.undecided, checks.broken, checks.in_series)
+        )
+
+
+def _link(reader: asyncio.StreamReader, writer: asyncio.StreamWriter, search: Search) -> StackLink:
+    return StackLink(reader, writer, search.runner.session.entries, search.incidents.faults)
+
+
+async def _until(condition: Callable[[], bool]) -> None:
+    while not condition():  # noqa: ASYNC110 (another process)
+        await asyncio.sleep(_POLL)

@@ -1,0 +1,89 @@
+"""The connection between the processes of two stacks, which run the same block.
+
+Each process has its own objects for the block's calls and incidents, so a message names them by
+their positions. The socket is in a folder that only this user can enter.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import io
+import pickle
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, fields, replace
+from functools import partial
+from typing import Any
+
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.optional.overlaps.division import StackLost
+from planc_runtime.optional.overlaps.stages import Entry, Stage, State
+from planc_runtime.plan.actions import Fault
+from planc_runtime.results.known_secrets import SECRETS
+
+_LENGTH = 8
+
+
+@dataclass(frozen=True, slots=True)
+class StackLink:
+    reader: asyncio.StreamReader
+    writer: asyncio.StreamWriter
+    entries: Mapping[int, Entry]
+    incidents: Sequence[Fault]
+
+    async def send(self, message: object) -> None:
+        """Raises StackLost."""
+        file = io.BytesIO()
+        # The evidence may quote a token of this stack, which the other process must redact.
+        _Pickler(file, self).dump((list(SECRETS.logins), message))
+        try:
+            self.writer.write(file.tell().to_bytes(_LENGTH) + file.getvalue())
+            await self.writer.drain()
+        except OSError:
+            raise StackLost from None
+
+    async def receive(self) -> Any:
+        """Raises StackLost."""
+        try:
+            length = int.from_bytes(await self.reader.readexactly(_LENGTH))
+            data = await self.reader.readexactly(length)
+        except (OSError, EOFError):
+            raise StackLost from None
+        logins, message = _Unpickler(io.BytesIO(data), self).load()
+        SECRETS.add_login(logins)
+        return message
+
+
+class _Pickler(pickle.Pickler):
+    def __init__(self, file: io.BytesIO, link: StackLink) -> None:
+        super().__init__(file)
+        self._incidents = {id(fault): index for index, fault in enumerate(link.incidents)}
+
+    def persistent_id(self, obj: object) -> tuple[str, int] | None:
+        if isinstance(obj, Entry):
+            return "entry", obj.position
+        return ("incident", self._incidents[id(obj)]) if id(obj) in self._incidents else None
+
+    def reducer_override(self, obj: object) -> Any:
+        """Leave out the means to go on from a run, because only its evidence is of use."""
+        if isinstance(obj, Stage):
+            return Stage, (obj.start, obj.contents, {}, obj.sent, obj.fresh)
+        if isinstance(obj, State):
+            return State, (obj.contents, ())
+        if isinstance(obj, Reply) and obj.request is not None:
+            reply = replace(obj, request=partial(str, obj.request()))
+            return Reply, tuple(getattr(reply, each.name) for each in fields(reply))
+        return NotImplemented
+
+
+class _Unpickler(pickle.Unpickler):
+    def __init__(self, file: io.BytesIO, link: StackLink) -> None:
+        super().__init__(file)
+        self._link = link
+
+    def persistent_load(self, pid: tuple[str, int]) -> object:
+        kind, position = pid
+        if kind == "incident":
+            return self._link.incidents[position]
+        if position not in self._link.entries:
+            raise StackLost
+        return self._link.entries[position]

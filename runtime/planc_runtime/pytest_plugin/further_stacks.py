@@ -1,0 +1,116 @@
+"""The further runs of a scenario, whose stacks take a part of the trials of its `explore together`.
+
+Each is a neighbour like any other run, with a seat and a guard, but it has no verdict of its own.
+Only the logs of its nodes remain, in the scenario's folder.
+"""
+
+from __future__ import annotations
+
+import shutil
+from collections.abc import Callable
+from contextlib import ExitStack, suppress
+from dataclasses import dataclass, replace
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+import pytest
+
+from planc_host.system_calls.resources import usable_cpus
+from planc_runtime.engine.options import Options
+from planc_runtime.engine.scenario_folder import alias_of, remove_data
+from planc_runtime.engine.stack_pool import StackPool, required_stacks
+from planc_runtime.plan.scenario import ScenarioDeclaration
+from planc_runtime.pytest_plugin.execution import folder_of
+from planc_runtime.pytest_plugin.forked_run import ForkedRun
+from planc_runtime.pytest_plugin.run_records import Departure
+from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
+from planc_vocabulary.scenario_facts import Feature
+
+_MOST_STACKS = 8
+"""Each stack repeats the run in order, so more of them would save little."""
+
+
+@dataclass(eq=False)
+class _Stack:
+    options: Options
+    fork: ForkedRun
+    leave: Callable[[], Departure]
+    """Gives back its room on the host."""
+    is_interrupted: bool = False
+
+
+def may_divide(declaration: ScenarioDeclaration, options: Options) -> bool:
+    """A further stack would repeat a load, and would keep its coverage and its defects' effects."""
+    facts = declaration.facts
+    if Feature.OVERLAPS not in facts.features or facts.workloads or not _numbers():
+        return False
+    is_special = options.coverage or options.control or options.survey or options.points
+    return not is_special and options.overlap_seconds is None
+
+
+def _numbers() -> range:
+    """Trials keep a core busy. The host looks idle only while a stack waits for late work."""
+    required = required_stacks()
+    return range(2, min(len(usable_cpus()), _MOST_STACKS) + 1) if required is None else required
+
+
+class FurtherStacks:
+    def __init__(self, item: pytest.Function, options: Options, resources: ExitStack) -> None:
+        folder = resources.enter_context(TemporaryDirectory(prefix="planc-stacks-"))
+        self._item, self._options = item, options
+        self.pool = StackPool(Path(folder))
+        self._numbers = list(_numbers())
+        self._running: list[_Stack] = []
+        self._ended: list[Options] = []
+
+    @property
+    def running(self) -> int:
+        return len(self._running)
+
+    @property
+    def wants_another(self) -> bool:
+        return bool(self._numbers) and self.pool.is_wanted
+
+    def next_options(self) -> Options:
+        number = self._numbers.pop(0)
+        return replace(self._options, stack_pool=self.pool, stack=number, progress=None)
+
+    def add(self, options: Options, fork: ForkedRun, leave: Callable[[], Departure]) -> None:
+        self._running.append(_Stack(options, fork, leave))
+
+    def give_up(self) -> None:
+        while self._numbers:
+            self.pool.note_end(self._numbers.pop(), has_passed=False)
+
+    def collect(self) -> None:
+        """Tell the first stack about those that have ended."""
+        for stack in list(self._running):
+            stack.fork.progress()
+            if (ending := stack.fork.ending) is None:
+                continue
+            self._running.remove(stack)
+            self._ended.append(stack.options)
+            summary = ScenarioSummary.find(folder_of(self._item, stack.options))
+            is_whole = stack.leave().cause is None and not (ending.error or ending.is_interrupted)
+            expected = (ScenarioVerdict.PASSED, ScenarioVerdict.XFAILED)
+            has_passed = is_whole and summary is not None and summary.verdict in expected
+            self.pool.note_end(stack.options.stack, has_passed=has_passed)
+
+    def interrupt(self) -> None:
+        """A second interrupt would cut the clean-up short."""
+        self._numbers.clear()
+        for stack in self._running:
+            if not stack.is_interrupted:
+                stack.is_interrupted = True
+                stack.fork.interrupt()
+
+    def keep_logs(self) -> None:
+        """Call this when the scenario has ended on all stacks."""
+        for options in self._ended:
+            folder = folder_of(self._item, options)
+            with suppress(OSError):
+                shutil.move(folder / "logs", folder_of(self._item) / f"stack-{options.stack}")
+            remove_data(folder, alias_of(folder, options))
+            shutil.rmtree(folder, ignore_errors=True)
+            with suppress(OSError):
+                folder.parent.rmdir()

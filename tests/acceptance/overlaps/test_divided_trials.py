@@ -1,0 +1,39 @@
+"""The findings and the trials of `explore together` do not depend on the number of stacks."""
+
+from xml.etree import ElementTree
+
+import pytest
+
+from .test_explore_together import BOOK, MOVE, PLAN, VOTE, explore, findings, races
+
+pytestmark = pytest.mark.system
+
+FIXED_SET = PLAN.replace(" for %(time)s", "")
+
+
+def results(summary):
+    trials = summary.expectations[-1].data["trial_list"]
+    return (
+        summary.verdict,
+        findings(summary),
+        [each.measured for each in races(summary)],
+        sorted(tuple(each.values()) for each in trials),
+    )
+
+
+@pytest.mark.parametrize("product", ["sqlite", pytest.param("postgres", marks=pytest.mark.nightly)])
+def test_two_stacks_run_the_trials_of_one_and_find_the_same(tmp_path, monkeypatch, product):
+    block = [BOOK, MOVE, VOTE, "call api.programme()", "crash web"]
+    alone = explore(tmp_path, "buggy", block, product, plan=FIXED_SET)
+    monkeypatch.setenv("PLANC_STACKS", "2")
+
+    divided = explore(tmp_path, "buggy", block, product, plan=FIXED_SET)
+
+    assert [each.expectations[-1].data["stacks"] for each in (alone, divided)] == [1, 2]
+    assert len(findings(alone)) == 3
+    assert results(divided) == results(alone)
+    [folder] = tmp_path.glob("reports/*/scenarios/*")
+    assert list(folder.glob("stack-2/*.log"))
+    assert not list(tmp_path.glob("reports/*/stack-2"))
+    [junit] = tmp_path.glob("reports/*/junit.xml")
+    assert len(ElementTree.parse(junit).findall(".//testcase")) == 1
