@@ -28,6 +28,8 @@ class OwnStack:
 
     search: Search
     _at_limit: dict[int, list[Subject]] = field(default_factory=dict)
+    _alarms: dict[int, Sequence[Alarm]] = field(default_factory=dict)
+    """Those of each batch, by its number."""
 
     @property
     def outline(self) -> object:
@@ -44,6 +46,9 @@ class OwnStack:
 
     async def run(self, batch: Batch) -> BatchResult:
         search = self.search
+        # A lost stack's batch comes late, and the alarms of later ones must not displace its own.
+        earlier = (alarms for number, alarms in self._alarms.items() if number < batch.number)
+        search.alarms = [alarm for alarms in earlier for alarm in alarms]
         known, write = len(search.alarms), batch.group - len(search.subjects)
         if write >= 0 and batch.group not in self._at_limit:
             self._at_limit[batch.group] = await search.at_limit(search.writes[write])
@@ -55,7 +60,8 @@ class OwnStack:
             for trial in subject.pending
             if trial.rank.round is Round.FURTHER
         ]
-        return BatchResult(search.alarms[known:], further)
+        self._alarms[batch.number] = search.alarms[known:]
+        return BatchResult(self._alarms[batch.number], further)
 
     def count_left_out(self, groups: Iterable[int]) -> None:
         subjects = [subject for group in groups for subject in self._group(group)]

@@ -70,8 +70,10 @@ class FirstStack:
 
     async def invite(self) -> None:
         """Ask for further stacks, if planc has created all data that the trials change."""
-        session = self._search.runner.session
-        is_own = self._search.runner.observer.databases.is_disposable and session.may_restore
+        databases = self._search.runner.observer.databases
+        # A service whose database planc has not found may keep its data anywhere.
+        is_found = databases.nodes or databases.restore_obstacle is None
+        is_own = is_found and databases.is_disposable
         if self._pool is not None and self._server is None and is_own:
             with suppress(OSError):  # The path may be too long for a socket.
                 self._server = await asyncio.start_unix_server(self._greet, self._pool.socket)
