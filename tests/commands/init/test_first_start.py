@@ -33,3 +33,22 @@ def test_only_an_idle_listener_ends_the_first_attempt_early(
     assert not first_start.observe(str(file), [])
 
     assert (sum(pauses) < first_start.OPENS_WITHIN) == ends_early
+
+
+def test_the_service_is_awaited_although_a_worker_answers_first(tmp_path, monkeypatch):
+    pauses = []
+    clock = SimpleNamespace(monotonic=lambda: sum(pauses), sleep=pauses.append)
+    addresses = {"web": "a", "worker": "b"}
+    networks = Mock(addresses=addresses, ages=lambda: addresses)
+    networks.ports = lambda name: [9100] if name == "worker" else [8000] * (sum(pauses) > 40)
+    monkeypatch.setattr(first_start, "time", clock)
+    monkeypatch.setattr(first_start, "NodeNetworks", lambda _: networks)
+    monkeypatch.setattr(
+        first_start, "probed", lambda _, door: (first_start.OpenPort(door.port, "/", 200), True)
+    )
+    file = tmp_path / "order"
+    file.write_bytes(pickle.dumps(first_start.Order(["web", "worker"], False)))
+
+    assert first_start.observe(str(file), [], [])
+
+    assert first_start.main_port(pickle.loads(file.read_bytes())).number == 8000

@@ -92,14 +92,17 @@ def observe(order_file: str, *groups: Any) -> bool:
                 answers |= {door: answer} if answer else {}
                 settled |= {door} if is_final else set()
             answers = {door: each for door, each in answers.items() if door in doors}
-            if doors <= settled and any(each.is_success for each in answers.values()):
+            # The first command is the service. A worker may offer its metrics long before that.
+            own = [each for door, each in answers.items() if door.service == services[0]]
+            if doors <= settled and any(each.is_success for each in own):
                 break
-            if any(each.path or each.number < FIRST_RANDOM_PORT for each in answers.values()):
+            if any(each.path or each.number < FIRST_RANDOM_PORT for each in own):
                 seconds = _SETTLES_WITHIN * (1 if doors <= settled else 4)
                 deadline = min(deadline, time.monotonic() + seconds)
             if not (doors or is_last_attempt) and activity.only_listens():
                 break
-            if not doors and len(networks.ages()) < len(services):
+            has_port = any(door.service == services[0] for door in doors)
+            if not has_port and len(networks.ages()) < len(services):
                 # The scenario reports the exit, unless the command has left a daemon behind.
                 deadline = min(deadline, time.monotonic() + _DAEMON_OPENS_WITHIN)
             time.sleep(_POLL_SECONDS)

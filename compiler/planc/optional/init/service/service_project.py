@@ -241,6 +241,8 @@ class ServiceProject:
 
 
 def _listeners(ports: _Ports) -> Iterator[str]:
+    if not ports[service := next(iter(ports))]:
+        yield f"warning: {service} opened no port, although the first --command is the service"
     for name, found in ports.items():
         for port in found[:1]:
             answer = f" and answers GET {port.path} with {port.status}" if port.path else ""
