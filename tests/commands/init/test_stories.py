@@ -328,6 +328,74 @@ def test_equal_ids_get_their_true_origins_whatever_their_names():
     assert "json { count: 1, target: target_value, wall_id: 1 }" in text
 
 
+class WithParcels(Shop):
+    """A parcel names a board and a card in fields of one name. Only `itemId` is checked."""
+
+    def api(self, method, path, headers, body):
+        if path == "1/parcels":
+            is_known = "itemId" not in body or f"card/{body['itemId']}" in self.rows
+            return (201, self.add("parcel", {})) if is_known else (404, {})
+        return super().api(method, path, headers, body)
+
+
+def with_parcel(fields):
+    person = with_key()
+    person.send = sender(WithParcels())
+    person.api("POST", "1/boards", {"title": "My plans"})
+    person.api("POST", "1/boards/1/cards", {"text": "Buy paint", "colour": "red"})
+    person.api("POST", "1/parcels", fields)
+    return replayed(person.exchanges, WithParcels())[1]
+
+
+def test_the_outer_field_says_which_of_two_equal_ids_is_meant():
+    text = with_parcel({"board": {"optionId": 1}, "card": {"optionId": 1}})
+
+    board, card = (
+        re.search(rf"let (\w+) = call \w+.create_{e}", text)[1] for e in ("board", "card")
+    )
+    assert f"create_parcel({board}, {card})" in text
+    assert "equal number" not in text
+
+
+def test_an_id_that_neither_a_name_nor_a_replay_confirms_is_named():
+    text = with_parcel({"paymentId": 1})
+
+    assert "so check them:\n paymentId in POST /api/1/parcels from POST /api/1/boards" in text
+
+
+def test_an_id_that_a_replay_confirms_is_not_named():
+    assert "equal number" not in with_parcel({"itemId": 1})
+
+
+class Redirecting(Shop):
+    """A vote redirects with 307 after it has written. So does an old URL, which writes nothing."""
+
+    def answer(self, method, path, headers, body):
+        if path.endswith("/vote") and (board := self.rows.get(f"board/{path.split('/')[2]}")):
+            board["votes"] = board.get("votes", 0) + 1
+            return 307, [("location", "/results")], ""
+        if path in ("/old/boards", "/api/1/boards/"):
+            return 307, [("location", "/api/1/boards")], ""
+        return super().answer(method, path, headers, body)
+
+
+@pytest.mark.parametrize("method", ["GET", "POST"])
+def test_a_request_that_redirects_with_307_is_a_write_if_it_changes_a_table(method):
+    person = with_key()
+    person.send = sender(Redirecting())
+    for path in ("/old/boards", "/api/1/boards/"):
+        person("POST", path)
+    person.api("POST", "1/boards", {"title": "My plans"})
+    person(method, "/boards/1/vote")
+
+    _, text = replayed(person.exchanges, Redirecting())
+
+    assert re.search(rf"{method} /boards/{{id}}/vote \(.*\) changes rows", text)
+    assert "ok on 307" in text
+    assert re.search(r"POST /old/boards \(.*\): it changes no table", text)
+    assert '"/api/1/boards/"' not in text
+
+
 def test_only_a_write_that_needs_another_text_for_its_repetition_gets_a_number():
     text = pinned()
 

@@ -11,7 +11,7 @@ from base64 import b64decode
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from urllib.parse import unquote
+from urllib.parse import unquote, urlsplit
 
 from planc.optional.init.binding.accounts import AccountFinder
 from planc.optional.init.binding.bodies import CONTENT_TYPES, decoded
@@ -45,6 +45,7 @@ from planc.optional.init.recording.survey.request_templates import leaves
 from planc.optional.init.recording.traffic_filter import is_write
 from planc_host.secret_variables import PASSWORD_FIELD
 from planc_runtime.clients.http_encoder import request_target
+from planc_runtime.clients.outcome import REPEATS
 from planc_runtime.interfaces.percent_encoding import ANYWHERE, percent_encode
 
 _OWN_HEADERS = re.compile(
@@ -54,7 +55,6 @@ _OWN_HEADERS = re.compile(
     r"|postman-token|purpose"
 )
 """Headers that a browser or the plan's client adds by itself."""
-_REPEATED = (307, 308)
 _SWITCHES = ("0", "1")
 _MAX_STEPS = 2000
 
@@ -75,8 +75,22 @@ def unfolded_script(
 
 
 def _has_succeeded(exchange: Exchange) -> bool:
-    status = exchange.answer.status
-    return 200 <= status < 400 and status not in _REPEATED
+    return 200 <= exchange.answer.status < 400 and not _only_corrects_url(exchange)
+
+
+def _only_corrects_url(exchange: Exchange) -> bool:
+    """Return whether a router asks for the same request again, as with a final slash or TLS.
+
+    Any other 307 may come from a handler that has written, which only a replay can show.
+    """
+    if exchange.answer.status not in REPEATS:
+        return False
+    try:
+        target = urlsplit(header(exchange.answer.headers, "location"))
+    except ValueError:
+        return False
+    path, _, query = exchange.request.target.partition("?")
+    return (target.path.rstrip("/"), target.query) == (path.rstrip("/"), query)
 
 
 def label_of(request: SentRequest) -> str:

@@ -86,6 +86,9 @@ class EarlierSteps:
         found = self._typed.get(use.value, [])
         return max(reversed(found), key=lambda e: e[0].noun == use.noun, default=None)
 
+    def has_written(self, noun: str) -> bool:
+        return any(step.noun == noun and not step.is_read for step, _ in self._steps)
+
     def was_shown(self, use: Use) -> bool:
         """Return whether a page offered the value as a choice."""
         choice = re.compile(rf"""value=["']{re.escape(use.value)}["']""")
@@ -103,7 +106,10 @@ class EarlierSteps:
             for offer in found[use]
         ]
         ranked.sort(key=lambda each: each[0])
-        found = (Given(step.index, offer.source, offer.is_text) for _, step, offer in ranked)
+        found = (
+            Given(step.index, offer.source, offer.is_text, _is_guess(offer, use))
+            for _, step, offer in ranked
+        )
         return list(dict.fromkeys(found))[:_MAX_ORIGINS] or self._unseen(use)
 
     def _unseen(self, use: Use) -> list[Given]:
@@ -167,6 +173,17 @@ def _is_version(step: Step, use: Use) -> bool:
     return is_about_one and use.value[:1].isdigit() and not ID.fullmatch(use.name)
 
 
+def _is_of_other_record(offer: Offer, use: Use) -> bool:
+    return not (use.is_distinctive or offer.is_certain or use.noun in offer.nouns)
+
+
+def _is_guess(offer: Offer, use: Use) -> bool:
+    is_own_field = isinstance(offer.source, FormField) and offer.name == use.name
+    return (
+        use.is_id and use.value.isdigit() and _is_of_other_record(offer, use) and not is_own_field
+    )
+
+
 def _rank(
     step: Step, offer: Offer, use: Use, *, is_sign_up: bool, is_echo: bool
 ) -> tuple[object, ...]:
@@ -183,7 +200,7 @@ def _rank(
     is_default = is_input and not use.is_id and any(slots_of(step.path))
     if offer.is_certain and not use.lead and use.value.isdigit() and not is_default:
         return 0, offer.depth > 9, -step.index
-    is_other = not (use.is_distinctive or offer.is_certain or use.noun in offer.nouns)
+    is_other = _is_of_other_record(offer, use)
     is_far = offer.depth > 7, offer.depth > 9, step.is_read, offer.depth > 3
     anchor = offer.source.anchor if isinstance(offer.source, TextPart) else None
     age = (step.index if is_echo else -step.index, 0) if anchor is None else (-anchor, step.index)

@@ -137,11 +137,14 @@ class Proposals:
             self._named[prefix] = slot
         return slot
 
-    def field(self, name: str, value: str | int, *, is_typed: bool) -> Slot:
-        """`is_typed` says that a person may have entered the value, as in the body of a write."""
+    def field(self, name: str, value: str | int, *, is_typed: bool, outer: str = "") -> Slot:
+        """`is_typed` says that a person may have entered the value, as in the body of a write.
+
+        `outer` is the field whose record has this one.
+        """
         if value == "":
             return Slot(name, value, [Fixed(value)])
-        use = self._use_of(name, value)
+        use = self._use_of(name, value, outer)
         ranked = dict(self._earlier_origins(use, is_typed=is_typed))
         is_choice = bool(CHOICE.fullmatch(name)) and " " not in use.value
         may_vary = is_typed and not use.is_secret
@@ -163,10 +166,14 @@ class Proposals:
         options = [option for rank in sorted(ranked) for option in ranked[rank]]
         return Slot(name, value, options, is_choice and is_plain(use.value))
 
-    def _use_of(self, name: str, value: str | int) -> Use:
+    def _use_of(self, name: str, value: str | int, outer: str) -> Use:
         noun, is_id = field_noun(short_name(name)) or self.noun, bool(ID.fullmatch(name))
         if noun == "parent":
             noun, is_id = self.noun, True
+        # In `{"carrier": {"optionId": 1}}`, only the outer field says which record is meant.
+        is_named = bool(field_noun(short_name(name))) and self._earlier.has_written(noun)
+        if is_id and outer and not is_named and self._earlier.has_written(field_noun(outer)):
+            noun = field_noun(outer)
         is_secret = self._credentials.is_secret(name, value)
         return Use(str(value), name, noun, is_id, self._names_record, is_secret)
 
@@ -196,22 +203,26 @@ class Proposals:
         slot.spelling = spelling
         return name + equals, slot
 
-    def values(self, value: Any, name: str, *, is_body: bool = False) -> Any:
+    def values(self, value: Any, name: str, *, is_body: bool = False, outer: str = "") -> Any:
         match value:
             case dict():
                 # A slot's name is for people, and a terminal cannot print a surrogate escape.
                 names = {key: key.encode(errors="replace").decode() for key in value}
-                return {self._key(k): self.values(each, names[k]) for k, each in value.items()}
+                outer = "" if is_body else name
+                return {
+                    self._key(k): self.values(e, names[k], outer=outer) for k, e in value.items()
+                }
             case bytes():
                 text = b64encode(value).decode()
                 return Slot(name, text, [Fixed(text)], is_binary=True)
             case list():
-                return [self.values(each, name) for each in value]
+                return [self.values(each, name, outer=outer) for each in value]
             case float():
                 return Slot(name, value, [Fixed(value)])
             case str() if pieces := split_document(value, name, is_body=is_body):
                 return self._document(name, value, pieces)
-        return self.field(name, value, is_typed=True) if type(value) in (str, int) else value
+        is_field = type(value) in (str, int)
+        return self.field(name, value, is_typed=True, outer=outer) if is_field else value
 
     def _document(self, name: str, text: str, pieces: Sequence[str | Embedded]) -> Slot | Document:
         whole = self.field(name, text, is_typed=True) if name != "query" else None

@@ -99,6 +99,8 @@ class Given:
     source: Source
     is_text: bool = True
     """Whether the source has it as a string."""
+    is_guess: bool = field(default=False, compare=False)
+    """Whether nothing but an equal number suggests it, as for the ids of two first records."""
 
 
 @dataclass(eq=False)

@@ -9,7 +9,7 @@ from enum import Enum, auto
 from typing import Any
 
 from planc.optional.init.learning.lessons import Lesson, Write
-from planc.optional.init.recording.exchanges import Door
+from planc.optional.init.recording.exchanges import REDIRECTS, Door
 from planc.optional.init.starting.stack_names import StackNames
 from planc.syntax import nodes as n
 from planc.syntax.printer import literal, printed
@@ -42,7 +42,7 @@ class Client:
         return cls(names.unique(name), protocol, names.group(door.service), settings)
 
     def accept_redirects(self, statuses: set[int]) -> None:
-        if redirects := sorted(statuses & {301, 302, 303}):
+        if redirects := sorted(statuses & REDIRECTS):
             self.settings.append(f"ok on {', '.join(map(str, redirects))}")
 
     def declare(self, proposal: str, text: str, qualifiers: Sequence[str] = ()) -> str:

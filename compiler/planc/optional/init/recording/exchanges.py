@@ -9,6 +9,7 @@ Headers = tuple[tuple[str, str], ...]
 """Names in lower case, with their values. A name can occur several times."""
 GRPC = "GRPC"
 """The method of a gRPC call. Its target is `SERVICE.METHOD`, and its messages are JSON."""
+REDIRECTS = frozenset({301, 302, 303, 307, 308})
 
 
 @dataclass(frozen=True)

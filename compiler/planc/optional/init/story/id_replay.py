@@ -22,7 +22,7 @@ from planc.optional.init.binding.steps import (
     Slot,
     Step,
 )
-from planc.optional.init.story.player import Player
+from planc.optional.init.story.player import Moment, Player
 from planc.optional.init.story.story import Request, Story, words_of
 from planc.optional.init.story.value_places import found_by_context, found_in_json
 
@@ -55,19 +55,35 @@ class IdReplay:
         player = self._player
         before = player.now()
         if player.send_as_before(request, before) is None:
+            self._prove_guesses(request, before)
             return True
         for choice in islice(self._choices(request), _MAX_ATTEMPTS):
-            with ExitStack() as undo:
+            if self._works_with(choice, request, before):
                 for slot, origin in choice.items():
-                    slot.try_out(origin, undo)
-                player.return_to(before)
-                player.send_all([*map(self._story.request_at, request.own_pages)])
-                if player.send_as_before(request, before) is None:
-                    undo.pop_all()
-                    for slot, origin in choice.items():
-                        slot.is_choice = isinstance(origin, Fixed)
-                    return True
+                    slot.choose(origin)
+                    slot.is_choice = isinstance(origin, Fixed)
+                request.proven_ids.update(choice)
+                self._prove_guesses(request, before)
+                return True
         return False
+
+    def _works_with(self, choice: _Choice, request: Request, before: Moment) -> bool:
+        with ExitStack() as undo:
+            for slot, origin in choice.items():
+                slot.try_out(origin, undo)
+            self._player.return_to(before)
+            self._player.send_all([*map(self._story.request_at, request.own_pages)])
+            return self._player.send_as_before(request, before) is None
+
+    def _prove_guesses(self, request: Request, before: Moment) -> None:
+        """An accepted id proves nothing if the application accepts the recorded number too."""
+        if request.step.is_read or not request.guessed_ids:
+            return
+        after = self._player.now()
+        for slot in request.guessed_ids:
+            if not self._works_with({slot: Fixed(slot.recorded)}, request, before):
+                request.proven_ids.add(slot)
+        self._player.return_to(after)
 
     def _choices(self, request: Request) -> Iterator[_Choice]:
         """Yield other origins for one id, then for two, and so on."""

@@ -47,6 +47,14 @@ class Request:
     """The reads that go with each attempt, because their tokens work only once."""
     bound_path: list[str | Slot] = field(default_factory=list)
     """The path before its constants were spelled out. A load varies some of them."""
+    proven_ids: set[Slot] = field(default_factory=set)
+    """The ids whose origin a replay has told from the other records with that id."""
+
+    @property
+    def guessed_ids(self) -> dict[Slot, Given]:
+        """The ids that it takes from a response only because the numbers were equal."""
+        origins = {slot: slot.origin for slot in self.step.slots if slot not in self.proven_ids}
+        return {slot: e for slot, e in origins.items() if isinstance(e, Given) and e.is_guess}
 
 
 @dataclass

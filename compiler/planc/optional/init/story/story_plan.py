@@ -18,6 +18,7 @@ from planc.optional.init.story.story import Purpose, Request, Story
 from planc.syntax.printer import comment, literal
 from planc.tools.format import NotFormatted, format_source
 from planc_formats.optional.compose.stack import Stack, plan_name
+from planc_runtime.clients.outcome import REPEATS
 from planc_vocabulary.faults import FAULTS
 from planc_vocabulary.overlaps import SKIPPED, UNTESTED
 
@@ -109,6 +110,8 @@ class StoryPlan:
                 )
             elif _may_be_search(request) and not self.blind_spot:
                 found[call] = _Exemption(UNTESTED, "it changes no table, as a search does")
+            elif _only_forwards(request) and not self.blind_spot:
+                found[call] = _Exemption(UNTESTED, "it changes no table, and is sent on elsewhere")
             elif kinds[kind] > _ALIKE and request.effect:
                 found[call] = _Exemption(SKIPPED, f"{_ALIKE} writes like it come before it")
             elif request.effect and not self.story.stores.has_sql:
@@ -210,10 +213,16 @@ class StoryPlan:
                 others.append(f"{title}: it changed no table before its answer")
             elif set(tables).difference(self.story.stores.session_tables):
                 others.append(f"{title}: it changes {', '.join(tables)}, so a run may test it too")
+        guesses = [
+            f"{slot.name} in {request.step.label} from {self.story.script.steps[given.step].label}"
+            for request in self.story.writes
+            for slot, given in request.guessed_ids.items()
+        ]
         sections = {
             "the plan tests these writes:": tested,
             "it also sends:": others,
             "these requests did not replay; correct their lines, or each run names them:": refused,
+            "it takes these ids from a response with an equal number, so check them:": guesses,
             "it keeps these recorded values, so check them before a commit:": [*self._remaining()],
         }
         for heading, lines in sections.items():
@@ -238,6 +247,11 @@ def _may_be_search(request: Request) -> bool:
     """Any other write without an effect may have been refused, which its user must decide."""
     is_answered = request.step.method == "POST" and request.step.answer.status == 200
     return is_answered and not (request.effect or request.refusal)
+
+
+def _only_forwards(request: Request) -> bool:
+    """Return whether a write has no effect, and its client had to repeat it at another URL."""
+    return request.step.answer.status in REPEATS and not (request.effect or request.refusal)
 
 
 def _is_same_request(one: Step, other: Step) -> bool:

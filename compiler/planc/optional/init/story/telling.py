@@ -21,7 +21,7 @@ from planc.optional.init.binding.steps import (
     as_constant,
     slots_of,
 )
-from planc.optional.init.recording.exchanges import Recording
+from planc.optional.init.recording.exchanges import REDIRECTS, Recording
 from planc.optional.init.story.first_draft import first_draft
 from planc.optional.init.story.id_replay import IdReplay
 from planc.optional.init.story.made_up_replay import MadeUpReplay
@@ -205,7 +205,8 @@ def _may_write(request: Request) -> bool:
     step = request.step
     words = path_words([*step.path, *step.selectors, step.action])
     has_verb = any(VERBS.get(word, "get") != "get" for word in words)
-    return step.answer.status in (204, 302, 303) or (has_verb and "<" not in Page(step.answer).text)
+    is_receipt = step.answer.status == 204 or step.answer.status in REDIRECTS
+    return is_receipt or (has_verb and "<" not in Page(step.answer).text)
 
 
 def _without_idle_reads(story: Story) -> Iterator[Request]:
