@@ -15,6 +15,7 @@ from planc.optional.init.learning.file_facts import file_facts
 from planc.optional.init.learning.stack_facts import StackFacts
 from planc.optional.init.learning.stack_observer import StackObserver
 from planc.optional.init.printing.draft import Moment
+from planc.optional.init.printing.plan_summary import summary_lines
 from planc.optional.init.printing.stack_plan import StackPlan
 from planc.optional.init.recording.survey.entries import Guesses
 from planc.optional.init.recording.survey.request_templates import Request
@@ -86,3 +87,18 @@ def test_a_failure_is_that_of_the_check_on_its_line() -> None:
     assert prune(lines, [result])
 
     assert (first.failure, twin.failure) == ("1 lost", "")
+
+
+@pytest.mark.parametrize("all_fail", [False, True])
+def test_a_check_that_fails_without_faults_is_left_out_and_the_others_decide(all_fail) -> None:
+    plan = plan_of("basic")
+    failing = plan.checks if all_fail else plan.checks[:1]
+    for check in failing:
+        check.write.failed[check.claim] = "1 lost"
+
+    plan = StackPlan(plan.stack, plan.facts)
+
+    text = plan.text('use "compose.yaml"')
+    assert ("expect reached" in text) == all_fail
+    assert f"#   {failing[0].text}" in text
+    assert f"{failing[0].claim}: 1 lost" in "".join(summary_lines(plan))

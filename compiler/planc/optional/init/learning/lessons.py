@@ -42,6 +42,8 @@ class ReadBack:
     absent_status: int = 404
     is_late: bool = False
     """Whether the states were seen to come after the response, as the result of a job does."""
+    values: frozenset[str] = frozenset()
+    """The values in its response for the first replay, which show the table that it reads."""
 
 
 @dataclass(frozen=True)

@@ -20,6 +20,8 @@ from planc.optional.init.learning.lessons import ReadBack
 from planc.optional.init.recording.exchanges import Answer
 from planc.optional.init.recording.survey.request_templates import DISRUPTIVE, Place, leaves
 from planc_host.secret_variables import SECRET_FIELD
+from planc_libraries.record_queries import text_of
+from planc_runtime.plan.html_forms import unescaped
 
 _MAX_READS = 4
 _WAITING = re.compile(r"(?i)pending|(en)?queued|processing|waiting|running|started|in.progress")
@@ -108,8 +110,11 @@ class ReadTrial:
 
     def results(self) -> Iterator[ReadBack]:
         """Yield what the read shows of the settled replays."""
+        after = [self._as_check(each) for each in self.done]
+        return (replace(each, values=_values(after[0])) for each in self._results(after))
+
+    def _results(self, after: Sequence[Page]) -> Iterator[ReadBack]:
         write, read, visits = self.write, self.read, self.done
-        after = [self._as_check(each) for each in visits]
         subject = self.replayer.script.subject(write)
 
         def shown(pages: Sequence[Page], step: int | None, skipped: int = 0) -> list[bool]:
@@ -200,6 +205,12 @@ def _absent_status(page: Page) -> int:
 
 def _shows(page: Page, number: int) -> bool:
     return page.is_ok and str(number) in page.text
+
+
+def _values(page: Page) -> frozenset[str]:
+    if page.json is not None:
+        return frozenset(text_of(value) for _, value in leaves(page.json))
+    return frozenset(each.strip() for each in re.split("<[^>]*>", unescaped(page.text)))
 
 
 _ANY = object()

@@ -77,7 +77,7 @@ class CheckPrinter:
         for read in self._write.reads:
             if twin := self.twin(read):
                 yield self._agreement(read, twin)
-            elif not marks or (read.is_late and read.states):
+            elif not marks or (read.is_late and read.states) or self._possible_twins(read):
                 yield self._lookup(read)
         adds = is_creation(self._session.script, self._step)
         if (listing := self._write.listing) and not marks:
@@ -110,14 +110,28 @@ class CheckPrinter:
         return self._check(self._appears(by, "exactly", rows), f"leaves {place}, once")
 
     def twin(self, read: ReadBack) -> Mark | None:
-        """Return the place of the footprint that holds what a read shows."""
-        marks = [
+        """Return the place of the footprint that holds what a read shows, if that is certain.
+
+        A request that fails halfway may leave a row in only one of the tables with its text.
+        """
+        marks = self._possible_twins(read)
+        rivals = [each for each in marks if each.values and each.is_late == marks[0].is_late]
+        if len({each.table for each in rivals}) < 2:
+            return next(iter(marks), None)
+        for mark in rivals:
+            others = (each.values & read.values for each in rivals if each.table != mark.table)
+            if all(each < mark.values & read.values for each in others):
+                return mark
+        return None
+
+    def _possible_twins(self, read: ReadBack) -> list[Mark]:
+        marks = (
             each
             for each in self._write.footprint.marks
             if (self._number_of(each), each.is_removed) == (read.number_of, read.is_removed)
             and (each.is_late or not (read.is_late and read.states))
-        ]
-        return min(marks, key=lambda each: (each.is_late, each.row == NUMBER), default=None)
+        )
+        return sorted(marks, key=lambda each: (each.is_late, each.row == NUMBER))
 
     def read_name(self, read: ReadBack) -> str:
         """Declare a read of one record. It returns a flag if it has a twin, or else the number."""

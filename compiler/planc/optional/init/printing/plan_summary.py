@@ -29,6 +29,7 @@ def summary_lines(plan: StackPlan) -> list[str]:
         "the plan checks that one new": _checked(plan, (Moment.START, Moment.RECOVERY)),
         "it exercises:": _exercised(plan),
         "it does not check:": dict.fromkeys(_unchecked(plan)),
+        "it leaves out these checks, which failed without any fault:": _failed(plan),
         "a run is inconclusive, because this was not seen:": _gaps(plan),
     }
     lines = []
@@ -124,6 +125,13 @@ def _rejected(entry: Entry) -> Iterator[str]:
         yield f"further operations on {service}: {_some(entry.omitted)}"
 
 
+def _failed(plan: StackPlan) -> Iterator[str]:
+    failed = [each for each in plan.draft.checks if each.failure]
+    yield from (f"{each.write.step.label} {each.claim}: {each.failure}" for each in failed)
+    if failed:
+        yield "they are comments in the plan; the application has a bug, or they do not fit it"
+
+
 def _gaps(plan: StackPlan) -> Iterator[str]:
     if is_unlearned(plan):
         yield "a checked write: each recorded one was left out, for the reasons above"
@@ -132,12 +140,6 @@ def _gaps(plan: StackPlan) -> Iterator[str]:
         yield from (each for each in plan.gaps if each != NO_WRITE)
         return
     yield from plan.gaps
-    for each in plan.draft.checks:
-        if each.failure:
-            yield f"  {each.write.step.label} {each.claim}: {each.failure}"
-    if any(each.failure for each in plan.draft.checks):
-        yield "  these checks failed without any fault, and are comments in the plan"
-        yield "  either the application has a bug, or the check does not fit it"
     if not plan.draft.checks:
         yield from (f"  {each}" for each in _HOW_TO_RECORD)
     elif plan.gaps:

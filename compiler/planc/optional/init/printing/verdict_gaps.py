@@ -14,19 +14,21 @@ _ADVICE = "(not seen by planc init: fix that and generate the plan again)"
 
 def verdict_gaps(facts: StackFacts, draft: Draft) -> list[str]:
     """Return what a run would have to reach in order to pass, each as a phrase with its remedy."""
-    gaps = [f"{each} {_ADVICE}" for each in dict.fromkeys(_gaps(facts, draft))]
-    return gaps if draft.checks else [NO_WRITE, *gaps]
+    gaps = [f"{each} {_ADVICE}" for each in dict.fromkeys(_gaps(facts))]
+    if not draft.checks:
+        return [NO_WRITE, *gaps]
+    if all(each.failure for each in draft.checks):
+        return [f"a check that passes without faults {_ADVICE}", *gaps]
+    return gaps
 
 
-def _gaps(facts: StackFacts, draft: Draft) -> Iterator[str]:
+def _gaps(facts: StackFacts) -> Iterator[str]:
     rejected = [each for entry in facts.entries for each in entry.rejected]
     if broken := [each.label for each, status in rejected if status >= 500 and _is_valid(each)]:
         yield f"an answer without a server error to {', '.join(broken)}"
     yield from facts.doubts
     yield from (each for entry in facts.entries for each in entry.doubts)
     yield from facts.lesson.doubts
-    for check in (each for each in draft.checks if each.failure):
-        yield f"a run without faults in which {check.write.step.label} passes its checks"
 
 
 def _is_valid(request: Request) -> bool:

@@ -15,6 +15,7 @@ from planc.optional.init.learning.stores.store import Store
 from planc.optional.init.learning.stores.tables import Row, Table
 from planc.optional.init.printable_text import printable
 from planc.optional.init.recording.survey.request_templates import NUMBER
+from planc_libraries.record_queries import text_of
 
 MAX_MARKS = 4
 
@@ -121,6 +122,7 @@ class FootprintSearch:
             self._leave_out(selection.table, Doubt.UNFINISHED, "the status of ")
             return
         self._job_states.update((selection.table, each) for each in states)
+        states = [row_states.at_least_once(each, [e for e, _ in early]) for each in states]
         for state in (states or (row_states.presumed_results(settled) if is_new else []))[:1]:
             yield _Finding(replace(selection, condition=state), is_job=True)
 
@@ -158,10 +160,11 @@ class FootprintSearch:
             elif had != has:
                 yield _Finding(replace(selection, times=has))
             elif had == 1 and not _is_shared(settled):
-                yield from self._change(selection, [e for (e,) in before], [e for (e,) in settled])
+                rows = [e for (e,) in before], [e for (e,) in settled]
+                yield from self._change(selection, numbers, *rows)
 
     def _change(
-        self, selection: Selection, before: list[Row], settled: list[Row]
+        self, selection: Selection, numbers: Sequence[int], before: list[Row], settled: list[Row]
     ) -> Iterator[_Finding]:
         states = self._public(row_states.changes(before, settled), before)
         for state in [e for e in states if (selection.table, e) not in self._job_states][:1]:
@@ -170,6 +173,8 @@ class FootprintSearch:
             elif row_states.is_removal(state):
                 yield _Finding(replace(selection, condition=state.negated()), is_removed=True)
             else:
+                if self._is_late(replace(selection, condition=state), numbers):
+                    state = row_states.at_least_once(state, before)
                 yield _Finding(replace(selection, condition=state))
 
     def _public(self, states: Sequence[Condition], before: Sequence[Row]) -> list[Condition]:
@@ -300,10 +305,16 @@ class FootprintSearch:
                 is_removed=finding.is_removed,
                 is_late=finding.is_job or self._is_late(selection, numbers),
                 table=selection.table.name,
+                values=self._values(selection, numbers[0]),
             )
             found.append(mark)
             self._checked.add(selection.table)
         return found
+
+    def _values(self, selection: Selection, number: int) -> frozenset[str]:
+        rows = selection.rows(self._settled, number) or selection.rows(self._before, number)
+        cells = rows[0].cells.values() if rows and not selection.links else ()
+        return frozenset(text_of(each) for each in cells if each is not None)
 
     def _is_late(self, selection: Selection, numbers: Sequence[int]) -> bool:
         return any(

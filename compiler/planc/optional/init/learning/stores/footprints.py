@@ -67,6 +67,8 @@ class Mark:
     is_late: bool = False
     """Whether it was seen to come after the response, as the result of a job does."""
     table: str = ""
+    values: frozenset[str] = frozenset()
+    """The cells of the first replay's row. It is empty if only a link leads to that row."""
 
 
 @dataclass

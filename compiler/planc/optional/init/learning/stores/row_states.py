@@ -51,6 +51,19 @@ def changes(before: Sequence[Row], settled: Sequence[Row]) -> list[Condition]:
     return [each for each in states if not any(map(each.holds, before))]
 
 
+def at_least_once(state: Condition, earlier: Sequence[Row]) -> Condition:
+    """Of a number that a job changes, ask only that it has left its first value.
+
+    A queue may deliver a job twice, so a count of 1 in each replay may be 2 after a fault.
+    """
+    if type(state.value) is not int or _is_status(state.place):
+        return state
+    first_values = {each.at(state.place) for each in earlier if not state.holds(each)}
+    if len(first_values) != 1:
+        return state
+    return Condition(state.place, first_values.pop(), is_negated=True)
+
+
 def is_unfinished(state: Condition) -> bool:
     return _is_status(state.place) and bool(_BUSY.fullmatch(str(state.value)))
 
