@@ -18,7 +18,7 @@ import os
 import sys
 import tempfile
 import warnings
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from fnmatch import fnmatch
 from hashlib import sha256
@@ -29,6 +29,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from planc.atomic_write import write_atomically
+from planc_vocabulary.failure_rates import rate_in
 from planc_vocabulary.module_header import generated_from, read_module, without_skip
 
 if TYPE_CHECKING:
@@ -246,10 +247,10 @@ class PlanFile(_Compiled):
             return
         index = result.plans[0].index
         rows = index["scenarios"] if index else ()
-        if any(row["parameters"] or self._repeats() for row in rows):
+        if any(row["parameters"] or self._repeats(row["tags"]) for row in rows):
             self.obj = self._load(result, _stale_modules(result))
         for row in rows:
-            if row["parameters"] or self._repeats():
+            if row["parameters"] or self._repeats(row["tags"]):
                 yield from self._genfunctions(row["test"], getattr(self.obj, row["test"]))
             else:
                 yield Scenario.of(self, index or {}, row)
@@ -265,8 +266,9 @@ class PlanFile(_Compiled):
             self._fixtures = manager.getfixtureinfo(self, function, None)
         return self._fixtures
 
-    def _repeats(self) -> bool:
-        return int(self.config.getoption("--planc-repeat", default=1)) > 1
+    def _repeats(self, tags: Iterable[str]) -> bool:
+        is_asked = int(self.config.getoption("--planc-repeat", default=1)) > 1
+        return is_asked or rate_in(tags) is not None
 
 
 class Scenario(pytest.Function):

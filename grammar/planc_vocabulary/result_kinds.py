@@ -77,6 +77,8 @@ class ResultKind(StrEnum):
     UNDECODABLE = "undecodable"
     NOT_REPRODUCED = "not_reproduced"
     """A run was stopped before it wrote a shared file, and its repetition did not write one."""
+    UNCONFIRMED_FINDING = "unconfirmed_finding"
+    """The scenario is a finding that has never failed in a replay."""
     BUILD_FAILED = "build_failed"
     CLEAN_UP_FAILED = "clean_up_failed"
     """A statement of `after scenario` failed."""

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from typing import NamedTuple
 
 from planc_vocabulary import hunt_faults
+from planc_vocabulary.failure_rates import UNCONFIRMED, rate_in
 from planc_vocabulary.io_steps import NEIGHBOURING_STEPS
 
 
@@ -16,6 +18,7 @@ class VerdictTag(NamedTuple):
 
 
 _MARKS = "pytest.md#marks-fixtures-and-plug-ins-of-pytest"
+_REPLAYS = "hunt-results.md#how-often-a-finding-fails"
 _ACTIONS = "hunt-results.md#tags-of-actions-and-damage"
 
 VERDICT_TAGS = {
@@ -50,7 +53,24 @@ VERDICT_TAGS = {
         "a scenario that has this tag itself is skipped, except with `--runxfail`",
         "hunt-results.md",
     ),
+    UNCONFIRMED: VerdictTag(
+        "a pass is inconclusive, because the finding has never failed in a replay",
+        _REPLAYS,
+        is_demanding=True,
+    ),
     "skip": VerdictTag("pytest skips the scenario", _MARKS),
     "skipif": VerdictTag("pytest skips the scenario, because a tag has no condition", _MARKS),
     "xfail": VerdictTag("the scenario may fail or pass without failing the run", _MARKS),
 }
+
+
+def verdict_tags_among(tags: Iterable[str]) -> dict[str, VerdictTag]:
+    """Return the tags that change a verdict, including those that record a failure rate."""
+    found = {}
+    for tag in tags:
+        if tag in VERDICT_TAGS:
+            found[tag] = VERDICT_TAGS[tag]
+        elif (rate := rate_in([tag])) is not None:
+            effect = f"the scenario runs {rate.passes_needed} times, because it failed in {rate}"
+            found[tag] = VerdictTag(effect, _REPLAYS, is_demanding=True)
+    return found

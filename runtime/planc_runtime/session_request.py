@@ -80,6 +80,8 @@ class SessionRequest:
     """All modules of the session, each with its tests, or with none if only pytest knows them."""
     verdict_only: bool = False
     """Skips the analysis and the files that only a report needs."""
+    is_trial: bool = False
+    """True in a hunt, which counts the replays of a finding itself, whatever its tags say."""
     direct: bool = False
     """Allows a fork server to run the only scenario without pytest."""
     shared_folder: str | None = None

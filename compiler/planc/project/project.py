@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 from planc.errors import UsageError, suggestion
 from planc_host.platform_support import runs_in_container
 from planc_host.system_calls.paths import leaves_folder, relative_path
+from planc_vocabulary.failure_rates import rate_in
 
 if TYPE_CHECKING:
     from planc.config import Config
@@ -228,7 +229,7 @@ def _plan(result: Result, plan: PlanResult) -> CompiledPlan:
             system=_system(row["services"]),
             has_stack=bool(row.get("stacks")),
             known_bug=row.get("known_bug", ""),
-            has_fixed_names=not row["parameters"] and "{" not in row["title"],
+            has_fixed_names=not (row["parameters"] or rate_in(row["tags"]) or "{" in row["title"]),
             seconds=row.get("seconds", 0.0),
             row_tags=tuple(map(tuple, row.get("row_tags", ()))),
             explored=tuple(map(frozenset, row.get("explored", ()))),

@@ -28,6 +28,7 @@ from planc_runtime.pytest_plugin.scenario_items import (
 )
 from planc_runtime.pytest_plugin.session import request_of
 from planc_runtime.session_request import JUNIT_VARIABLE, SessionRequest
+from planc_vocabulary.failure_rates import rate_in
 from planc_vocabulary.format_versions import UnsupportedVersion
 from planc_vocabulary.module_header import generated_from
 
@@ -138,6 +139,9 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
         cases = [_case(metafunc.config, declaration, row) for row in rows]
         metafunc.parametrize(names, cases, ids=[_case_id(row) for row in rows])
     repeat = metafunc.config.getoption("planc_repeat")
+    rate = rate_in((*declaration.plan.tags, *declaration.tags))
+    if rate is not None and not request_of(metafunc.config).is_trial:
+        repeat = max(repeat, rate.passes_needed)
     if repeat > 1:
         metafunc.fixturenames.append(REPEAT)
         ids = [f"{REPEAT}{number}" for number in range(repeat)]

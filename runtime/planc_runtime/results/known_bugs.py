@@ -28,6 +28,7 @@ _AFTER_A_BUG = frozenset(
         ResultKind.NODE_NOT_ASKED,
         ResultKind.OVERLOAD,
         ResultKind.SESSION_LOST,
+        ResultKind.UNCONFIRMED_FINDING,
     }
 )
 """The reasons that only weaken a pass. Any other says that a part of the scenario did not run."""

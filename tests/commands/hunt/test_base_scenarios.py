@@ -183,7 +183,8 @@ def test_an_intermittent_failure_is_a_finding_that_states_its_rate(read, determi
     triage.confirm_next()
     [finding] = stats.findings
 
-    assert f"It failed in {'1 of 3' if deterministic else '5 of 10'} runs" in finding.plan.text
+    assert "It failed in 5 of 10 runs" in finding.plan.text
+    assert "failed-5-of-10" in finding.plan.text
 
 
 @pytest.mark.parametrize(

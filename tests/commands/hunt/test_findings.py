@@ -168,7 +168,8 @@ def test_a_failure_is_saved_as_it_ran_and_shown_before_any_other_run() -> None:
         lines = text.partition("\nscenario ")[2].splitlines()[1:]
         return [each for each in lines if not each.startswith("  allow ")]
 
-    assert statements(path.read_text()) == statements(print_plan(trial))
+    as_it_ran = print_plan(trial, tags=["hunt-unconfirmed"])
+    assert statements(path.read_text()) == statements(as_it_ran)
 
 
 def test_a_finding_leads_with_its_simplest_scenario_and_says_nothing_twice() -> None:
@@ -221,7 +222,7 @@ def test_a_late_failure_is_named_after_its_round_and_confirmed_with_it() -> None
     assert [each.incident.name for each in finding.episodes] == ["restarts"]
 
 
-def test_only_the_first_cause_gets_a_control_and_no_point_is_replayed() -> None:
+def test_only_the_first_cause_gets_a_control_and_each_is_replayed() -> None:
     hunt = Hunt(lambda e, _: failing(hunt.lost) if e.schedule else PASSED)
     hunt.submit(hunt.episode("restarts", "crashes"), hunt.lost)
     hunt.submit(hunt.episode("crashes", "restarts"), hunt.lost)
@@ -229,9 +230,25 @@ def test_only_the_first_cause_gets_a_control_and_no_point_is_replayed() -> None:
 
     [finding] = hunt.finish()
 
-    assert [(len(e.schedule), e.earlier) for e in hunt.runs] == [(1, ()), (0, ()), (1, ())]
+    assert [len(each.schedule) for each in hunt.runs] == [1, 0, 1, 1, 1, 1]
+    assert not any(each.earlier for each in hunt.runs)
+    assert (
+        re.findall(r"failed-\d-of-\d", finding.plan.text)
+        == ["failed-3-of-3"] + ["failed-1-of-1"] * 2
+    )
     assert len(finding.occasions) == 3
     assert "after other incidents" not in finding.plan.text
+
+
+@pytest.mark.parametrize(("recurs", "tag"), [(True, "failed-1-of-1"), (False, "hunt-unconfirmed")])
+def test_a_failure_at_a_point_is_replayed_even_if_it_is_never_reduced(recurs, tag) -> None:
+    hunt = Hunt(lambda *_: failing(hunt.lost) if recurs else PASSED)
+    hunt.submit(hunt.point("wal"), hunt.lost, confirm=False)
+
+    assert hunt.triage.confirm_saved()
+
+    assert tag in files()[0].read_text()
+    assert ("It is unconfirmed" in hunt.notices[-1]) != recurs
 
 
 def test_a_reduced_failure_at_a_point_replaces_its_draft_under_the_same_path() -> None:

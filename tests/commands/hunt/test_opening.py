@@ -114,7 +114,7 @@ def test_a_declared_fault_model_turns_the_unclaimed_incidents_off():
     assert not re.search("(crash|restart) all of web", print_plan(trial))
 
 
-def test_a_failure_hides_no_other_and_is_examined_after_the_opening():
+def test_a_failure_hides_no_other_and_is_confirmed_before_the_opening_goes_on():
     broken = {"db stalls", "cache stalls", "db resets its connections", "db restarts"}
     stats, trials, summary = hunt(lambda e: failed() if place(e) in broken else PASSED, 9)
 
@@ -122,8 +122,8 @@ def test_a_failure_hides_no_other_and_is_examined_after_the_opening():
     assert set(finding.occasions) == {f"when {each}" for each in broken}
     assert summary.count("FAILED") == len(broken)
     assert not stats.opening.missing()
-    is_opening = [each.reports_rounds and not each.episode.is_late for each in trials]
-    assert is_opening == sorted(is_opening, reverse=True)
+    assert [each.reports_rounds for each in trials[:2]] == [True, False]
+    assert "hunt-unconfirmed" not in finding.plan.text
     for each in broken:
         assert f'scenario "x when {each}"' in finding.plan.text
 

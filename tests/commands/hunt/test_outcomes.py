@@ -160,19 +160,19 @@ def test_a_failure_in_hand_survives_interrupts(stops: int) -> None:
     assert ("Without faults, it passes" in text) == (stops == 1)
 
 
-def test_the_time_limit_ends_runs_and_shrinking() -> None:
+def test_the_time_limit_ends_runs_and_shrinking_but_not_the_first_replay() -> None:
     budget = Budget(seconds=1000.0)
 
     def rule(trial: Trial) -> TrialResult:
         assert not executor.cancel(1.0)
         budget.started -= 1000
-        assert executor.cancel(1.0)
+        assert executor.cancel(1.0) == (len(executor.trials) == 1)
         return failed()
 
     executor = Executor(rule)
     assert exit_status(hunt(executor, budget, bug="bug")) == 1
     [text] = saved()
-    assert len(executor.trials) == 1
+    assert len(executor.trials) == 2
     assert "It is not shrunk" in text
     assert "catches" not in text
 
@@ -188,7 +188,7 @@ def test_a_failure_that_never_recurs_is_saved_with_its_whole_schedule() -> None:
     [finding] = hunt(executor).findings
     assert finding.trial.schedule == executor.trials[0].schedule
     assert "It failed once, but in none of 10 replays." in saved()[0]
-    assert "It does not fail every time" in saved()[0]
+    assert "hunt-unconfirmed" in saved()[0]
 
 
 def test_another_violation_during_shrinking_is_a_finding_too() -> None:

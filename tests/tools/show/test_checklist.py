@@ -20,7 +20,7 @@ expect every acknowledged kv.write per k appears exactly once in call kv.read(1)
 WRITTEN = {
     *("CHECK", "MISSED_DEADLINE", "STREAM_INTERRUPTED", "UNSTABLE", "FIELDS_NOT_COMPARED"),
     *("NOT_REJECTED", "RACE", "STEP", "USER_CODE", "ABORTED", "KNOWN_SYMPTOM", "UNEXPECTED_PASS"),
-    "CLEAN_UP_FAILED",
+    *("CLEAN_UP_FAILED", "UNCONFIRMED_FINDING"),
 }
 """The kinds of results that a line of the plan causes."""
 OF_SETUP = {

@@ -61,6 +61,7 @@ def show_run(
         # A log is read from its end, and the failures may be far above.
         for outcome in (each for each in outcomes if not each.ok):
             verdicts.show_verdict(console, outcome)
+    verdicts.show_replays(console, outcomes, compiled)
     not_run = f", {', '.join(omitted)}," if omitted else ""
     print(f"{totals(outcomes)}{not_run} in {result.wall:.1f} s", end="")
     has_stack = any(each.has_stack for plan in compiled.plans for each in plan.scenarios)

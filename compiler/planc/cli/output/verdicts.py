@@ -16,12 +16,14 @@ from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.run_remarks import once_each
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.results.verdict_rule import Result
+from planc_vocabulary.failure_rates import FailureRate, rate_in
 from planc_vocabulary.result_kinds import UNREADABLE, ResultKind
 
 if TYPE_CHECKING:
     from rich.console import Console
 
     from planc.execution.runner.determinism_check import Difference
+    from planc.project.project import Compiled
 
 SEEDS = 20
 STYLE = {
@@ -112,6 +114,26 @@ def show_flakes(console: Console, outcomes: Sequence[ScenarioResult]) -> None:
             f"{low:.1%} to {high:.1%}",
         )
     console.print(table)
+
+
+def show_replays(console: Console, outcomes: Sequence[ScenarioResult], compiled: Compiled) -> None:
+    """Say what the runs of each finding with a recorded failure rate show."""
+    tags = {(plan.key, each.test): each.tags for plan in compiled.plans for each in plan.scenarios}
+    for runs in by_scenario(outcomes).values():
+        first, verdicts = runs[0], [each.verdict for each in runs]
+        if (saved := rate_in(tags.get((first.plan, first.function), ()))) is None:
+            continue
+        if "failed" in verdicts:
+            result = f"it failed in {FailureRate(verdicts.count('failed'), len(runs))}"
+        elif (passes := verdicts.count("passed")) >= saved.passes_needed:
+            result = f"it passed {passes} of {len(runs)} runs, which is enough to show a fix"
+        elif passes:
+            result = f"it passed {passes} of the {saved.passes_needed} runs that would show a fix"
+        else:
+            continue
+        print_wrapped(
+            console, f"{first.line}  {result}; when it was saved, it failed in {saved}", 2
+        )
 
 
 def show_failure(

@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from concurrent.futures import FIRST_EXCEPTION, ThreadPoolExecutor, wait
 from enum import Enum, auto
+from functools import partial
 
 from planc.optional.hunt.corpus_progress import Progress
 from planc.optional.hunt.findings.failure_confirmation import Confirmer
@@ -70,7 +71,8 @@ class Search:
         self.stats.only_overlaps = not bases
         self.stats.only_points = Part.SCHEDULES not in parts
         runner = self.runner = TrialRunner(executor, budget, self.stats, unresolved)
-        confirmer = Confirmer(self._replay, store, backend == "sim", runner.has_time)
+        overtime = partial(self._replay, is_required=True)
+        confirmer = Confirmer(self._replay, store, backend == "sim", runner.has_time, overtime)
         self.triage = Triage(
             confirmer, self.stats, unresolved, observer, lambda: runner.is_satisfied
         )
@@ -138,7 +140,7 @@ class Search:
         opening = OpeningStage(self._episodes, runner, self.triage, schedules)
         points = PointsTurns(self._points, runner, order, workers)
         return [
-            Stage(self._confirm_in_time, 0.1),
+            Stage(self.triage.confirm_saved, 1.0),
             Stage(opening.step, _OPENING_SHARE),
             Stage(self.triage.confirm_next, 0.1),
             Stage(points.step_reduction, 0.1),
@@ -148,12 +150,6 @@ class Search:
             Stage(opening.step_long_incident, 1.0 if runner.budget.is_reproducible else 0.35),
             Stage(self._step_schedule, 0.1),
         ]
-
-    def _confirm_in_time(self) -> bool:
-        """Confirm a failure before the rest of the opening, if that might leave no time for it."""
-        budget = self.runner.budget
-        is_tight = not budget.has_time(self.stats.opening.seconds_needed, budget.reserve)
-        return is_tight and not budget.is_reproducible and self.triage.confirm_next()
 
     def _step_schedule(self) -> bool:
         # Shrinking a random schedule would keep the opening from its clusters.
@@ -173,9 +169,11 @@ class Search:
         self.runner.record(trial, result, RunPurpose.REPLAY)
         return result
 
-    def _replay(self, trial: Trial, finding: PlanFile | None) -> TrialResult:
+    def _replay(
+        self, trial: Trial, finding: PlanFile | None, *, is_required: bool = False
+    ) -> TrialResult:
         """Run a variant of a failure, which may show a new symptom."""
-        result = self.runner.replay(trial, finding)
+        result = self.runner.replay(trial, finding, is_required=is_required)
         self.runner.record(trial, result, RunPurpose.REPLAY)
         # The plan of a saved finding is not this trial, and it is on record anyway.
         if finding is None or finding.path.endswith(REPLAY_FILE):

@@ -15,7 +15,7 @@ from planc.tools.diff.change import (
 from planc.tools.diff.change_collector import Differ
 from planc.tools.diff.revision_snapshot import Snapshot
 from planc_vocabulary.hunt_faults import HUNT_ADVISORY
-from planc_vocabulary.verdict_tags import VERDICT_TAGS
+from planc_vocabulary.verdict_tags import verdict_tags_among
 
 OUT_OF_CI = frozenset(
     {
@@ -58,8 +58,9 @@ def compare_tags(
     subject: str = "the tags",
 ) -> None:
     """Compare tags. Some add a check, or decide whether a scenario guards a merge."""
-    demanding = INTO_CI | {name for name, tag in VERDICT_TAGS.items() if tag.is_demanding}
-    lenient = OUT_OF_CI | (VERDICT_TAGS.keys() - demanding)
+    deciding = verdict_tags_among((*old, *new))
+    demanding = INTO_CI | {name for name, tag in deciding.items() if tag.is_demanding}
+    lenient = OUT_OF_CI | (deciding.keys() - demanding)
     selecting = _selecting_words(differ.new.snapshot) - lenient - demanding
     others = {*old, *new} - lenient - demanding - selecting
     groups = ((STRONGER, lenient), (WEAKER, demanding), (DIFFERENT, selecting), (NEUTRAL, others))

@@ -29,7 +29,7 @@ from planc_vocabulary.overlaps import ADVISORY
 from planc_vocabulary.recovery_exemptions import EXEMPTIONS, REMOVING, Checked, Exemption
 from planc_vocabulary.scenario_facts import Feature
 from planc_vocabulary.scenario_runs import Run, runs_for
-from planc_vocabulary.verdict_tags import VERDICT_TAGS
+from planc_vocabulary.verdict_tags import VERDICT_TAGS, verdict_tags_among
 
 _CHECKS = (
     *(m.Expect, m.Eventually, m.Always, m.Never, m.Stays),
@@ -75,12 +75,11 @@ class _Checklist:
             yield Entry(Role.RUNS, f"{run} run", f"it {RUNS[run]}")
         for added in additions_for(self.facts, setup_of(self.plan, self.scenario, self.facts)):
             yield Entry(Role.ADDS, f"{added.kind}s", added.description)
-        for tag in (*self.plan.tags, *self.scenario.tags):
-            if tag in VERDICT_TAGS:
-                yield Entry(Role.TAG, tag, VERDICT_TAGS[tag].effect)
+        for name, tag in verdict_tags_among((*self.plan.tags, *self.scenario.tags)).items():
+            yield Entry(Role.TAG, name, tag.effect)
         of_rows = {tag for row in row_details(self.scenario) for tag in row.tags}
-        for tag in sorted(of_rows & VERDICT_TAGS.keys()):
-            yield Entry(Role.TAG, tag, f"in the rows with this tag, {VERDICT_TAGS[tag].effect}")
+        for name in sorted(of_rows & VERDICT_TAGS.keys()):
+            yield Entry(Role.TAG, name, f"in the rows with this tag, {VERDICT_TAGS[name].effect}")
         for term, cause in (*self.allowed_exits(), *self.accepted_results(), *self.omitted_runs()):
             yield Entry(Role.EXEMPTS, term.name, cause)
         for exemption in EXEMPTIONS:

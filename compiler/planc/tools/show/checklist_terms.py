@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from enum import StrEnum
 from typing import NamedTuple
 
 from planc_vocabulary.additions import ADDITIONS
 from planc_vocabulary.implied_checks import IMPLIED_CHECKS
 from planc_vocabulary.recovery_exemptions import EXEMPTIONS
-from planc_vocabulary.verdict_tags import VERDICT_TAGS
+from planc_vocabulary.verdict_tags import VERDICT_TAGS, VerdictTag, verdict_tags_among
 
 
 class Role(StrEnum):
@@ -93,7 +93,11 @@ def all_terms() -> Iterator[Term]:
     for each in EXEMPTIONS:
         text = f"{each.condition} The check of the recovery then leaves out {each.scope}."
         yield Term(each.name, text, "recovery.md#lasting-errors")
-    for name, tag in VERDICT_TAGS.items():
+    yield from _terms_of_tags(VERDICT_TAGS)
+
+
+def _terms_of_tags(tags: Mapping[str, VerdictTag]) -> Iterator[Term]:
+    for name, tag in tags.items():
         yield Term(name, f"With `tags {name}`, {tag.effect}.", tag.page)
 
 
@@ -106,5 +110,6 @@ def name_in(line: str) -> str:
 
 def explain_term(name: str) -> str:
     """Return a paragraph of Markdown, or "" for an unknown name."""
-    found = next((each for each in all_terms() if each.name in (name, f"{name}s")), None)
+    terms = (*all_terms(), *_terms_of_tags(verdict_tags_among([name])))
+    found = next((each for each in terms if each.name in (name, f"{name}s")), None)
     return f"{found.text} See docs/reference/{found.page}.\n" if found else ""

@@ -1,13 +1,15 @@
 """The part of confirming a failure that all stages of a hunt have in common: runs and controls.
 
 The failure has been saved already, so a confirmation only improves its scenario while there is
-time. Each stage has its own: `episode_confirmation`, `point_confirmation`, `schedule_confirmation`.
+time. Only its first replay does not depend on the time. Each stage has its own confirmation:
+`episode_confirmation`, `point_confirmation`, `schedule_confirmation`.
 """
 
 from __future__ import annotations
 
 import os
 from abc import ABC, abstractmethod
+from collections import defaultdict
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 
@@ -17,12 +19,15 @@ from planc.optional.hunt.findings.lost_files import describe_lost_files
 from planc.optional.hunt.scenarios.unclaimed_faults import with_claimed_faults
 from planc.optional.hunt.trials.trial import InvalidTrialError, PlanFile, Trial
 from planc.optional.hunt.trials.trial_result import NOT_STARTED, UNFINISHED, TrialResult
+from planc_vocabulary.failure_rates import FailureRate
 from planc_vocabulary.result_kinds import ResultKind
 
 Run = Callable[[Trial, PlanFile | None], TrialResult]
 """See `TrialExecutor.run`."""
-MAX_REPLAYS = 10
+_FEW_REPLAYS, _MAX_REPLAYS = 3, 10
+"""A few replays are enough for a finding that fails in each. Otherwise, more measure its rate."""
 FLAKY = "it failed only once, so the tests may be flaky"
+NOT_REPLAYED = "It failed once, and has not been replayed."
 PASSING_SHARE = 0.3
 """The share of a failed run's time that a passing one takes, whose checks do not wait in vain."""
 _NARROWING_RUNS, _REAL_NARROWING_RUNS = 40, 10
@@ -40,15 +45,24 @@ class Confirmer:
     deterministic: bool
     """Whether the same plan always gives the same run."""
     has_time: Callable[[float], bool] = lambda seconds: True
+    run_in_overtime: Run | None = None
+    """Runs a trial to its end although the time is used up. None if `run` has no time limit."""
 
-    def attempt(self, trial: Trial, plan: PlanFile | None, seconds: float) -> TrialResult:
-        """Run a trial if some seconds remain."""
-        if not self.has_time(seconds):
+    def attempt(
+        self, trial: Trial, plan: PlanFile | None, seconds: float, *, is_required: bool = False
+    ) -> TrialResult:
+        """Run a trial if it `is_required`, or if some seconds remain."""
+        if not (is_required or self.has_time(seconds)):
             return TrialResult(NOT_STARTED)
+        run = self.run_in_overtime if is_required and self.run_in_overtime else self.run
         try:
-            return self.run(trial, plan)
+            return run(trial, plan)
         except InvalidTrialError as error:
             return TrialResult("error", reason=str(error))
+
+    def is_exact(self, failure: Failure) -> bool:
+        """Return whether the saved text of a failure is known to give the run that has failed."""
+        return self.deterministic and not failure.result.is_of_trial_loop
 
 
 class Confirmation(ABC):
@@ -56,6 +70,8 @@ class Confirmation(ABC):
 
     control_runs = 3
     """A bug that depends on timing may not show in the first run without the planted bug."""
+    exact_replays = 1
+    """On `sim`, replays only expose a service that is not deterministic."""
 
     def __init__(
         self,
@@ -74,27 +90,37 @@ class Confirmation(ABC):
         self.notes: list[str] = []
         self.catches = False
         """Whether it has passed without the planted bug."""
-        self.has_passed = False
-        """Whether a repetition of the text that is saved did not show the failure."""
         self.doubt = ""
         """Why the failure of a test command would be that of the tests, not of the service."""
         self._confirmer = confirmer
         self._original = failure
         self._on_repeated = on_repeated
+        self._is_first = is_first
+        self._replays: defaultdict[Trial, list[bool]] = defaultdict(list)
+        """For each trial that has run as a finding, whether each of those runs has failed."""
         # Confirming every cause in full would take as many runs as the search itself. Only the
         # controls can tell a flaky test command from a failure, though.
         is_worth_it = is_first and (confirmer.deterministic or failure.advisory is None)
         self._is_thorough = is_worth_it or failure.violation.kind is ResultKind.SUITE_FAILED
 
+    @property
+    def rate(self) -> FailureRate | None:
+        """How often the saved text has failed in its replays, or None if one run is conclusive."""
+        outcomes = self._replays[self.failure.trial]
+        is_exact = self._confirmer.is_exact(self.failure) or bool(outcomes)
+        if self._confirmer.deterministic and is_exact and all(outcomes):
+            return None
+        return FailureRate(sum(outcomes), len(outcomes))
+
     def run(self) -> None:
         if self.failure.violation.is_hang:
             self.notes = ["It is neither shrunk nor replayed, because each run would take as long."]
         else:
-            self.notes = [*self._confirm()]
+            self.notes = [*self._confirm(), *self._describe_replays()]
 
     @abstractmethod
     def _confirm(self) -> Iterator[str]:
-        """Improve `failure`, and yield a sentence on each result."""
+        """Improve and replay `failure`, and yield a sentence on each other result."""
 
     def _share_of_time(self, trial: Trial) -> float:
         """Return how long a trial will take, as a multiple of the failed run's time."""
@@ -102,16 +128,35 @@ class Confirmation(ABC):
 
     # --- runs -------------------------------------------------------------------------------------
 
-    def _attempt(self, trial: Trial, plan: PlanFile | None = None, reserve: int = 0) -> TrialResult:
+    def _attempt(
+        self,
+        trial: Trial,
+        plan: PlanFile | None = None,
+        reserve: int = 0,
+        *,
+        is_required: bool = False,
+    ) -> TrialResult:
         """Run a trial, if that leaves time for `reserve` more runs."""
         failure = self.failure
         # A run that ended at one check could not show the others that fail with it.
         stop_at = None if failure.of_history and not trial.script else failure.violation.check
         seconds = failure.result.seconds * (self._share_of_time(trial) + reserve)
-        return self._confirmer.attempt(replace(trial, stop_at=stop_at), plan, seconds)
+        trial = replace(trial, stop_at=stop_at)
+        return self._confirmer.attempt(trial, plan, seconds, is_required=is_required)
 
-    def _run_as_finding(self, trial: Trial, reserve: int = 0) -> TrialResult:
-        return self._attempt(trial, self._confirmer.store.unsaved(trial), reserve)
+    def _run_as_finding(
+        self, trial: Trial, reserve: int = 0, *, is_required: bool = False
+    ) -> TrialResult:
+        """Run the text with which a trial would be saved, and count that as one of its replays."""
+        outcomes = self._replays[trial]
+        # The repetitions of a saved finding have consecutive seeds, so its rate must hold for them.
+        offset = 0 if self._confirmer.deterministic else len(outcomes)
+        seeded = replace(trial, seed=trial.seed + offset)
+        plan = self._confirmer.store.unsaved(seeded)
+        result = self._attempt(seeded, plan, reserve, is_required=is_required)
+        if result.verdict not in UNFINISHED:
+            outcomes.append(self._recurrence(trial, result) is not None)
+        return result
 
     def _recurrence(self, trial: Trial, result: TrialResult) -> Failure | None:
         """Return the failure of another run, if it has the same symptom."""
@@ -130,34 +175,50 @@ class Confirmation(ABC):
         self.failure = failure
         return True
 
-    def _replay(self, count: int) -> list[bool]:
-        """Return for each replay that could finish whether it failed. If none of the first `count`
-        fails, there are some more.
-        """
-        outcomes: list[bool] = []
-        most = min(MAX_REPLAYS, 4 * count) if self._is_thorough else count
-        while len(outcomes) < (count if any(outcomes) else most):
-            trial = self.failure.trial
-            result = self._run_as_finding(trial, reserve=int(any(outcomes)))
+    @property
+    def _needs_replay(self) -> bool:
+        """On `sim`, one replay of a symptom is enough to show that the service is deterministic."""
+        return self._is_first or not self._confirmer.is_exact(self.failure)
+
+    def _replay(self) -> list[bool]:
+        """Replay the failure as it is saved, and return for each replay whether it has failed."""
+        trial = self.failure.trial
+        outcomes = self._replays[trial]
+        while len(outcomes) < self._replays_wanted(outcomes):
+            has_failed, is_required = any(outcomes), self._needs_replay and not outcomes
+            result = self._run_as_finding(trial, int(has_failed), is_required=is_required)
             if result.verdict in UNFINISHED:
                 break
-            repeated = self._recurrence(trial, result)
-            if repeated is not None and not any(outcomes):
+            if not has_failed and (repeated := self._recurrence(trial, result)) is not None:
                 self._on_repeated(repeated)
-            outcomes.append(repeated is not None)
         return outcomes
 
-    def _describe_replays(self, outcomes: list[bool]) -> Iterator[str]:
-        self.has_passed = not all(outcomes)
-        if not outcomes:
-            yield "It was not replayed, because the hunt ended."
-        elif not any(outcomes):
-            self.doubt = FLAKY
-            replays = f"none of {len(outcomes)} replays" if outcomes[1:] else "no replay of 1"
-            yield f"It failed once, but in {replays}."
+    def _replays_wanted(self, outcomes: list[bool]) -> int:
+        if self.failure.violation.is_runaway:
+            return 1
+        if not self._is_thorough:
+            return _FEW_REPLAYS if self._is_first and not any(outcomes) else 1
+        if not all(outcomes):
+            return _MAX_REPLAYS
+        return self.exact_replays if self._confirmer.deterministic else _FEW_REPLAYS
+
+    def _describe_replays(self) -> Iterator[str]:
+        rate = self.rate
+        if rate is None:
+            is_replayed = bool(self._replays[self.failure.trial])
+            yield "It failed again as this scenario." if is_replayed else NOT_REPLAYED
+        elif rate.failures:
+            yield f"It failed in {rate}."
+            yield f"Its replay runs {rate.passes_needed} times, which is enough to show a fix."
+        else:
+            if rate.runs:
+                self.doubt = FLAKY
+                replays = f"none of {rate.runs} replays" if rate.runs > 1 else "no replay of 1"
+                yield f"It failed once, but in {replays}."
+            else:
+                yield "It was not replayed, because the hunt ended."
+            yield "It is unconfirmed, so a pass of its scenario is inconclusive."
             yield from self._describe_logs()
-        elif not (all(outcomes) and self._confirmer.deterministic):
-            yield f"It failed in {sum(outcomes)} of {len(outcomes)} run{'s' * bool(outcomes[1:])}."
 
     def _describe_logs(self) -> Iterator[str]:
         if (kept := self._original.result.kept) is not None:
@@ -226,6 +287,14 @@ class Confirmation(ABC):
 
         if changes := self.failure.result.rolled_back:
             yield describe_lost_files(self.failure.trial, changes, fails)
+
+
+class PlainReplay(Confirmation):
+    """The replay of a failure that is saved as it ran, and that may never be reduced."""
+
+    def _confirm(self) -> Iterator[str]:
+        self._replay()
+        yield from ()
 
 
 def _describe_verdict(verdict: str) -> str:

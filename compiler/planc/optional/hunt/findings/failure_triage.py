@@ -1,7 +1,7 @@
 """Triage of the failed runs of `planc hunt`.
 
 A failure is saved and printed at once, unless a saved scenario has its symptom and its cause. The
-runs that confirm it are queued, and only improve what has been saved.
+runs that confirm it are queued. They precede any further search, and improve what has been saved.
 """
 
 from __future__ import annotations
@@ -12,7 +12,12 @@ from dataclasses import dataclass, replace
 from enum import IntEnum, auto
 from functools import partial
 
-from planc.optional.hunt.findings.failure_confirmation import Confirmation, Confirmer
+from planc.optional.hunt.findings.failure_confirmation import (
+    NOT_REPLAYED,
+    Confirmation,
+    Confirmer,
+    PlainReplay,
+)
 from planc.optional.hunt.findings.failure_grouping import Failure, failures_of, has_symptom
 from planc.optional.hunt.findings.failure_signature import (
     Symptom,
@@ -31,6 +36,7 @@ from planc.optional.hunt.schedules.unresolved_schedules import UnresolvedSchedul
 from planc.optional.hunt.stats import HuntStats
 from planc.optional.hunt.trials.trial import Episode, PlanFile, Trial
 from planc.optional.hunt.trials.trial_result import UNFINISHED, TrialResult, ViolationKey
+from planc_vocabulary.failure_rates import FailureRate
 from planc_vocabulary.result_kinds import ResultKind
 
 _REAL_RECHECKS = 3
@@ -111,11 +117,18 @@ class Triage:
                 if failure.violation.check not in fragile and not self._has_met(failure):
                     self._examine(failure)
 
+    def confirm_saved(self) -> bool:
+        """Confirm one saved failure. Return whether that was due."""
+        return self._run_next(_Urgency.ADVISORY)
+
     def confirm_next(self) -> bool:
-        """Do one queued confirmation. Return whether one was due."""
+        """Do one queued job, even one that no finding waits for. Return whether one was due."""
+        return self._run_next(_Urgency.OPTIONAL)
+
+    def _run_next(self, least: _Urgency) -> bool:
         with self._queue_lock:
             blocked = {each.symptom for each in self._running if each.is_exclusive}
-            due = (each for each in self._queue if each.symptom not in blocked)
+            due = (e for e in self._queue if e.urgency <= least and e.symptom not in blocked)
             if (job := min(due, key=lambda each: each.urgency, default=None)) is None:
                 return False
             self._queue.remove(job)
@@ -170,8 +183,10 @@ class Triage:
         if draft is not None and home is not None and draft not in home.scenarios:
             self._ledger.remove(draft, f"its reduced form belongs to {home.path}")
             draft = None
+        rate = None if self._confirmer.is_exact(failure) else FailureRate(0, 0)
         if draft is None:
-            scenario = Scenario(failure, failure.signature, state, episodes=episodes_of(failure))
+            episodes = episodes_of(failure)
+            scenario = Scenario(failure, failure.signature, state, rate=rate, episodes=episodes)
             self._ledger.add(scenario, self._remark_on(failure))
         else:
             # The next hunt will meet it with the symptom of the draft again.
@@ -179,6 +194,7 @@ class Triage:
             scenario = draft
             scenario.signature = replace(failure.signature, symptoms=tuple(symptoms))
             scenario.failure, scenario.state = failure, state
+            scenario.notes, scenario.rate = (NOT_REPLAYED,), rate
             self._ledger.update(scenario)
             self._ledger.report(scenario, failure)
         file = self._ledger.file_of(scenario)
@@ -191,6 +207,10 @@ class Triage:
             is_exclusive = not failure.signature.cause.place or scenario is file.scenarios[0]
             self._enqueue(urgency, failure, partial(self._confirm, scenario), is_exclusive)
         else:
+            if rate is not None:
+                urgency = _Urgency.FINDING if failure.advisory is None else _Urgency.ADVISORY
+                replay = partial(self._replay_draft, scenario, failure)
+                self._enqueue(urgency, failure, replay, is_exclusive=False)
             self._enqueue(_Urgency.OPTIONAL, failure, partial(self._join_parts, file))
 
     def _is_valid(self, failure: Failure) -> bool:
@@ -327,6 +347,21 @@ class Triage:
         if file is not None:
             self._join_parts(file)
 
+    def _replay_draft(self, scenario: Scenario, failure: Failure) -> None:
+        def is_current() -> bool:
+            return scenario.failure is failure and self._ledger.file_of(scenario) is not None
+
+        with self._lock:
+            if not is_current():
+                return
+        replay = PlainReplay(self._confirmer, failure, lambda _: None, is_first=False)
+        replay.run()
+        with self._lock:
+            if is_current():
+                scenario.notes, scenario.rate = replay.notes, replay.rate
+                self._ledger.update(scenario)
+                self._announce_notes(scenario)
+
     def _conclude(self, scenario: Scenario, confirmation: Confirmation) -> None:
         original, failure = scenario.failure, confirmation.failure
         if self._ledger.file_of(scenario) is None:
@@ -359,14 +394,18 @@ class Triage:
         occasion = scenario.occasion
         scenario.failure, scenario.signature, scenario.state = failure, signature, State.CONFIRMED
         scenario.notes, scenario.catches = confirmation.notes, confirmation.catches
-        scenario.has_passed = confirmation.has_passed
+        scenario.rate = confirmation.rate
         self._ledger.update(scenario)
+        self._announce_notes(scenario, is_smaller=scenario.occasion != occasion)
+
+    def _announce_notes(self, scenario: Scenario, *, is_smaller: bool = False) -> None:
         file = self._ledger.file_of(scenario)
         assert file is not None
-        if scenario is file.scenarios[0]:
-            self._ledger.notice(" ".join((f"{file.path}, {scenario.occasion}:", *scenario.notes)))
-        elif scenario.occasion != occasion:
-            self._ledger.notice(f"{file.path}, {scenario.occasion}: the scenario is now smaller.")
+        heading = f"{file.path}, {scenario.occasion}:"
+        if scenario is file.scenarios[0] or scenario.is_unconfirmed:
+            self._ledger.notice(" ".join((heading, *scenario.notes)))
+        elif is_smaller:
+            self._ledger.notice(f"{heading} the scenario is now smaller.")
 
     def _is_redundant(self, scenario: Scenario) -> bool:
         """Remove a scenario if another has shrunk to a part of its faults since it was saved."""

@@ -14,6 +14,7 @@ from pathlib import PurePosixPath
 
 from planc.optional.hunt.findings import signature_comments
 from planc.optional.hunt.findings.advisories import Advisory
+from planc.optional.hunt.findings.failure_confirmation import NOT_REPLAYED
 from planc.optional.hunt.findings.failure_grouping import Failure
 from planc.optional.hunt.findings.failure_signature import Signature
 from planc.optional.hunt.findings.finding_store import Finding, FindingStore
@@ -24,6 +25,7 @@ from planc.optional.hunt.trials.trial import Episode, PlanFile
 from planc.optional.hunt.trials.trial_result import TrialViolation
 from planc_host.text_sanitizer import strip_escapes
 from planc_runtime.results.failure_text import row_lines
+from planc_vocabulary.failure_rates import FailureRate
 from planc_vocabulary.hunt_faults import HUNT_ADVISORY
 from planc_vocabulary.result_kinds import ResultKind
 
@@ -38,7 +40,7 @@ _OTHER_CAUSES = "The scenarios below have shown the same failure with other caus
 
 class State(Enum):
     UNCONFIRMED = auto()
-    """No confirmation is planned."""
+    """No confirmation is planned, except for a replay."""
     QUEUED = auto()
     CONFIRMED = auto()
 
@@ -48,10 +50,10 @@ class Scenario:
     failure: Failure
     signature: Signature
     state: State
-    notes: Sequence[str] = ("It failed once, and has not been repeated.",)
+    notes: Sequence[str] = (NOT_REPLAYED,)
     catches: bool = False
-    has_passed: bool = False
-    """Whether a repetition of the saved text did not show the failure."""
+    rate: FailureRate | None = None
+    """How often the saved text has failed in its replays, or None if one run is conclusive."""
     episodes: list[Episode] = field(default_factory=list)
     """The episodes of this hunt that it explains."""
     number: int = 0
@@ -64,6 +66,15 @@ class Scenario:
     """The fitted texts with which it did not fail."""
 
     @property
+    def has_passed(self) -> bool:
+        """Whether a replay of the saved text did not show the failure."""
+        return self.rate is not None and self.rate.failures < self.rate.runs
+
+    @property
+    def is_unconfirmed(self) -> bool:
+        return self.rate is not None and not self.rate.failures
+
+    @property
     def occasion(self) -> str:
         return occasion_of(self.failure.trial, self.failure.culprit)
 
@@ -73,7 +84,8 @@ class Scenario:
         trial = self.failure.trial
         repeats = trial.episode.repeats if trial.episode else 1
         preparations = len(trial.script.before_load) if trial.script else 0
-        return self.has_passed, len(trial.earlier), repeats * len(trial.schedule) + preparations
+        steps = repeats * len(trial.schedule) + preparations
+        return self.is_unconfirmed, self.has_passed, len(trial.earlier), steps
 
     @property
     def details(self) -> tuple[str, ...]:
@@ -193,12 +205,14 @@ class FindingFile:
             allowed = []
             if trial.earlier and trial.base.has_checks:
                 allowed.append(("idle-faults", "a hunt does not require each fault to hit"))
+            tags = [HUNT_ADVISORY] if self.advisory else []
+            tags += [] if scenario.rate is None else [scenario.rate.tag]
             text = print_plan(
                 trial,
                 allowed_rules=allowed,
                 title=self._title_of(scenario),
                 catches=scenario.catches,
-                tags=[HUNT_ADVISORY] if self.advisory else [],
+                tags=tags,
             )
             scenario.plan = ScenarioPlan.parse(text)
         return scenario.plan

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from planc.optional.hunt.findings.failure_confirmation import FLAKY, PASSING_SHARE, Confirmation
+from planc.optional.hunt.findings.failure_confirmation import PASSING_SHARE, Confirmation
 from planc.optional.hunt.findings.failure_grouping import Failure
 from planc.optional.hunt.plurals import plural
 from planc.optional.hunt.schedules.fault_schedule import round_up_to_seconds
@@ -29,6 +29,14 @@ class EpisodeConfirmation(Confirmation):
         yield from self._control_without_bug()
         yield from self._control_without_faults()
         yield from self._describe_lost_files()
+        self._replay()
+
+    def _replays_wanted(self, outcomes: list[bool]) -> int:
+        # All the rounds of a cluster take minutes, and its parts have had their chances.
+        is_costly = bool(self.failure.trial.earlier) and self.failure is self._original
+        if is_costly or (outcomes and not any(outcomes)):
+            return int(self._needs_replay)
+        return super()._replays_wanted(outcomes) if self._needs_replay else 0
 
     def _share_of_time(self, trial: Trial) -> float:
         share = (_FIXED_COST + len(trial.earlier)) / (_FIXED_COST + len(self.failure.trial.earlier))
@@ -48,29 +56,22 @@ class EpisodeConfirmation(Confirmation):
         candidates = list(dict.fromkeys(suspects(original)))
         if not self._is_thorough:
             candidates = [each for each in candidates[:1] if each != original.trial]
-        if not candidates:
-            yield "It failed once, on a new cluster, and was not repeated."
-            return
         is_repeated = False
         for candidate in candidates:
-            result = self._run_as_finding(candidate)
+            # The incident alone is the quickest way to a replay that fails.
+            is_required = self._needs_replay and candidate is candidates[0]
+            result = self._run_as_finding(candidate, is_required=is_required)
             if result.verdict in UNFINISHED:
-                yield "It failed once, but the hunt ended before it was repeated."
-                break
+                return
             if self._adopt(candidate, result):
                 self._on_repeated(self.failure)
-                yield "It failed twice: in the hunt, and then as this scenario on a new cluster."
                 return
             is_repeated |= self._recurrence(candidate, result) is not None
-        else:
-            if is_repeated:
-                yield "It failed again only as an advisory, so this is its first form."
-                yield from self._describe_logs()
-                return
-            self.doubt, self.has_passed = FLAKY, original.trial in candidates
+        if is_repeated:
+            yield "It failed again only as an advisory, so this is its first form."
+        elif candidates:
             tried = plural(len(candidates), "attempt") if candidates[1:] else "the incident alone"
-            yield f"It failed once, but not on a new cluster ({tried})."
-        yield from self._describe_logs()
+            yield f"The search for a smaller form did not show it again ({tried})."
 
 
 def suspects(failure: Failure) -> Iterator[Trial]:

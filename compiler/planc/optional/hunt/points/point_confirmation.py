@@ -8,21 +8,15 @@ from planc.optional.hunt.findings.failure_confirmation import PASSING_SHARE, Con
 from planc.optional.hunt.trials.trial import Trial
 from planc.syntax.printer import SyntaxPrinter
 
-_REPLAYS = 3
-
 
 class PointConfirmation(Confirmation):
     control_runs = 1
 
     def _confirm(self) -> Iterator[str]:
-        is_reproduced = not self.failure.result.is_of_trial_loop
         yield from self._control_with_other_triggers()
         yield from self._control_without_faults()
         yield from self._describe_lost_files()
-        if is_reproduced:
-            yield "It failed as this scenario on a new cluster, and was not replayed."
-        else:
-            yield from self._describe_replays(self._replay(_REPLAYS if self._is_thorough else 1))
+        self._replay()
 
     def _share_of_time(self, trial: Trial) -> float:
         return 1.0 if trial == self.failure.trial else PASSING_SHARE

@@ -7,19 +7,16 @@ from contextlib import suppress
 from dataclasses import replace
 from functools import cached_property
 
-from planc.optional.hunt.findings.failure_confirmation import MAX_REPLAYS, Confirmation
+from planc.optional.hunt.findings.failure_confirmation import Confirmation
 from planc.optional.hunt.findings.shrinker import isolate_faults, shrink
 from planc.optional.hunt.scenarios.parameter_variation import with_planned_clients
 from planc.optional.hunt.trials.trial import Trial
 from planc.optional.hunt.trials.trial_result import UNFINISHED
 
-_SIM_REPLAYS = 3
-"""On `sim`, replays only expose a service that is not deterministic. Elsewhere they measure how
-often a finding fails."""
 _REAL_SHRINK_RUNS = 12
 """The limit on shrinking runs on real servers, where each run takes real time."""
-_STACK_SHRINK_RUNS, _STACK_REPLAYS = 7, 3
-"""The limits for a real stack, which is slow to start."""
+_STACK_SHRINK_RUNS = 7
+"""The limit for a real stack, which is slow to start."""
 _RUNAWAY_SHRINK_RUNS = 5
 """Each failing run of a livelock spends the whole budget of a run."""
 
@@ -29,6 +26,7 @@ class _ShrinkingEndedError(Exception):
 
 
 class ScheduleConfirmation(Confirmation):
+    exact_replays = 3
     _is_cut_short = False
 
     @cached_property
@@ -51,23 +49,14 @@ class ScheduleConfirmation(Confirmation):
         yield from self._control_without_bug()
         yield from self._control_without_faults()
         yield from self._describe_lost_files()
-        replayed = self.failure.trial
-        outcomes = self._replay(self._replay_count())
+        outcomes = self._replay()
         is_smaller = self.failure.trial.schedule != self._original.trial.schedule
         is_same_kind = self.failure.advisory == self._original.advisory
         if outcomes[1:] and not any(outcomes) and is_smaller and is_same_kind:
             # The smaller schedule has failed only by luck.
             self.failure, self.catches = self._original, False
-            yield "This is the original schedule. The other results are those of a smaller one."
-        yield from self._describe_replays(outcomes)
-        self.has_passed &= self.failure.trial == replayed
-
-    def _replay_count(self) -> int:
-        if self.failure.violation.is_runaway or not self._is_thorough:
-            return 1
-        if self._confirmer.deterministic:
-            return _SIM_REPLAYS
-        return _STACK_REPLAYS if self._is_real_stack else MAX_REPLAYS
+            yield "This is the original schedule. The controls are those of a smaller one."
+            self._replay()
 
     def _shrink(self, *, is_slow: bool) -> Iterator[str]:
         trial, check = self.failure.trial, self.failure.violation.check

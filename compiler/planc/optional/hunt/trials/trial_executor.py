@@ -333,5 +333,6 @@ def local_executor(
             backend=backend,
             allow_hosts=tuple(allow_hosts),
             verdict_only=backend in ("sim", "local"),
+            is_trial=True,
         )
         yield LocalTrialExecutor(project, executor, base, admission)

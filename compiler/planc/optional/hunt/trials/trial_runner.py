@@ -49,8 +49,10 @@ class TrialRunner:
 
     def has_time(self, seconds: float) -> bool:
         """Return whether a run of some seconds that confirms a failure may start."""
-        is_over = self._is_cancelled or self.stats.abort_reason
-        return not is_over and self.budget.has_time(seconds)
+        return self._may_run() and self.budget.has_time(seconds)
+
+    def _may_run(self) -> bool:
+        return not (self._is_cancelled or self.stats.abort_reason)
 
     def may_search(self, seconds: float = 0.0, *, is_required: bool = False) -> bool:
         """Return whether a run of some seconds that looks for a new failure may start.
@@ -74,9 +76,15 @@ class TrialRunner:
         except InvalidTrialError as error:
             return TrialResult("error", reason=str(error))
 
-    def replay(self, trial: Trial, finding: PlanFile | None = None) -> TrialResult:
-        """Run a variant of a failure. Raise InvalidTrialError if it does not compile."""
-        return self._run(trial, finding, self.has_time, 0.0)
+    def replay(
+        self, trial: Trial, finding: PlanFile | None = None, *, is_required: bool = False
+    ) -> TrialResult:
+        """Run a variant of a failure. Raise InvalidTrialError if it does not compile.
+
+        One that `is_required` runs to its end, even after the hunt's time.
+        """
+        has_time = (lambda _: self._may_run()) if is_required else self.has_time
+        return self._run(trial, finding, has_time, 0.0)
 
     def _run(
         self,
