@@ -49,12 +49,40 @@ def test_the_command_keeps_its_meaning(command: str, written: str) -> None:
     assert written in PLAN.read_text()
 
 
+def test_a_port_that_nothing_names_is_left_to_fill_in(capsys: pytest.CaptureFixture[str]) -> None:
+    assert main(["init", "--command", "kv -c /etc/kv.conf", "--nodes", "3"]) == 0
+    assert main(["check"]) != 0
+    assert "tcp on TODO" in "".join(capsys.readouterr())
+
+    text = PLAN.read_text().replace("when TODO", "when false").replace("TODO", "http")
+    PLAN.write_text(text.replace("{http}", "kv"))
+    assert main(["compile"]) == 0
+
+
+@pytest.mark.parametrize("argument", ["conf/kv.conf", "--config=./conf/kv.conf", "'conf/kv.conf'"])
+def test_each_node_gets_the_configuration_with_its_ports(argument: str) -> None:
+    Path("conf").mkdir()
+    Path("conf/kv.conf").touch()
+    command = f"python3 kv.py {argument} {{port.raft}}"
+    assert main(["init", "--command", command, "--nodes", "3", "--port", "redis=8000"]) == 0
+
+    text = PLAN.read_text()
+    assert "raft 8001, redis 8000" in text
+    assert "client kv over redis on port redis" in text
+    assert text.count(" from ") == 1
+    PLAN.write_text(text.replace("when TODO", "when false").replace("[TODO]", '["ROLE"]'))
+    assert main(["compile"]) == 0
+
+
 @pytest.mark.parametrize(
     "options",
     [
         ["--nodes", "3"],
         ["--nodes", "2", "--command", COMMAND],
-        ["--nodes", "3", "--command", "kv --port 80"],
+        ["--nodes", "3", "--command", "kv", "--port", "80"],
+        ["--nodes", "3", "--command", "kv", "--port", "http=65536"],
+        ["--nodes", "3", "--command", "kv", "--port", "http=80", "--port", "raft=80"],
+        ["--command", "kv", "--port", "http=80"],
         ["--nodes", "3", "--command", "kv {port.a +}"],
         ["--nodes", "3", "--command", COMMAND, "--with", "redis"],
     ],

@@ -112,6 +112,13 @@ def main(arguments: Sequence[str]) -> int:
         metavar="COMMAND",
         help="with --nodes: a program that sends the operations through your own library",
     )
+    parser.add_argument(
+        "--port",
+        action="append",
+        default=[],
+        metavar="NAME=NUMBER",
+        help="with --nodes: a port that a configuration file sets, such as redis=6379; repeatable",
+    )
     _add_start_options(parser)
     given = parser.read(arguments)
     folder = Path(given.folder)
@@ -129,8 +136,10 @@ def main(arguments: Sequence[str]) -> int:
         )
     if given.nodes is not None:
         return _init_cluster(folder, given)
-    if given.data or given.client:
-        raise UsageError("--data and --client describe a replicated system", "add --nodes 3")
+    if given.data or given.client or given.port:
+        raise UsageError(
+            "--data, --client and --port describe a replicated system", "add --nodes 3"
+        )
     if given.system is not None:
         return _init_system(folder, given.system)
     has_files = any(folder.glob("[!.]*"))
@@ -202,7 +211,7 @@ def _init_cluster(folder: Path, given: Namespace) -> int:
     root = Path(os.path.abspath(folder))
     options = options_of(given)
     data = DATA_KINDS.get(given.data, READS_AND_WRITES)
-    plan = cluster_plan(root, options, given.nodes, data, given.client)
+    plan = cluster_plan(root, options, given.nodes, data, given.client, given.port)
     plan, secrets = without_secrets(plan, secrets_of(options))
     config, texts = project_settings(root, BACKEND)
     path = f"{config.plans}/cluster.plan"

@@ -8,12 +8,13 @@ from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from string import Template
 
 from planc.errors import UsageError
 from planc.optional.init.cluster.cluster_client import ClusterClient
+from planc.optional.init.cluster.cluster_ports import ClusterPorts
 from planc.optional.init.cluster.cluster_scenarios import scenario_lines
 from planc.optional.init.service.library_printer import SHELL_SYNTAX
 from planc.optional.init.service.shell_lines import PROGRAM_FILE
@@ -29,7 +30,6 @@ from planc_vocabulary.limits import LOCAL_NODES
 
 _FEWEST_NODES = 3
 """A smaller cluster has no majority while a node is cut off."""
-_FIRST_PORT = 8000
 _VALUE = re.compile(
     r"((?<!\$)\{(?:node\.|port\.|first\.|project\b|peers |if )(?:[^{}]|\{[^{}]*\})*\})"
 )
@@ -44,7 +44,7 @@ use "planc/incidents"
 
 service server {
   $launch
-  ports $ports
+  $ports
   ready tcp on $port within 30s
 $role
 
@@ -87,6 +87,7 @@ def cluster_plan(
     count: int,
     data: DataKind = READS_AND_WRITES,
     client_program: str | None = None,
+    fixed_ports: Sequence[str] = (),
 ) -> str:
     """Return the plan for `count` nodes that run the first command. Raises UsageError."""
     options.check()
@@ -96,18 +97,12 @@ def cluster_plan(
             "write --nodes 3, or leave it out for a service with one node",
         )
     values = [each for word in options.words() for each in _VALUE.findall(word)]
-    names = list(dict.fromkeys(_PORT.findall(" ".join(values))))
-    if not names:
-        raise UsageError(
-            "the command names no port, so planc cannot know where a node listens",
-            "write {port.NAME} for each port, as in --listen {node.ip}:{port.http}; if the port is "
-            "fixed, add --env 'PORT={port.http}', and correct its number in the plan",
-        )
+    ports = ClusterPorts.of(_PORT.findall(" ".join(values)), fixed_ports)
     program = _command(_from_root(root, client_program)) if client_program else None
-    client = ClusterClient.for_ports(names, data, program)
+    client = ClusterClient.for_ports(list(ports.numbers), data, program)
     plan = _PLAN.substitute(
         launch="\n".join(_launch(root, options)),
-        ports=", ".join(f"{name} {number}" for number, name in enumerate(names, _FIRST_PORT)),
+        ports="\n".join(ports.lines(client.port, _named_files(root, options.commands[0]))),
         port=client.port,
         count=count,
         header=_HEADER if data.has_final_reads else "",
@@ -142,6 +137,14 @@ def _from_root(root: Path, line: str) -> str:
         return f"{{project}}/{word.removeprefix('./')}" if is_program or is_script else word
 
     return re.sub(r"(?<!\S)[\w.][\w./-]*(?!\S)", anchored, line.strip())
+
+
+def _named_files(root: Path, line: str) -> list[str]:
+    """Return the project's files that a command would look for in the node's data directory."""
+    arguments = _from_root(root, line).partition(" ")[2]
+    words = re.findall(r"""(?<![^\s='"])[\w.][\w./-]*(?![^\s'"])""", arguments)
+    paths = (Path(word) for word in words if (root / word).is_file())
+    return list(dict.fromkeys(each.as_posix() for each in paths if ".." not in each.parts))
 
 
 def _command(line: str, *, takes_args: bool = False) -> str:
