@@ -64,7 +64,7 @@ EXTENSIONS = (
     _extension(
         "client and workload settings",
         "clients",
-        "absent lease operations processes route size unique",
+        "absent lease operations processes route session size unique",
     ),
     _extension(
         "control flow",

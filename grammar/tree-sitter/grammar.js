@@ -358,6 +358,7 @@ module.exports = grammar({
       $.setting_connect,
       $.setting_isolation,
       $.setting_lease,
+      $.setting_session_lease,
       $.setting_cookies,
       $.client_token,
       $.client_token_once,
@@ -389,6 +390,8 @@ module.exports = grammar({
     setting_isolation: $ => seq('isolation', $._expr),
 
     setting_lease: $ => seq('lease', 'for', $._expr),
+
+    setting_session_lease: $ => seq('lease', 'for', $._expr, 'per', 'session'),
 
     setting_cookies: $ => 'cookies',
 

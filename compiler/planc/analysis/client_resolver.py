@@ -99,6 +99,7 @@ class _ClientResolver:
             absent_on=statuses["absent_on"],
             absent_when=self.absent_when(),
             lease=self.lease(operations),
+            has_sessions=any(len(line.arguments) > 1 for line in self.body.settings("lease")),
             timeout=self.timeout(),
             route=self.route(),
             headers=headers if self.logs_in_once else headers_with(sent_token, headers),

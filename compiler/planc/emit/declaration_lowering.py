@@ -256,6 +256,7 @@ class Declarations:
         args += self.exprs.options(isolation=node.isolation)
         args += [keyword("token", self.token(node, node.token))] if node.token else []
         args += [keyword("tls", self.tls(node.tls))] if node.tls else []
+        args += [constant("has_sessions", True)] if node.has_sessions else []
         args += [constant("cookies", True)] if node.cookies else []
         return args
 

@@ -325,6 +325,8 @@ class Client(Declaration):
     absent_on: tuple[int, ...] = ()
     absent_when: Expression | None = None
     lease: float | None = None
+    has_sessions: bool = False
+    """Whether `lease` is the timeout of a session, to which the locks belong."""
     timeout: float | None = None
     route: str | None = None
     headers: tuple[tuple[Expression, Expression], ...] = ()

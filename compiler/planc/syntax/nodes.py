@@ -644,6 +644,7 @@ class Setting(Node):
     cluster: set (Name, Expr) · retransmit (Expr) · alias (Text, ...) · statefulset deployment
     selector chart manifests values_files addresses (Text, ...) · values (Record) ·
     client: timeout (Expr) route (Name) header (Text, Text) auth (Text, Text) ·
+    lease (Expr, and Bool for `per session`) ·
     workload: client (Name) clients processes think operations timeout nodes (Expr) ·
     header of a plan: owner about (Text) severity (Name) seed (Number) ·
     scenario: severity timeout seed stress mortal xfail ·

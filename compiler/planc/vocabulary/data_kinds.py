@@ -182,7 +182,9 @@ DATA_KINDS = {
         # With fewer locks or more releases, the holders give up all of them during an outage.
         ("mix acquire 75%, release 25%", "keys 10 uniform"),
         ("history is mutually-exclusive",),
-        "`acquire` fails while the lock is held. If locks expire, give it a parameter `ttl`.",
+        "`acquire` fails while the lock is held. If locks expire, give it a parameter `ttl`.\n"
+        "If they belong to a session, add its timeout, as in `lease for 10s per session`,\n"
+        "and let the session expire instead of closing it.",
         _TEXTS,
         has_missing_keys=False,
         has_final_reads=False,

@@ -319,6 +319,7 @@ def client(
     lease: float | None = None,
     cookies: bool = False,
     program: Any = None,
+    has_sessions: bool = False,
 ) -> Client:
     """Declare a client of a cluster."""
     for status in absent_on:
@@ -346,6 +347,7 @@ def client(
         lease=lease,
         cookies=cookies,
         program=program,
+        has_sessions=has_sessions,
     )
 
 

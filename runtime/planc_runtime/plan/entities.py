@@ -294,6 +294,8 @@ class Client:
     cookies: bool = False
     program: Any = None
     """The command of the long-lived program that performs the operations of a client over exec."""
+    has_sessions: bool = False
+    """Whether `lease` is the timeout of a session, to which the locks belong."""
 
     def operations_within(self, name: str) -> list[str]:
         """Return the name of an operation, followed by those that it calls if it is a flow."""

@@ -34,7 +34,7 @@ ONLY_WHEN_COMPILED = {"without"}
 of it to execute. tests/runtime/compose/test_plans.py checks the result."""
 WITHOUT_EXAMPLE = {
     "arg", "container", "dockerfile", "entrypoint", "image", "isolation", "lease", "processes",
-    "profiles", "selector", "target", "text",
+    "profiles", "selector", "session", "target", "text",
 }  # fmt: skip
 _RUNS_PLANS = re.compile(r"\bplanc (?:run|hunt|mutate)\b(?!.*--dry-run)")
 

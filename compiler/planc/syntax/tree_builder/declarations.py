@@ -34,6 +34,8 @@ class Declarations(Statements):
         if name in ("setting_setup_once", "setting_setup_always"):
             is_once = name == "setting_setup_once"
             return lambda span, texts: n.Setting(span, "setup", (*texts, n.Bool(span, is_once)))
+        if name == "setting_session_lease":
+            return lambda span, length: n.Setting(span, "lease", (*length, n.Bool(span, True)))
         if name.startswith("setting_"):
             return _setting(name.removeprefix("setting_"))
         if name.startswith("request_"):

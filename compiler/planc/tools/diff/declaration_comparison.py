@@ -437,6 +437,9 @@ def compare_clients(differ: Differ, old: m.Client, new: m.Client) -> None:
     leases = [inf if each.lease is None else each.lease for each in (old, new)]
     texts = (_lease_text(old), _lease_text(new))
     verdict = by_size(leases[0], leases[1], STRONGER)
+    # A session holds a lock for longer than a lease does without faults, and for less with them.
+    if old.has_sessions != new.has_sessions and inf not in leases:
+        verdict = DIFFERENT
     differ.add(verdict, "client", f"`lease` of {name}", old, new, texts=texts)
     # An operation with an unknown outcome may have taken effect, so it can never cause a failure.
     for field, verdict in (
@@ -471,7 +474,9 @@ def compare_clients(differ: Differ, old: m.Client, new: m.Client) -> None:
 
 
 def _lease_text(client: m.Client) -> str:
-    return "until released" if client.lease is None else f"{client.lease:g}s"
+    if client.lease is None:
+        return "until released"
+    return f"{client.lease:g}s{' per session' if client.has_sessions else ''}"
 
 
 def _compare_ok_statuses(old: tuple[int, ...], new: tuple[int, ...]) -> Verdict | None:

@@ -20,6 +20,11 @@ def explain_operations(plan: m.Plan) -> Iterator[str]:
         client = declared.get(key)
         if isinstance(client, m.Client):
             yield from (_operation(client, each) for each in client.operations)
+            if client.has_sessions:
+                yield (
+                    f"- the locks of `{client.name}` belong to sessions with a timeout of "
+                    f"{client.lease:g} s, and may expire after a fault or the end of a client"
+                )
 
 
 def _operation(client: m.Client, operation: m.Operation) -> str:

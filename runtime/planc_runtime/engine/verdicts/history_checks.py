@@ -38,8 +38,8 @@ from planc_runtime.engine.verdicts.fault_evidence_checks import (
 from planc_runtime.engine.verdicts.history_checker_runner import run_checker
 from planc_runtime.engine.verdicts.lock_lease_annotation import (
     OF_LOCKS,
-    with_lease_hint,
-    with_leases,
+    Leases,
+    as_doubt_about_sessions,
 )
 from planc_runtime.engine.verdicts.workload_timeline_and_history import no_mark, shared_history
 from planc_runtime.faults.active_fault_registry import ActiveFaults
@@ -92,8 +92,25 @@ class HistoryChecks:
             if wanted.prop in _NEED_EVIDENCE:
                 verdict = self._with_seed_hint(verdict)
         if _may_be_leased(wanted):
-            verdict = with_lease_hint(verdict, self._history(wanted))
+            verdict = await self._review_leases(wanted, verdict, window)
         return verdict if wanted.holds else _inverted(verdict, f"not {wanted.prop}")
+
+    async def _review_leases(
+        self, wanted: HistoryIs, verdict: Verdict, window: Window | None
+    ) -> Verdict:
+        """Check a failure again without the locks of clients that may have ended their session."""
+        leases = self._leases()
+        history = shared_history(wanted.workload, self.oplog, self.phases)
+        if verdict.result is Result.FAILED and leases.may_be_ended_by_clients:
+            ended = leases.annotate(history, end_with_clients=True)
+            certain = await self._run_checker(wanted, ended)
+            if certain.result is not Result.FAILED:
+                return as_doubt_about_sessions(verdict)
+            verdict = certain if window is None else verdict
+        return leases.explain(verdict, history)
+
+    def _leases(self) -> Leases:
+        return Leases.of(self.config, self.phases, self._faults())
 
     async def _check_whole_run(self, wanted: HistoryIs) -> Verdict:
         prop, options = wanted.prop, {} if wanted.model is None else {"model": wanted.model}
@@ -201,7 +218,7 @@ class HistoryChecks:
         """Return the operations that an expectation is about."""
         history = shared_history(wanted.workload, self.oplog, self.phases)
         if _may_be_leased(wanted):
-            return with_leases(history, self.config, self.phases)
+            return self._leases().annotate(history)
         if wanted.workload is None or wanted.prop not in OF_MESSAGES | {"ordered-per-sender"}:
             return history
         # An unnamed queue belongs to its only producer, so include the dequeues of all consumers.

@@ -2,12 +2,17 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
+from collections import defaultdict
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+from math import inf
 
+from planc_runtime.checkers.durability_coverage_check import Fault
+from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history.history import History
-from planc_runtime.history.normalize import normalize_operation
+from planc_runtime.history.normalize import normalize_history, normalize_operation
 from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.plan.entities import Client
@@ -17,45 +22,119 @@ OF_LOCKS = frozenset({"mutually-exclusive", "linearizable", "sequential"})
 _VERBS = frozenset({"acquire", "renew", "release"})
 _HINT = (
     "the lock counts as held until it is released; if the server expires it, state the length in "
-    "the client, as in `lease for 10s`"
+    "the client, as in `lease for 10s`, or `lease for 10s per session` if it belongs to a session"
 )
 
 
-def with_leases(history: History, config: ScenarioConfig, phases: RunPhases) -> History:
-    """Return a history in which the operations of clients with a `lease` carry its length."""
-    names = config.declaration.body.__globals__
-    clients = [each for each in declared(names, Client) if each.lease is not None]
-    if not clients:
-        return history
-    loads = {each.name: each.client for each in phases.workloads}
+@dataclass(frozen=True, slots=True)
+class Leases:
+    """What the clients of a scenario declare about the lifetime of their locks."""
 
-    def leased(operation: Operation) -> Operation:
-        candidates = [loads[operation.workload]] if operation.workload in loads else clients
-        client = next((each for each in candidates if operation.f in each.operations), None)
-        return operation if client is None else _with_lease(operation, client)
+    clients: Sequence[Client]
+    """The clients that have a `lease`."""
+    of_loads: Mapping[str, Client]
+    first_fault: float
 
-    return History([leased(operation) for operation in history])
+    @classmethod
+    def of(cls, config: ScenarioConfig, phases: RunPhases, faults: Sequence[Fault]) -> Leases:
+        names = config.declaration.body.__globals__
+        return cls(
+            [each for each in declared(names, Client) if each.lease is not None],
+            {each.name: each.client for each in phases.workloads},
+            min((each.start for each in faults), default=inf),
+        )
+
+    @property
+    def may_be_ended_by_clients(self) -> bool:
+        return any(each.has_sessions and _runs_own_code(each) for each in self.clients)
+
+    def annotate(self, history: History, *, end_with_clients: bool = False) -> History:
+        """Return a history in which the operations of clients with a `lease` carry its length."""
+        if not self.clients:
+            return history
+        lifetimes = self._session_lifetimes(history, end_with_clients=end_with_clients)
+
+        def leased(operation: Operation) -> Operation:
+            client = self._client_of(operation)
+            if client is None or client.lease is None:
+                return operation
+            # A grant with an unknown outcome proves nothing about its session.
+            length = lifetimes.get(operation.index, 0.0) if client.has_sessions else client.lease
+            return _with_lease(operation, client, length)
+
+        return History([leased(operation) for operation in history])
+
+    def explain(self, verdict: Verdict, history: History) -> Verdict:
+        """Add a hint to a failure that a lease may explain, or what sessions excused to a pass."""
+        if verdict.result is Result.FAILED:
+            return _with_hint(verdict, self.annotate(history))
+        if verdict.result is not Result.PASSED or not any(e.has_sessions for e in self.clients):
+            return verdict
+        from planc_runtime.checkers.session_leases import count_takeovers
+
+        if not (count := count_takeovers(normalize_history(self.annotate(history)))):
+            return verdict
+        remark = (
+            f"{plural(count, 'lock')} passed to another owner without a release, "
+            "when the holder's session may have expired"
+        )
+        return replace(verdict, remarks=[*verdict.remarks, remark])
+
+    def _client_of(self, operation: Operation) -> Client | None:
+        own = self.of_loads.get(operation.workload)
+        candidates = self.clients if own is None else [own]
+        return next((each for each in candidates if operation.f in each.operations), None)
+
+    def _session_lifetimes(self, history: History, *, end_with_clients: bool) -> dict[int, float]:
+        if not any(each.has_sessions for each in self.clients):
+            return {}
+        # Imported late, because few plans have locks.
+        from planc_runtime.checkers.session_leases import session_lifetimes
+
+        sent: dict[Client | None, list[Operation]] = defaultdict(list)
+        for operation in history:
+            sent[self._client_of(operation)].append(normalize_operation(operation))
+        lifetimes: dict[int, float] = {}
+        for client, operations in sent.items():
+            if client is not None and client.has_sessions and client.lease is not None:
+                ends = end_with_clients and _runs_own_code(client)
+                lifetimes |= session_lifetimes(
+                    operations, client.lease, self.first_fault, ends_with_client=ends
+                )
+        return lifetimes
 
 
-def _with_lease(operation: Operation, client: Client) -> Operation:
+def as_doubt_about_sessions(failure: Verdict) -> Verdict:
+    """Return the verdict on a lock that passed on after planc had closed its holder's client."""
+    reason = (
+        f"{failure.measured}; planc had closed the holder's client, so either the lock was lost "
+        "or the client ended its session: let the session expire instead of closing it"
+    )
+    return Verdict(Result.INCONCLUSIVE, reason, failure.wanted, failure.evidence)
+
+
+def _runs_own_code(client: Client) -> bool:
+    """Return whether closing a client can do more than close a connection."""
+    return client.python is not None or client.program is not None
+
+
+def _with_lease(operation: Operation, client: Client, seconds: float) -> Operation:
     meaning = client.operations[operation.f].meaning
-    if client.lease is None or meaning.verb not in _VERBS:
+    if meaning.verb not in _VERBS:
         return operation
     args_by_role = dict(zip(meaning.roles, operation.args, strict=False))
     args = (
         args_by_role.get("key", "the lock"),
         args_by_role.get("client", f"client {operation.process}"),
     )
-    length = () if meaning.verb == "release" else (client.lease,)
+    length = () if meaning.verb == "release" else (seconds,)
     return replace(operation, f=meaning.verb, args=(*args, *length), means=None, own=operation)
 
 
-def with_lease_hint(verdict: Verdict, history: History) -> Verdict:
+def _with_hint(failure: Verdict, history: History) -> Verdict:
     """Add a hint about leases to a failure that depends on a lock that never expires."""
-    if verdict.result is not Result.FAILED:
-        return verdict
-    proof = set(verdict.data.get("operations", ()))
+    proof = set(failure.data.get("operations", ()))
     shown = (normalize_operation(o) for o in history if o.index in proof)
     if any(o.f == "acquire" and len(o.args) < 3 for o in shown):
-        return replace(verdict, evidence=[*verdict.evidence, _HINT])
-    return verdict
+        return replace(failure, evidence=[*failure.evidence, _HINT])
+    return failure
