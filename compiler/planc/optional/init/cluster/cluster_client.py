@@ -54,7 +54,7 @@ class ClusterClient:
         return ["wait until call kv.create() within 30s"] if self._has_table else []
 
     def blocks(self) -> Iterator[str]:
-        yield f"# {self.data.contract}"
+        yield from (f"# {line}" for line in self.data.contract.splitlines())
         if self.data.has_leader:
             yield "# Add `route leader` if only the leader promises fresh reads."
         if self.program is not None:
@@ -87,6 +87,8 @@ class ClusterClient:
         if self._has_table:
             yield f'create() query "create table if not exists planc ({self.data.table})"'
             if TRANSACTION in operations:
+                # The default level of most databases is weaker than the one that is checked.
+                yield 'isolation "serializable"'
                 operations = (READ_LIST, APPEND, *operations)
         for each in operations:
             # The lists of the table hold the integers that a transaction appends.
