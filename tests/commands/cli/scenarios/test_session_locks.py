@@ -5,7 +5,8 @@ import json
 import pytest
 from tests.support.launch import planc
 
-pytestmark = pytest.mark.process
+from planc.pipeline.diff_snapshots import snapshots
+from planc.tools.diff import Verdict, compare
 
 SYSTEM = """
 import asyncio, json, os, uuid
@@ -128,6 +129,7 @@ CASES = {
 }
 
 
+@pytest.mark.process
 def test_only_an_expiry_is_excused(tmp_path):
     plans = tmp_path / "plans"
     plans.mkdir()
@@ -144,3 +146,22 @@ def test_only_an_expiry_is_excused(tmp_path):
         [path] = tmp_path.glob(f"reports/{name}/scenarios/*/summary.json")
         assert json.loads(path.read_text())["verdict"] == verdict, name
         assert phrase in path.read_text(), name
+
+
+@pytest.mark.parametrize(
+    ("old", "expected"),
+    [
+        ("", Verdict.WEAKER),
+        ("lease for 9s per session", Verdict.WEAKER),
+        ("lease for 6s", Verdict.DIFFERENT),
+    ],
+)
+def test_a_diff_shows_what_a_session_excuses(old, expected, tmp_path):
+    for name, lease in (("old", old), ("new", PER_SESSION)):
+        (tmp_path / name).mkdir()
+        text = PLAN.format(bug="", client="Session", lease=lease, fault=CRASH)
+        (tmp_path / name / "p.plan").write_text(text)
+
+    comparison = compare(*snapshots(str(tmp_path / "old"), str(tmp_path / "new")))
+
+    assert [each.verdict for each in comparison.changes] == [expected]
