@@ -69,6 +69,8 @@ class IncidentFault:
     """Whether the incident is still worth trying if the fault model lacks this fault."""
     peer: Peer | None = None
     """If it is set, a partition lies between these nodes and the rest of their cluster."""
+    member: int | None = None
+    """The place of its node in the cluster, whatever the node's role. It counts round and round."""
     is_inbound: bool = False
     """Whether a one-way partition cuts the links to the peer, instead of those from it."""
     ends_at_failover: bool = False
@@ -268,6 +270,35 @@ ALL_LOSE_POWER = _among_peers(
     "loses power on all nodes", IncidentFault(("lose_unsynced",), 500, peer=Peer.ALL)
 )
 """A hunt has this as "loses power"."""
+_TURN, _TURNS = 1000, 3
+"""The time that each node gets, and the number of nodes. Of three, at least one is a follower."""
+_SLOW_PEERS = IncidentFault(("slow",), _TURNS * _TURN, delay=40, is_optional=True)
+"""It keeps messages on their way, but leaves a client the time to wait for a node's retry."""
+_UNANSWERED = 400
+"""It is shorter than most timeouts, so that the reset ends the wait, and no election begins."""
+
+
+def _lost_replies_to(member: int) -> tuple[IncidentFault, ...]:
+    """The node keeps its clients, so that it has a reason to repeat what it has forwarded."""
+    at = member * _TURN + _TURN // 4
+    return (
+        IncidentFault(("partition_one_way",), _UNANSWERED + 50, at, member=member, is_inbound=True),
+        IncidentFault(("cut",), at=at + _UNANSWERED, member=member, hits_rivals=True),
+    )
+
+
+LOST_PEER_REPLIES = _among_peers(
+    "loses replies between its nodes",
+    _SLOW_PEERS,
+    *(fault for member in range(_TURNS) for fault in _lost_replies_to(member)),
+)
+"""A forwarded write takes effect, so a node that retries it applies it twice."""
+PEER_RESETS = _among_peers(
+    "resets connections between its nodes",
+    _SLOW_PEERS,
+    *(IncidentFault(("cut",), at=n * _TURN // 2 + _TURN // 4, member=n) for n in range(2 * _TURNS)),
+)
+"""Each reset discards the requests and replies that the slow links still hold."""
 
 
 def _of_successor(
@@ -285,6 +316,8 @@ OPENING = (
     LEADER_ALONE,
     FOLLOWER_ALONE,
     NODE_ALONE,
+    LOST_PEER_REPLIES,
+    PEER_RESETS,
     DEAF_LEADER,
     DEAF_NODE,
     BRIDGE,

@@ -269,10 +269,12 @@ class EpisodeBuilder:
             return name(model.nodes[0]) if is_limited and model.max_down < size else everything
         if fault.peer is not None:
             return self._peer(fault, node)
+        if fault.member is not None:
+            node = model.nodes[fault.member % size]
+        if fault.hits_rivals:
+            rivals = [name(each) for each in model.nodes if each != node]
+            return group(*rivals) if rivals else None
         match self.incident.victim:
-            case Victim.REPLICA if fault.hits_rivals:
-                rivals = [name(each) for each in model.nodes if each != node]
-                return group(*rivals) if rivals else None
             case Victim.REPLICA:
                 return name(node)
             case Victim.DEPENDENCY | Victim.CALLED:
@@ -289,7 +291,7 @@ class EpisodeBuilder:
     def _statement(self, kind: str, fault: IncidentFault, target: n.Expr) -> n.Fault:
         cluster = name(self.victim.cluster)
         if kind in BETWEEN_SIDES:
-            if fault.peer is not None:
+            if self.incident.victim is Victim.PEERS or fault.peer is not None:
                 sides = (OTHERS, target) if fault.is_inbound else (target, OTHERS)
                 return n.Fault(GENERATED, kind, sides)
             callers = group(*(name(each.cluster) for each in self._callers))
