@@ -12,6 +12,7 @@ from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.engine.clients.factory import may_choose_node
 from planc_runtime.engine.evidence.convergence_retries import CONVERGENCE
 from planc_runtime.engine.evidence.key_reader import PAUSE, RECOVERY_TIMEOUT, KeyReader
+from planc_runtime.engine.task_groups import run_concurrently
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.operation_outcome import Outcome
@@ -41,7 +42,7 @@ async def read_each_replica(
     report, name_of = ReplicaReport(), reader.cluster_tag.display_name
     answered = {canonical(read.key): read for read in reference if read.outcome is Outcome.OK}
     keys = [read.args for read in answered.values()]
-    reads = {node: await _answers(reader, keys, node) for node in reader.running_nodes if keys}
+    reads = await _answers_of_each(reader, keys) if keys else {}
     followers_serve = sum(map(bool, reads.values())) > 1
     for node, own in reads.items():
         must_answer = followers_serve and not _may_be_silent(reader, node, faults)
@@ -73,6 +74,21 @@ async def read_each_replica(
             "were refused or redirected"
         )
     return report
+
+
+async def _answers_of_each(reader: KeyReader, keys: _Keys) -> dict[str, list[Operation]]:
+    """Ask real nodes side by side. A simulation asks in turn, so that its seeds keep their runs."""
+    reads: dict[str, list[Operation]] = {node: [] for node in reader.running_nodes}
+
+    async def ask(nodes: Iterable[str]) -> None:
+        for node in nodes:
+            reads[node] = await _answers(reader, keys, node)
+
+    if reader.world.real_time:
+        await run_concurrently(ask([node]) for node in reads)
+    else:
+        await ask(reads)
+    return reads
 
 
 def _may_be_silent(reader: KeyReader, name: str, faults: Sequence[FaultSummary]) -> bool:
