@@ -95,7 +95,7 @@ def test_one_cluster_gets_every_incident_and_the_matrix_shows_each():
     assert exit_status(stats) == 0
     assert re.search(r"(?m)^stalls +0.0 s +0.0 s +-$", summary)
     assert max(map(len, summary.splitlines())) <= 120
-    assert "| stalls | 0.0 s |" in markdown_report(stats, stats.coverage, [], "hunt")[:300]
+    assert "| stalls | 0.0 s |" in markdown_report(stats, stats.coverage, [], "hunt")[:400]
 
 
 def test_the_long_incidents_compile():

@@ -12,6 +12,7 @@ from tests.commands.hunt.test_outcomes import PASSED, failed, kinds
 from planc.optional.hunt.exit_rule import exit_status
 from planc.optional.hunt.incidents.opening_rounds import Outcome, Round
 from planc.optional.hunt.plans.plan_printer import print_plan
+from planc.optional.hunt.summary import markdown_report
 from planc.optional.hunt.time_budget import Budget
 from planc.optional.hunt.trials.trial import PlanFile
 from planc.optional.hunt.trials.trial_executor import compile_plan
@@ -34,8 +35,9 @@ def compiled(trial):
 def test_a_cluster_with_a_leader_begins_with_partitions():
     _, [trial], _ = hunt(lambda _: PASSED, tolerates=LEADER, plan=PEERS)
 
-    assert [set(kinds(each)) for each in rounds(trial)[:6]] == [
-        *({each} for each in ("partition", "partition", "partition_one_way", "bridge", "pause")),
+    assert [set(kinds(each)) for each in rounds(trial)[:8]] == [
+        *({"partition"}, {"partition"}, {"slow", "partition_one_way", "cut"}, {"slow", "cut"}),
+        *({each} for each in ("partition_one_way", "bridge", "pause")),
         {"partition", "pause"},
     ]
     assert "leader(web) | others repeat 60 times { when not failed_over(web)" in compiled(trial)
@@ -85,6 +87,15 @@ def test_replicas_get_further_partitions_only_if_they_talk(outcome, tried, monke
 def test_the_last_lines_name_the_faults_that_were_never_tried():
     _, _, summary = hunt(lambda _: PASSED, tolerates="tolerates pause, drop", plan=PEERS)
     assert summary.splitlines()[-2].startswith("faults that were never tried: drop")
+
+
+def test_a_hunt_that_has_left_most_of_its_work_says_so_in_its_result():
+    stats, _, summary = hunt(lambda _: PASSED, plan=PEERS)
+
+    result = summary.splitlines()[-1]
+    assert result.startswith("nothing was found, but the hunt has tried little: 0 of ")
+    assert markdown_report(stats, stats.coverage, [], "hunt").splitlines()[4] == f"**{result}**"
+    assert hunt(lambda _: PASSED, 20, plan=PEERS)[2].endswith("\nnothing was found")
 
 
 def test_the_search_leaves_time_for_a_replay_and_a_control():

@@ -169,8 +169,6 @@ def summary_lines(
     if not stats.only_points:
         yield from _gaps_of_schedules(stats, coverage, bases)
     yield from _closing_lines(stats, bases)
-    if conclusion := _conclusion(stats):
-        yield conclusion
 
 
 def _described(stats: HuntStats, standing: Standing) -> list[list[str]]:
@@ -305,9 +303,7 @@ def _conclusion(stats: HuntStats) -> str:
     if status == FINDINGS:
         return "" if stats.count(Standing.FINDING) else "`--strict` makes advisories fail the hunt"
     if status == CLEAN or gap is None:
-        if stats.count(Standing.KNOWN_BUG):
-            return "no promise of the plans was broken, except by known bugs"
-        return "no promise of the plans was broken" if stats.findings else "nothing was found"
+        return _clean_result(stats) + _how_little(stats)
     if gap is Gap.NOTHING_JUDGED and not (
         stats.outcomes or stats.only_points or stats.only_overlaps
     ):
@@ -320,6 +316,28 @@ def _conclusion(stats: HuntStats) -> str:
     is_late = gap is Gap.INCOMPLETE_POINTS and any(each.is_cut_short for each in stats.points)
     advice = "; allow more time with `--for`" if is_late else ""
     return f"the hunt is inconclusive, because {_GAPS[gap]}{advice}"
+
+
+def _clean_result(stats: HuntStats) -> str:
+    if stats.count(Standing.KNOWN_BUG):
+        return "no promise of the plans was broken, except by known bugs"
+    return "no promise of the plans was broken" if stats.findings else "nothing was found"
+
+
+def _how_little(stats: HuntStats) -> str:
+    """Return the words that keep a reader from trusting a hunt that has left most of its work."""
+    parts = []
+    late = sum(each.episode.is_late for each in stats.opening.cells)
+    if 2 * (tried := late - len(stats.opening.missing(late=True))) < late:
+        parts.append(f"{tried} of {plural(late, 'longer incident')}")
+    known = sum(len(each.trials) for each in stats.points)
+    unfinished = [each for each in stats.points if each.is_cut_short]
+    left = sum(each.count(TrialOutcome.NOT_TRIED) - each.passed_earlier for each in unfinished)
+    untraced = sum(not each.is_traced for each in unfinished)
+    if 2 * left > known or 2 * untraced > len(stats.points):
+        total = f"at least {known}" if untraced else known
+        parts.append(f"{known - left} of {total} trials at points" if known else "no failure point")
+    return f", but the hunt has tried little: {' and '.join(parts)}" if parts else ""
 
 
 def markdown_report(
@@ -335,7 +353,10 @@ def markdown_report(
     kinds = sorted(
         {kind for kind, _ in coverage.injections}.union(*(e.usable_kinds for e in models))
     )
-    lines = ["# Hunt", "", code(command), "", *stats.opening.markdown_lines(stats.findings), ""]
+    lines = ["# Hunt", "", code(command), ""]
+    if conclusion := _conclusion(stats):
+        lines += [f"**{as_text(conclusion)}**", ""]
+    lines += [*stats.opening.markdown_lines(stats.findings), ""]
     lines += (f"- {as_text(line)}" for line in summary_lines(stats, coverage, bases))
     for standing, heading in _HEADINGS.items():
         if entries := _described(stats, standing):
