@@ -41,6 +41,8 @@ class Phase(StrEnum):
     AFTER_LOAD = "after the load"
     STOP = "in a stop"
     START = "in the start after a stop"
+    CATCH_UP = "in a catch-up"
+    """A replica starts after it has missed a load, so its peers may have to send a snapshot."""
     # The rest have no points. They show which steps other subjects cover, and which are timers.
     OPERATIONS = "in single operations"
     RECOVERY = "in a recovery"
@@ -109,6 +111,10 @@ class Undecided(StrEnum):
     ERROR = "error"
 
 
+HEAD_START = -1
+"""The turn of the few trials that precede the first sweep, because they fail most often."""
+
+
 class Rank(NamedTuple):
     """The place of a trial in the order of a hunt, lowest first."""
 
@@ -118,7 +124,7 @@ class Rank(NamedTuple):
     """The number of the last hunt of the corpus that has run it without a failure, or 0."""
     is_stock: bool = False
     turn: int = 0
-    """The number of faults that its point gets before it."""
+    """The number of faults that its point gets before it, or `HEAD_START`."""
     is_store: bool = False
     is_repetition: bool = False
     """Whether earlier points have its name, as the lines of a log do, or it may not recur."""
@@ -127,9 +133,9 @@ class Rank(NamedTuple):
     """False next to a step that destroys data."""
 
     @property
-    def sweep(self) -> tuple[bool, int, bool, bool]:
+    def sweep(self) -> tuple[bool, int, bool, int]:
         """The part that all trials of one pass over the points share."""
-        return self.is_postponed, self.last_hunt, self.is_stock, self.turn > 0
+        return self.is_postponed, self.last_hunt, self.is_stock, min(self.turn, 1)
 
 
 class PointTrial(Record):

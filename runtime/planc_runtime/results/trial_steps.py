@@ -28,6 +28,8 @@ class TrialStep(Enum):
     FAULT_IN_STOP = auto()
     """The fault waits for its point during a `STOP`, and the node then starts again."""
     FAULT_WHILE_IDLE = auto()
+    AWAIT_CATCH_UP = auto()
+    """A node may be ready before its peers send what it has missed."""
     AWAIT_START = auto()
     """The node may give up its start, but a restart must not interrupt it."""
     SEND_AGAIN = auto()
@@ -39,6 +41,7 @@ class TrialStep(Enum):
 
 _FAULT_STEPS = {
     Phase.START: (TrialStep.STOP, TrialStep.FAULT_IN_START),
+    Phase.CATCH_UP: (TrialStep.FAULT_IN_START, TrialStep.AWAIT_CATCH_UP),
     Phase.STOP: (TrialStep.FAULT_IN_STOP,),
     Phase.AFTER_LOAD: (TrialStep.FAULT_WHILE_IDLE,),
 }

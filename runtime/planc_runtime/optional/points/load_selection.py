@@ -1,7 +1,7 @@
 """Selection of the distinct steps of a whole load that no single operation makes.
 
-They belong to inserts, compactions, checkpoints, rotations, timers and stops. Two steps are the
-same point if they have the same name and the same neighbours.
+They belong to inserts, compactions, checkpoints, rotations, timers, stops and catch-ups. Two steps
+are the same point if they have the same name and the same neighbours.
 """
 
 from __future__ import annotations
@@ -47,10 +47,14 @@ def select_load_points(traces: Sequence[PhaseTrace], name_of: Callable[[str], st
         Phase.AFTER_LOAD: usual | patterns(Phase.LOAD),
         Phase.STOP: set(),
         Phase.START: patterns(Phase.RECOVERY),
+        Phase.CATCH_UP: usual | patterns(Phase.RECOVERY, Phase.IDLE),
     }
     points: list[Point] = []
     for trace in (each for each in traces if each.phase in covered):
         steps = [e for e in trace.steps if e.verb is not Verb.ANSWERS and e.pattern not in polls]
+        if trace.phase is Phase.CATCH_UP:
+            # The messages of a catch-up depend on who leads, and on when its retries come.
+            steps = [each for each in steps if not each.verb.is_message]
         found = [*_unusual(steps, covered[trace.phase])]
         if trace.phase is Phase.LOAD:
             # A compaction may rewrite the very file to which each operation appends.

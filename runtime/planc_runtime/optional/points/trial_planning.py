@@ -1,14 +1,16 @@
 """The faults that are tried at each failure point, and their order.
 
-The order is breadth first: each point gets one fault before any gets a second.
+A few crashes that leave a file unfinished come first. The order is then breadth first: each point
+gets one fault before any gets a second.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 
 from planc_runtime.results.failure_points import (
+    HEAD_START,
     Assignment,
     Phase,
     Point,
@@ -46,13 +48,15 @@ def plan_trials(
     # A node that calls no other is usually a database. It has seen more tests than its callers, and
     # takes longer to restart.
     callers = {each.node for each in points if each.verb is Verb.SENDS}
-    ranks = dict(_ranks(points))
+    ranks, unfinished = dict(_ranks(points)), _unfinished_files(points, faults)
     trials = [
         each
         for trial in _trials(points, ranks, faults, mapping)
         if trial.kind in faults.get(trial.target, ()) and _is_possible(trial, points, assignment)
         for each in _variants(trial, points[trial.point], faults[trial.target])
     ]
+    head_starts = [*_crashes_after(unfinished, points, trials)]
+    trials += (each for each in head_starts if each not in trials)
     for each in trials:
         point, is_internal = points[each.point], each.kind != "cut"
         # Only the first recovery of a cluster follows the plan's load.
@@ -60,14 +64,45 @@ def plan_trials(
         each.is_alone = assignment.is_load or assignment.is_first_start or follows_load
         kinds = {each.kind, each.restart}
         each.is_claimed = kinds.isdisjoint(assignment.unclaimed.get(each.target, ()))
-        each.rank = ranks[each.point]._replace(
+        each.rank = ranks.get(each.point, Rank())._replace(
             is_stock=is_internal and each.target in assignment.stock,
             is_store=is_internal and bool(callers) and each.target not in callers,
         )
         if each.kind in assignment.accepted.get(each.target, ()):
             each.outcome = TrialOutcome.ACCEPTED
     _assign_turns([each for each in trials if each.outcome is TrialOutcome.NOT_TRIED], points)
+    for each in head_starts:
+        each.rank = each.rank._replace(turn=HEAD_START)
     return sorted(trials, key=lambda each: each.rank)
+
+
+def _unfinished_files(points: Sequence[Point], faults: Mapping[str, list[str]]) -> list[int]:
+    """Return the points that create each kind of file, and a write of what a catch-up receives.
+
+    A label has no numbers, so it names a kind. Replicas create the same kinds, and one stands for
+    all. What a node does with a received file differs from what it does with its own.
+    """
+    found: dict[object, int] = {}
+    for index, each in enumerate(points):
+        if each.is_rare or "crash" not in faults.get(each.node, ()):
+            continue
+        kind = each.label, each.phase is Phase.CATCH_UP
+        if each.verb is Verb.CREATES:
+            found.setdefault(kind, index)
+        elif each.verb is Verb.WRITES and each.phase is Phase.CATCH_UP and kind in found:
+            found.setdefault("transfer", index)
+    return [*found.values()]
+
+
+def _crashes_after(
+    chosen: Iterable[int], points: Sequence[Point], planned: Sequence[PointTrial]
+) -> Iterator[PointTrial]:
+    """Yield a crash after each of some points. One that is planned already is not made twice."""
+    for index in chosen:
+        crash = PointTrial(
+            point=index, kind="crash", moment=Moment.AFTER, target=points[index].node
+        )
+        yield next((each for each in planned if each == crash), crash)
 
 
 def _assign_turns(trials: Sequence[PointTrial], points: Sequence[Point]) -> None:

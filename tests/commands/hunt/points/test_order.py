@@ -6,22 +6,35 @@ import shutil
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from pathlib import Path
+from random import Random
+from types import SimpleNamespace
 
 import pytest
 
 from planc.optional.hunt.corpus_progress import Progress
 from planc.optional.hunt.plans.plan_printer import print_plan
-from planc.optional.hunt.points.job import Task
+from planc.optional.hunt.points.coverage import PointCoverage
+from planc.optional.hunt.points.job import Job, Task
 from planc.optional.hunt.points.stage import PointsStage
 from planc.optional.hunt.points.subjects import subjects_of
+from planc.optional.hunt.points.task_queue import TaskQueue
+from planc.optional.hunt.points.turns import PointsTurns
 from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
 from planc.optional.hunt.schedules.unresolved_schedules import UnresolvedSchedules
+from planc.optional.hunt.time_budget import Budget
 from planc.optional.hunt.trials.trial import Trial
 from planc.optional.hunt.trials.trial_result import Doubt, TrialResult, TrialViolation
 from planc.project.project import Project
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
 from planc_runtime.optional.points.trial_planning import plan_trials
-from planc_runtime.results.failure_points import Phase, Point, PointTrial, TrialOutcome, Undecided
+from planc_runtime.results.failure_points import (
+    Assignment,
+    Phase,
+    Point,
+    PointTrial,
+    TrialOutcome,
+    Undecided,
+)
 from planc_runtime.results.summary import FaultSummary
 
 PASSED, FAILED = TrialResult("passed"), TrialResult("failed", (TrialViolation("expect x", "no"),))
@@ -226,3 +239,44 @@ def test_short_hunts_continue_each_other_and_then_start_over_with_the_oldest() -
 
     assert set(logs[: len(everything)]) == set(everything)
     assert logs[len(everything)] in logs[:5]
+
+
+def test_a_crash_after_each_kind_of_file_and_one_in_a_transfer_come_first() -> None:
+    def step(node: str, verb: str, label: str, phase: Phase = Phase.LOAD) -> Point:
+        return Point(node=node, verb=verb, label=label, phase=phase)
+
+    points = [
+        step("n1", "renames", "index"),
+        *(step(node, "creates", "*.snap") for node in ("n1", "n2")),
+        step("n1", "writes", "*.snap"),
+        step("n1", "writes", "log", Phase.CATCH_UP),
+        step("n1", "creates", "*.snap", Phase.CATCH_UP),
+        *[step("n1", "writes", "*.snap", Phase.CATCH_UP)] * 2,
+    ]
+    faults = {node: ["crash", "fill_disk"] for node in ("n1", "n2")}
+    assignment = Assignment(loop_line=1, workload="", follow_up="", faults=faults, seconds=1)
+
+    trials = plan_trials(points, assignment)
+
+    assert {(e.point, e.kind, e.moment) for e in trials[:3]} == {
+        (point, "crash", "after") for point in (1, 5, 6)
+    }
+    assert trials[2].rank.sweep < trials[3].rank.sweep
+
+
+@pytest.mark.parametrize(("runs", "taken"), [(None, 2), (50, 0)])
+def test_a_real_cluster_with_a_leader_gets_some_workers_from_the_start(
+    runs: int | None, taken: int
+) -> None:
+    for name in ("replicas.plan", "replicas.py"):
+        shutil.copy(Path(__file__).with_name(name), "plans")
+    bases = load_base_scenarios(Project.find(), ["plans/replicas.plan"])
+    queue = TaskQueue([Job(e, PointCoverage(e.name), Random(1)) for e in subjects_of(bases, ())])
+    # No task ends, as if each kept its worker busy.
+    stage = SimpleNamespace(queue=queue, explore=lambda *_: None)
+    runner = SimpleNamespace(budget=Budget(runs, 180, deterministic=False), may_search=lambda: True)
+    turns = PointsTurns(stage, runner, SimpleNamespace(generated=0), workers=8)
+
+    assert sum(turns.step() for _ in range(8)) == taken
+    begun = [job.subject.name for job in queue.jobs if job.tasks]
+    assert begun == ["start-up", "whole load"][:taken]

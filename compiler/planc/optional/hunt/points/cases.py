@@ -22,6 +22,7 @@ from planc_vocabulary.io_steps import Moment
 
 _DOWNTIME = quantity(round(DOWNTIME * 1000), "ms")
 FOR = f"for {printed(_DOWNTIME)}"
+_WITHOUT_LATER_LOAD = (None, Phase.START, Phase.CATCH_UP)
 _EARLY = 0.5
 """The seconds of a load in which no write may have been acknowledged yet."""
 
@@ -78,7 +79,7 @@ def fault_text(case: Case) -> str:
     """Print the fault of a case, such as `crash n1 before it syncs "wal" for 300ms`."""
     point, trial = case.point, case.trial
     # The rest of the load would overwrite what was lost, so the node stays down until it ends.
-    stays_down = trial.kind in HEALED_BY_START and point.phase not in (None, Phase.START)
+    stays_down = trial.kind in HEALED_BY_START and point.phase not in _WITHOUT_LATER_LOAD
     trigger = n.Trigger(
         GENERATED,
         trial.moment,

@@ -10,7 +10,7 @@ from planc.optional.hunt.points.scripts import Scripts
 from planc.optional.hunt.points.subjects import PointSubject
 from planc.optional.hunt.trials.trial_result import TrialResult
 from planc.syntax import nodes as n
-from planc_runtime.results.failure_points import Exploration, PointTrial, Rank
+from planc_runtime.results.failure_points import HEAD_START, Exploration, PointTrial, Rank
 
 
 @dataclass(eq=False)
@@ -52,12 +52,14 @@ class Job:
 
     @property
     def next_rank(self) -> Rank | None:
-        """The rank of the work that a worker could take. A trace counts as a first fault."""
+        """The rank of the work that a worker could take. A trace precedes its turn's trials."""
         if self.is_blocked:
             return None
         if self.has_baseline:
             return next((each.rank for each in self.waiting), None)
-        return None if self.tasks else Rank(is_stock=self.subject.recovering in self.subject.stock)
+        is_stock = self.subject.recovering in self.subject.stock
+        turn = 0 if self.subject.is_replicated_operation else HEAD_START
+        return None if self.tasks else Rank(is_stock=is_stock, turn=turn)
 
     def scripts(self) -> Scripts:
         omitted, bug = tuple(self.omitted), self.planted_bug

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from planc.optional.hunt.points.job import Job
 from planc.optional.hunt.trials.trial_result import TrialResult
 from planc_runtime.results.failure_points import (
+    HEAD_START,
     Exploration,
     PointTrial,
     Rank,
@@ -94,7 +95,7 @@ def record_failure(failed: PointTrial, known: Exploration, result: TrialResult) 
     is_advisory = failed.is_excused or not failed.is_claimed
     tolerated = [each for each in here if each.is_claimed and is_advisory]
     for each in tolerated[:1]:
-        each.is_urgent, each.rank = True, Rank(is_stock=each.rank.is_stock)
+        each.is_urgent, each.rank = True, Rank(is_stock=each.rank.is_stock, turn=HEAD_START)
     for each in here:
         if each.is_claimed and is_advisory:
             continue

@@ -40,6 +40,9 @@ _FIRST_LOAD = 0.5
 _AGEING, _AGEING_AT_FULL_SPEED = 4.0, 0.5
 """The most seconds of load before the trials of a shared cluster, whose checks all read it."""
 _LONGEST_LOAD = 60.0
+_LONGEST_ABSENCE = 15.0
+"""The seconds of load that a replica misses. The incident of a lagging node has the same."""
+_CATCH_UP = "wait 3s"
 _MARGIN = 1.25
 """The factor by which a step may come later in a trial than in its trace."""
 
@@ -208,7 +211,13 @@ class Scripts:
             yield Phase.UNTRACED, self._before_stop()
             yield f"{Phase.STOP}: {node}", [f"stop {node}"]
             yield f"{Phase.START}: {node}", [f"start {node}", self._ready(node)]
+        for node in self._subject.catching_up if self._restarts else ():
+            yield Phase.UNTRACED, [self._take_down(node), parts.run(parts.load(_LONGEST_ABSENCE))]
+            yield f"{Phase.CATCH_UP}: {node}", [f"start {node}", self._ready(node), _CATCH_UP]
         yield Phase.UNTRACED, ()
+
+    def _take_down(self, node: str) -> str:
+        return plain_fault(self._subject.restart_of(node), node)
 
     def _before_stop(self) -> list[str]:
         """The stop gets something to flush, but none of the steps of those operations."""
@@ -238,6 +247,8 @@ class Scripts:
         if phase := recipe.case.point.phase:
             if recipe.age and phase is not Phase.FIRST_LOAD:
                 yield from self._old_data()
+            if phase is Phase.CATCH_UP:
+                yield self._take_down(recipe.case.trial.target)
             return
         yield from self._ageing(recipe.age)
         some, one = parts.run(parts.warm_up), parts.run(parts.operation)
@@ -257,7 +268,7 @@ class Scripts:
         case, point = recipe.case, recipe.case.point
         if point.phase is None:
             return self.parts.operation
-        load = self.parts.load(_LONGEST_LOAD)
+        load = self.parts.load(_LONGEST_ABSENCE if point.phase is Phase.CATCH_UP else _LONGEST_LOAD)
         if load.seconds is None or point.phase not in (Phase.FIRST_LOAD, Phase.LOAD):
             return load
         # Without the first load, a threshold is reached that much later.
@@ -281,7 +292,7 @@ class Scripts:
         trial, node = case.trial, case.trial.target
         match step:
             case TrialStep.TAKE_DOWN:
-                yield plain_fault(self._subject.restart_of(node), node)
+                yield self._take_down(node)
             case TrialStep.STOP:
                 yield from (*self._before_stop(), f"stop {node}")
             case TrialStep.FAULT_IN_START:
@@ -296,6 +307,8 @@ class Scripts:
                 yield "heal all"
             case TrialStep.FAULT_WHILE_IDLE:
                 yield f"over {2 * WINDOW}s {{\n{fault_text(case)}\n}}"
+            case TrialStep.AWAIT_CATCH_UP:
+                yield _CATCH_UP
             case TrialStep.AWAIT_START:
                 yield f"wait until ready({node}) or not {node}.running {self._bound(node)}"
             case TrialStep.SEND_AGAIN:

@@ -60,6 +60,15 @@ class PointSubject:
         nodes = (each.nodes[0] for each in self.base.fault_models if each.nodes)
         return [each for each in nodes if self.restart_of(each) and each not in self.stock]
 
+    @property
+    def catching_up(self) -> list[str]:
+        """Those of them that get their data from peers, which go on without them meanwhile."""
+        is_only_cluster = len(self.base.fault_models) == 1
+        models = ((each, self.model_of(each)) for each in self.restarted)
+        return [
+            node for node, e in models if len(e.nodes) > 2 and (e.has_leader or is_only_cluster)
+        ]
+
     def model_of(self, node: str) -> FaultModel:
         return next(each for each in self.base.fault_models if node in each.nodes)
 
@@ -67,12 +76,27 @@ class PointSubject:
     def is_replicated(self) -> bool:
         return any(each.has_leader and len(each.nodes) > 1 for each in self.base.fault_models)
 
+    @property
+    def is_replicated_operation(self) -> bool:
+        """Whether its points are mostly messages between peers, which the incidents lose too."""
+        return self.is_replicated and not (self.is_load or self.is_first_start or self.recovering)
+
 
 def subjects_of(bases: Sequence[BaseScenario], unsupported: Collection[str]) -> list[PointSubject]:
-    """Return the operations and loads of all base scenarios, then recoveries and first starts."""
+    """Return the operations and loads of all base scenarios, then recoveries and first starts.
+
+    The first start of a replicated cluster leads instead. It creates most kinds of files, and takes
+    the least time to trace.
+    """
     loads = distinct_loads([each for each in bases if each.operations])
     subjects = [e for base in loads for e in _subjects(base, unsupported, named=len(loads) > 1)]
-    return sorted(subjects, key=lambda each: (each.is_first_start, bool(each.recovering)))
+    return sorted(subjects, key=_place)
+
+
+def _place(subject: PointSubject) -> tuple[int, bool]:
+    if subject.is_first_start:
+        return -1 if subject.is_replicated else 1, False
+    return 0, bool(subject.recovering)
 
 
 def _subjects(

@@ -1,7 +1,7 @@
 """The order in which workers get the tasks of the points stage, across all of its subjects.
 
-Traces come first, then one trial at each point, and then the other faults. Within one such sweep
-the subjects take turns, and each begins with its rarest point.
+Traces come first, then the trials with a head start, then one trial at each point, and then the
+other faults. Within one such sweep the subjects take turns, and each begins with its rarest point.
 """
 
 from __future__ import annotations
@@ -32,7 +32,13 @@ class TaskQueue:
         """Return whether a subject waits for its trace, or a point for its first fault."""
         with self.lock:
             ranks = (rank for _, rank in self._ranked(is_due))
-            return any(not (each.turn or each.is_stock or each.is_postponed) for each in ranks)
+            return any(not (e.turn > 0 or e.is_stock or e.is_postponed) for e in ranks)
+
+    @property
+    def running(self) -> int:
+        """The number of tasks that workers have taken."""
+        with self.lock:
+            return sum(len(job.tasks) for job in self.jobs)
 
     def rivals_of(self, task: Task) -> int:
         """Return the number of other subjects that wait for a worker as urgently."""

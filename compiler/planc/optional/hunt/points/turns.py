@@ -13,6 +13,8 @@ from planc.optional.hunt.trials.trial_runner import TrialRunner
 _SHARE_OF_ONE_WORKER, _SHARE = 0.5, 0.9
 """The share of the remaining time in which trials start. A single worker needs the rest for the
 other stages, and several need it for the last checks and reductions."""
+_EARLY_WORKERS = 0.25
+"""The share of the workers that the points of such a cluster get from the start."""
 _LAST_SHARE = 0.2
 """The share of `--for`, at its end, in which reducing a failure matters more than new trials."""
 _REDUCTION_RUNS, _REAL_REDUCTION_RUNS = 24, 6
@@ -20,8 +22,8 @@ _REDUCTION_RUNS, _REAL_REDUCTION_RUNS = 24, 6
 
 
 class PointsTurns:
-    """For a cluster with a leader, the points follow the strategies of the random schedules, which
-    find more in their time there.
+    """For a cluster with a leader, incidents and random schedules find more in their time. Its
+    points therefore get only a few of the workers until the last third of the hunt.
     """
 
     def __init__(
@@ -33,6 +35,8 @@ class PointsTurns:
         self._order = order
         # The other workers have other subjects and stages.
         self._workers = max(1, workers // 2)
+        # A simulation does not wait, so nothing is gained beside the other stages.
+        self._early_workers = 0 if runner.budget.is_reproducible else int(workers * _EARLY_WORKERS)
         self._share = _SHARE_OF_ONE_WORKER if order and workers == 1 else _SHARE
         self._starts: dict[bool, tuple[float, float]] = {}
         """When the early and the late subjects began, and the seconds that then remained."""
@@ -72,5 +76,7 @@ class PointsTurns:
         if self._seconds_left(subject) <= 0:
             return False
         if self._order is None or not subject.is_replicated:
+            return True
+        if self._stage.queue.running < self._early_workers:
             return True
         return self._runner.budget.is_in_last_stage(self._order.generated)
