@@ -40,10 +40,10 @@ def test_a_correct_service_passes_every_trial_and_the_gaps_are_stated(planc: Pla
 
     assert done.status == 0, done.out
     heartbeats = 'api sends "GET /ping" to db, db answers "GET /ping" to api'
-    place = f"place: 8 of 8 points, 28 trials; not covered: {heartbeats} (the idle cluster"
-    assert "place: 8 of 8 points, 28 trials; not covered: power cut, idle steps\n" in done.out
-    assert "recovery of db: 5 of 5 points, 21 trials; not covered: power cut\n" in done.out
-    assert "start-up: 10 of 10 points, 11 trials" in done.out
+    place = f"place: 8 of 8 points, 29 trials; not covered: {heartbeats} (the idle cluster"
+    assert "place: 8 of 8 points, 29 trials; not covered: power cut, idle steps\n" in done.out
+    assert "recovery of db: 5 of 5 points, 22 trials; not covered: power cut\n" in done.out
+    assert "start-up: 10 of 10 points, 13 trials" in done.out
     junit = ET.parse("reports/hunted/points/junit.xml").getroot()
     assert (junit.get("tests"), junit.get("failures")) == ("5", "0")
     assert junit.findtext(".//testcase[@name='place']/system-out", "").startswith(place)
