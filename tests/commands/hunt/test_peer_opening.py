@@ -98,7 +98,7 @@ def test_a_hunt_that_has_left_most_of_its_work_says_so_in_its_result():
     assert hunt(lambda _: PASSED, 20, plan=PEERS)[2].endswith("\nnothing was found")
 
 
-def test_the_search_leaves_time_for_a_replay_and_a_control():
+def test_the_search_leaves_time_to_confirm_a_finding():
     budget = Budget(seconds=300.0, deterministic=False)
 
     def rule(trial):
@@ -110,4 +110,4 @@ def test_the_search_leaves_time_for_a_replay_and_a_control():
 
     left = []
     hunt(rule, budget=budget)
-    assert 30 < min(left) < 70, "the search must end in time for two more runs, and not earlier"
+    assert 15 < min(left) < 40, "the search must end in time for one more run, and not earlier"

@@ -17,8 +17,9 @@ for a CPU does not count. Elsewhere, the limit exceeds the default timeout of a 
 _SILENCE_FACTOR = 20
 _SIM_CLOSING, _REAL_CLOSING, _MAX_CLOSING_SHARE = 1.0, 10.0, 0.09
 """The seconds that are reserved for stopping the last runs and saving their results."""
-_CONFIRMATION, _MAX_CONFIRMATION_SHARE = 45.0, 0.2
-"""The seconds that real servers are given for the replay and the control of a last finding."""
+_CONFIRMATION, _MAX_CONFIRMATION_SHARE = 25.0, 0.1
+"""The seconds that real servers are given to confirm a last finding. They are idle without one, and
+suffice for one run, because a first replay may outlast the hunt."""
 
 
 @dataclass
