@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
-from itertools import groupby
+from itertools import groupby, takewhile
 
 _KEPT_FRAMES = 3
 _FRAME = re.compile(
@@ -28,6 +28,18 @@ _FRAME = re.compile(
 _GO_LOCATION = re.compile(r"\t\S.*\.(go|s):\d+")
 _REPORT = re.compile(r"=== \w+ BUG REPORT START|(?=SUMMARY: \w+Sanitizer)")
 """Redis and sanitizers write long crash reports. The reason is at this mark, or just after it."""
+_JAVA_EXCEPTION = re.compile(r"([a-z]\w*\.)+[\w$]*(Exception|Error)[\w$]*(:|$)")
+_FATAL = re.compile(
+    r"""
+      \b(FATAL|PANIC|CRITICAL|EMERG)\b | ^F\d{4}\  | (?i:\[(fatal|ftl|crit|emerg)\])
+    | (?i:\blevel"?[=:]\ ?"?(fatal|panic)\b) | \b[Aa]ssertion\b.*\bfail
+    """,
+    re.VERBOSE,
+)
+_ERROR = re.compile(r'\bERROR\b|^E\d{4} |(?i:\[(error|err)\]|\blevel"?[=:] ?"?error\b)')
+_WARNING = re.compile(r"\bWARN(ING)?\b")
+_SHUTDOWN_LINES = 30
+"""The most ordinary lines that a server is taken to log between the cause of its exit and that."""
 _COLOR = re.compile(r"\x1b\[[0-9;]*m")
 
 
@@ -40,6 +52,33 @@ def last_message(lines: Sequence[str]) -> str:
             return next((line.strip() for line in rest if line.strip()), lines[number])
     kept = [line for line, frame in zip(lines, _frames(lines), strict=True) if not frame]
     return next((line.strip() for line in reversed(kept) if line.strip()), "")
+
+
+def first_fatal_line(lines: Sequence[str]) -> str:
+    """Return the first exception or fatal line of the last burst of errors, or "" if there is none.
+
+    A server logs the cause of its exit first, and then its shutdown. It has survived the errors
+    before a long run of ordinary lines. A line at the level ERROR counts if there is nothing worse.
+    An exception of Java comes with its root cause.
+    """
+    plain = [_COLOR.sub("", line) for line in lines]
+    messages = [line for line, frame in zip(plain, _frames(plain), strict=True) if not frame]
+    fatal, errors, earliest = list[int](), list[int](), len(messages)
+    for number in reversed(range(len(messages))):
+        if earliest - number > _SHUTDOWN_LINES:
+            break
+        line, previous = messages[number], messages[number - 1] if number else ""
+        # The line before an exception has the level at which it was logged.
+        is_exception = _JAVA_EXCEPTION.match(line) and not _WARNING.search(previous)
+        if is_exception or _FATAL.search(line):
+            fatal.append(earliest := number)
+        elif _ERROR.search(line):
+            errors.append(earliest := number)
+    if not (fatal or errors):
+        return ""
+    first = min(fatal or errors)
+    causes = list(takewhile(lambda line: line.startswith("Caused by: "), messages[first + 1 :]))
+    return "; ".join(each.strip() for each in (messages[first], *causes[-1:]))
 
 
 def shorten_backtraces(lines: Sequence[str]) -> list[str]:

@@ -27,7 +27,6 @@ from planc_runtime.engine.state.client_sessions import session_links
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.recorder import Recorder
-from planc_runtime.engine.state.run_notes import SILENT_NODES
 from planc_runtime.engine.state.time_limit import TIMEOUT, TimeLimit
 from planc_runtime.engine.statements.abort_monitor import AbortMonitor
 from planc_runtime.engine.statements.interpreter import Interpreter
@@ -306,11 +305,9 @@ class Lifecycle:
         )
         if is_unread or summary.verdict in AS_EXPECTED or not self.topology.world.real_time:
             return
-        silent = {name for each in summary.expectations for name in each.data.get(SILENT_NODES, ())}
-        hung = [
-            e for e in self.topology.nodes() if e.display_name in silent or e.is_stuck_in_restart
-        ]
-        if hung:
+        from planc_runtime.engine.summary.hanging_nodes import hanging_nodes
+
+        if hung := hanging_nodes(self.topology.nodes(), summary, self.oplog.history.operations):
             from planc_runtime.engine.summary.hang_stacks import describe_hangs
 
             summary.stacks = await describe_hangs(hung, self.config)

@@ -20,7 +20,7 @@ from planc_runtime.results import story_faults
 from planc_runtime.results.property_definitions import meaning
 from planc_runtime.results.story import EVIDENCE_LINES, WITHOUT_SERVICE, Story
 from planc_runtime.results.summary import ExpectationSummary, FaultSummary
-from planc_vocabulary.result_kinds import LOST, PERIOD, ResultKind
+from planc_vocabulary.result_kinds import LOST, NODE, PERIOD, ResultKind
 
 _OUTCOMES = {"ok": "acknowledged", "fail": "refused", "unknown": "outcome unknown"}
 _ROLLBACKS = 3
@@ -59,12 +59,12 @@ def story_of(
 def _faults(
     failure: ExpectationSummary, witness: Witness | None, faults: Sequence[FaultSummary]
 ) -> list[FaultSummary]:
+    if failure.kind is ResultKind.UNEXPECTED_EXIT and failure.at is not None:
+        return story_faults.before_exit(faults, failure.data.get(NODE, ""), failure.at)
     if witness:
         return story_faults.touching(witness, faults)
     if period := period_of(failure):
         return story_faults.at_onset(faults, *period)
-    if failure.kind is ResultKind.UNEXPECTED_EXIT and failure.at is not None:
-        return story_faults.at_moment(faults, failure.at)
     return story_faults.preceding(faults, inf if failure.at is None else failure.at)
 
 

@@ -74,6 +74,16 @@ def at_onset(faults: Faults, start: float, end: float) -> list[FaultSummary]:
     return overlapping(faults, start, end)[:_SHOWN] or preceding(faults, end)
 
 
+def before_exit(faults: Faults, node: str, moment: float) -> list[FaultSummary]:
+    """Return the faults around an exit, with the last one of that node, however long ago it was.
+
+    A node may notice only much later what a fault has done to its files.
+    """
+    own = [each for each in faults if each.start <= moment and node in each.targets]
+    chosen = [*own[-1:], *[each for each in own if _harm(each)][-1:], *at_moment(faults, moment)]
+    return [each for each in faults if each in chosen]
+
+
 def at_moment(faults: Faults, moment: float) -> list[FaultSummary]:
     """Return the faults around an event whose time is known. The service survived earlier ones."""
     return overlapping(faults, moment - _NEAR, moment)[-_SHOWN:] or preceding(faults, moment)

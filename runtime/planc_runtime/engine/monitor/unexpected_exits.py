@@ -51,7 +51,7 @@ class NodeExit:
     """The name of the signal or the exception that ended it, if that is known."""
     status: int | None = None
     reason: str = ""
-    """The exception that ended it, or else its last message."""
+    """The exception that ended it, or else its first fatal line or its last message."""
     started: float = 0.0
 
     def summary(self) -> ExitSummary:
@@ -126,8 +126,11 @@ class UnexpectedExits:
         raised = end.exception if status else ""
         if raised:
             description += f": {raised}"
-        elif status and end.message:
+        elif status and end.fatal_line:
+            description += f"; its log reports: {end.fatal_line}"
+        if status and end.message and not raised:
             description += f"; its last message: {end.message}"
+        reason = raised or (end.fatal_line if status else "") or end.message
         if not cause:
             self.announce(f"{node.display_name} {description}")
         symptom = (
@@ -138,7 +141,7 @@ class UnexpectedExits:
         self.all.append(
             NodeExit(
                 node.display_name, description, cause, str(log), end.lines or tuple(excerpt(log)),
-                self._world.now(), node.restarting, symptom, status, raised or end.message,
+                self._world.now(), node.restarting, symptom, status, reason,
                 node.restarts.since,
             )
         )  # fmt: skip

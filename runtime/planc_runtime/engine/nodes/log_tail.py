@@ -40,19 +40,30 @@ class LogEnd(NamedTuple):
     """The last line that is no part of a backtrace."""
     lines: tuple[str, ...]
     """The last lines, with backtraces shortened."""
+    fatal_line: str
+    """The first exception or fatal line before the exit that is not `message`, or else ""."""
 
 
 def read_end(log: Path, root: Path, start: int = 0) -> LogEnd:
     """Read the end of a log after an offset. Locations are relative to the project's `root`."""
-    from planc_runtime.checkers.log_backtraces import last_message, shorten_backtraces
+    from planc_runtime.checkers.log_backtraces import (
+        first_fatal_line,
+        last_message,
+        shorten_backtraces,
+    )
     from planc_runtime.checkers.log_exception_parser import fatal_exception
 
     lines = last_lines(log, _SEARCHED_LINES, start)
-    message = redacted(last_message(lines))
-    if len(message) > _MAX_REASON:
-        message = f"{message[:_MAX_REASON]}…"
+    message, fatal = _quoted(last_message(lines)), _quoted(first_fatal_line(lines))
     tail = tuple(map(redacted, shorten_backtraces(lines)[-TAIL:]))
-    return LogEnd(redacted(fatal_exception(lines, root)), message, tail)
+    return LogEnd(
+        redacted(fatal_exception(lines, root)), message, tail, "" if fatal == message else fatal
+    )
+
+
+def _quoted(line: str) -> str:
+    line = redacted(line)
+    return line if len(line) <= _MAX_REASON else f"{line[:_MAX_REASON]}…"
 
 
 def excerpt(log: Path) -> list[str]:

@@ -11,6 +11,9 @@ from pathlib import Path
 import pytest
 
 from planc_runtime.engine.nodes.log_tail import TAIL, read_end
+from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.results.story_faults import before_exit
+from planc_runtime.results.summary import FaultSummary
 
 REASON = "the index is missing"
 GO = """package main
@@ -97,3 +100,39 @@ def test_a_message_after_a_handled_exception_is_the_reason(tmp_path: Path) -> No
     log = tmp_path / "log"
     log.write_text(f"Error: retrying\n    at open (main.js:1:1)\n\x1b[31m{REASON}\x1b[0m\n\n")
     assert read_end(log, tmp_path)[:2] == ("", REASON)
+
+
+SURVIVED = (
+    "WARN no channel to 2\njava.net.ConnectException: refused\n\tat demo.Net.open(Net.java:1)\n"
+)
+SHUTDOWN = "INFO auditing is off\nERROR leaving with code 1\n"
+
+
+@pytest.mark.parametrize(
+    ("text", "found"),
+    [
+        (
+            f"{SURVIVED}ERROR cannot load\njava.io.IOException: no image\n\tat demo.A.b(A.java:1)\n"
+            "Caused by: java.io.EOFException\n\t... 4 more\njava.lang.RuntimeException: no start\n",
+            "java.io.IOException: no image; Caused by: java.io.EOFException",
+        ),
+        ("ERROR slow\nPANIC:  no checkpoint\nFATAL:  startup failed\n", "PANIC:  no checkpoint"),
+        ("[ERROR] InnoDB: bad page\n[ERROR] Aborting\n", "[ERROR] InnoDB: bad page"),
+        ("FATAL: wrong password\n" + "INFO served\n" * 100, ""),
+    ],
+    ids=["Java", "a fatal line", "only errors", "long ago"],
+)
+def test_the_cause_precedes_the_shutdown(tmp_path: Path, text: str, found: str) -> None:
+    log = tmp_path / "log"
+    log.write_text(text + SHUTDOWN)
+    assert read_end(log, tmp_path).fatal_line == found
+
+
+def test_an_exit_names_the_last_fault_of_its_own_node() -> None:
+    def fault(kind: str, node: str, start: float, end: float) -> FaultSummary:
+        hold = InjectionStatus.INSTALLED
+        return FaultSummary(name=kind, kind=kind, targets=[node], start=start, end=end, hold=hold)
+
+    earlier, own = fault("pause", "n1", 0, 1), fault("crash", "n1", 2, 3)
+    other, later = fault("partition", "n3", 3, 20), fault("crash", "n1", 11, 12)
+    assert before_exit([earlier, own, other, later], "n1", 10) == [own, other]
