@@ -49,7 +49,7 @@ class _WorkloadResolver:
             self.body.missing("client-or-command", line.span, message, "remove this line")
         client = self.client()
         self.subscribers = subscribers(self.body, self.scope, client, cluster)
-        mix = self.mix(client)
+        mix = self.mix(client, cluster)
         rate, think = self.rate(), self.amount("think", "duration")
         if rate and think:
             self.problems.report(
@@ -217,10 +217,12 @@ class _WorkloadResolver:
             else None,
         )
 
-    def mix(self, client: m.Reference | None) -> tuple[tuple[str, float], ...]:
+    def mix(
+        self, client: m.Reference | None, cluster: m.Reference | None
+    ) -> tuple[tuple[str, float], ...]:
         line = self.body.only(n.Mix)
         if line is None:
-            return self.default_mix(client)
+            return self.default_mix(client, cluster)
         self.body.unique([name for name, _ in line.parts], "the mix lists")
         model = self.resolver.names.model(client.key) if client else None
         found: list[tuple[str, float]] = []
@@ -233,14 +235,17 @@ class _WorkloadResolver:
         self.check_sum(line, found)
         return tuple(found)
 
-    def default_mix(self, client: m.Reference | None) -> tuple[tuple[str, float], ...]:
-        """Return the default mix, without streams, the steps of flows and SQL's setup queries."""
+    def default_mix(
+        self, client: m.Reference | None, cluster: m.Reference | None
+    ) -> tuple[tuple[str, float], ...]:
+        """Return the default mix, without streams, the steps of flows and set-up calls."""
         model = self.resolver.names.model(client.key) if client else None
         if not isinstance(model, m.Client):
             return ()
         left_out = {name for op in model.operations for name in op.calls}
         left_out |= {op.name for op in model.operations if op.resume or is_listening(op)}
         left_out |= {each.operation for each in self.subscribers if each.client.key == model.key}
+        left_out |= self.set_up_calls(model, cluster) if cluster else set()
         if model.over != "sql" and not left_out:
             return ()
         operation_names = [
@@ -250,6 +255,19 @@ class _WorkloadResolver:
             if model.over != "sql" or op.calls or parse_meaning(op.means).verb in VERBS
         ]
         return tuple((name, 1 / len(operation_names)) for name in operation_names)
+
+    def set_up_calls(self, client: m.Client, cluster: m.Reference) -> set[str]:
+        """Return the operations that `after ready` calls, and that no checker knows.
+
+        If the checkers know no operation of the client, nothing tells its set-up from its load.
+        """
+        unknown = {op.name for op in client.operations if parse_meaning(op.means).verb not in VERBS}
+        if len(unknown) in (0, len(client.operations)):
+            return set()
+        owners = [self.resolver.names.model(cluster.key), *self.resolver.names.services(cluster)]
+        steps = [e.after_ready for e in owners if isinstance(e, m.Cluster | m.Service)]
+        calls = (e for e in m.walk(tuple(filter(None, steps))) if isinstance(e, m.ClientCall))
+        return unknown & {each.operation for each in calls if each.client.key == client.key}
 
     def check_sum(self, line: n.Mix | n.TransactionSteps, found: list[tuple[str, float]]) -> None:
         total = sum(share for _, share in found)

@@ -45,7 +45,8 @@ def partition_history(
             call_text = f"{operation.f}{format_value(operation.args)}"
             return (
                 f"the meaning of {call_text} is unknown: declare it in the client, as in "
-                f"`{operation.f}(...) as write`, or name a custom model"
+                f"`{operation.f}(...) as write`, or name a custom model; if it only sets up, "
+                "leave it out of the workload's `mix`"
             )
         name, call = known
         if call.certain or not model.pure(call):
