@@ -154,7 +154,7 @@ FAULTS_WORK = ImpliedCheck(
 )
 LOAD_IS_SERVED = ImpliedCheck(
     "the load is served",
-    "some of its requests succeed, and planc can read their responses",
+    "each operation works before the first fault, and planc can read its responses",
     Has.LOAD,
     (
         *(Kind.WORKLOAD_IDLE, Kind.WORKLOAD_UNANSWERED, Kind.WORKLOAD_REJECTED),

@@ -45,6 +45,8 @@ class Feature(StrEnum):
     """A function that steers the loads, such as `writes_held`."""
     STEP_LATENCY = "step latency"
     """The field `latency` of a result."""
+    EXPECTS_ERRORS = "expects errors"
+    """A bound on a whole run that holds if every request fails, such as `error rate == 100%`."""
     HOST_PROGRAM = "host program"
     """A test command, a client over exec or an `exec` without a node, which run in the project."""
 

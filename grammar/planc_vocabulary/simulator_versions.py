@@ -25,6 +25,8 @@ CONFIRMS = 10
 READS_AFRESH = 11
 """The first version that polls a node again before a line reads its status or its role, and
 whose TCP client leaves a connection with unread data."""
+PROVES_OPERATIONS = 11
+"""The first version in which each operation of a load must have worked."""
 CURRENT = 11
 VERSIONS = range(FIRST, CURRENT + 1)
 SEED_ADVICE = f"write `simulator {CURRENT}` below it, or `simulator {FIRST}` to keep a saved run"

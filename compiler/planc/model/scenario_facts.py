@@ -9,6 +9,7 @@ from dataclasses import replace
 
 from planc import model as m
 from planc.vocabulary.functions import AIMING
+from planc_vocabulary.measures import ERROR_MEASURES, MEASURES
 from planc_vocabulary.scenario_facts import (
     COMPUTED_LIMIT,
     DELIVERY_LATENCY,
@@ -115,8 +116,9 @@ def suites_of(plan: m.Plan, part: m.Part) -> list[m.Suite]:
 
 def _features(part: m.Part) -> Iterator[Feature]:
     match part:
-        case m.Expect(expectation=m.ExpectMeasure()):
+        case m.Expect(expectation=m.ExpectMeasure() as bound):
             yield Feature.EXPECTATION
+            yield from (Feature.EXPECTS_ERRORS,) if _accepts_only_errors(bound) else ()
         case (
             m.Expect()
             | m.Eventually()
@@ -154,6 +156,15 @@ def _features(part: m.Part) -> Iterator[Feature]:
         case m.FaultInjection():
             yield from (Feature.ON_PORT,) if part.port else ()
             yield from (Feature.AT_STEP,) if part.trigger else ()
+
+
+def _accepts_only_errors(bound: m.ExpectMeasure) -> bool:
+    measure = bound.measure
+    if measure.name not in ERROR_MEASURES or measure.window is not None:
+        return False
+    worst, towards_worst = (0, "<") if MEASURES[measure.name].better == "higher" else (1, ">")
+    is_worst = isinstance(bound.value, m.Constant) and bound.value.value == worst
+    return bound.form.startswith(towards_worst) or (is_worst and bound.form in ("==", "<=", ">="))
 
 
 def _runs_on_host(plan: m.Plan, part: m.Part) -> bool:

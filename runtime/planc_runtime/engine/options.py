@@ -46,6 +46,8 @@ class Options:
     """The folder for the results of `setup once` in a sandbox, if other scenarios may use them."""
     failed_systems: Path | None = None
     """The session's folder of `failed_systems`. It is None in a run that is meant to fail."""
+    broken_loads: Path | None = None
+    """The session's folder of `broken_loads`."""
     stop_at: int | None = None
     """A line of the plan. The scenario ends as soon as the check on that line has failed.
     See also `ANY_CHECK`."""

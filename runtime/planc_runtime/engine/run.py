@@ -109,7 +109,7 @@ def _joined(
         return first.summary, [first]
     # All runs are the same until a load begins, so another one would only wait as long again.
     is_same = first.notes.ended_before_load and not first.notes.is_partial
-    if is_same and not traits_of(options.backend).simulated:
+    if first.notes.never_worked or (is_same and not traits_of(options.backend).simulated):
         return first.summary, [first]
     repeats = partial(_repeats, config, parameters, new_summary)
     if _may_be_overloaded(first) and _is_unsettled(first.summary, Doubt.TURNED_AWAY):

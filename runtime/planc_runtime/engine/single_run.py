@@ -31,6 +31,7 @@ from planc_runtime.engine.scenario_folder import (
 from planc_runtime.engine.startup.backend_registry import find_backend
 from planc_runtime.engine.startup.launch_settings import build_programs
 from planc_runtime.engine.startup.private_env_files import private_values
+from planc_runtime.engine.state.broken_loads import refuse_broken_load, remember_broken_load
 from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.summary.early_endings import Excluded, is_scenario_error, record_error
@@ -85,6 +86,7 @@ def run_once(
             raise Excluded("it is an advisory of a hunt; `-- --runxfail` runs it")
         if options.lacks_opt_in:
             raise _without_opt_in(options.backend)
+        refuse_broken_load(config, parameters, summary)
         backend = find_backend(options.backend)
         ProjectRoot.current = config.root
         _collect_secrets(config)
@@ -133,6 +135,7 @@ def run_once(
             # The record has no secrets, and a redacted path would no longer name its file.
             with writing(folder):
                 coverage.store()
+    remember_broken_load(config, parameters, summary, notes)
     config.show_phase(Phase.ENDED)
     if not redactor:
         return FinishedRun(summary, notes)

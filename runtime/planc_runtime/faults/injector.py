@@ -110,7 +110,7 @@ class FaultInjector:
         upgrades: Upgrades,
         spawn: Spawn | None = None,
         until: float = math.inf,
-        before_fault: Callable[[], Awaitable[None]] | None = None,
+        before_fault: Sequence[Callable[[Fault], Awaitable[None]]] = (),
         approach: Approach | None = None,
     ):
         self._approach = approach
@@ -404,9 +404,9 @@ class FaultInjector:
 
     async def _fault(self, fault: Fault, entry: Entry) -> None:
         rng, pending = self._stream(fault), self._pending
-        if self._before_fault is not None:
+        for wait in self._before_fault:
             entry.progress = "it was waiting for a request to succeed"
-            await self._before_fault()
+            await wait(fault)
         entry.progress = "it was waiting for its target"
         await self._faults.armed.settle()
         try:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 
-from planc_runtime.errors import StepFailed
+from planc_runtime.errors import Inconclusive, StepFailed
 
 EXAMPLES = 2
 """The number of examples that a failure prints."""
@@ -45,5 +45,15 @@ class RequestFailed(StepFailed):
         self.quotes = quotes
 
 
+class NeverWorked(Inconclusive):
+    """An operation of a load has only failed, although no fault has been injected."""
+
+    def __init__(self, message: str, *quotes: Quote, help: str = "", summary: str = "") -> None:
+        super().__init__(message, help=help)
+        self.quotes = quotes
+        self.summary = summary
+        """What the plan's other scenarios say about it."""
+
+
 def examples_in(error: BaseException | None) -> list[Exchange]:
-    return examples_of(error.quotes) if isinstance(error, RequestFailed) else []
+    return examples_of(error.quotes) if isinstance(error, RequestFailed | NeverWorked) else []

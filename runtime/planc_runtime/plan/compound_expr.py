@@ -17,7 +17,14 @@ from planc_runtime.plan.expr import (
     operand,
     value_of,
 )
-from planc_runtime.plan.scope import BodyUndecodable, Incomparable, Missing, NoColumn, Scope
+from planc_runtime.plan.scope import (
+    BodyUndecodable,
+    Incomparable,
+    Missing,
+    NoColumn,
+    Scope,
+    WrongItems,
+)
 from planc_runtime.plan.truth import (
     LIST_CONDITIONS,
     QUANTIFIERS,
@@ -27,6 +34,12 @@ from planc_runtime.plan.truth import (
     require_each_node,
 )
 from planc_runtime.plan.value_formatting import as_text, show
+
+_OF_ITEMS = frozenset({"sorted", "min", "max", "sum"})
+_FIXES = {
+    "records": "name a field, as in `sorted(rows by id)` or `max(rows.id)`",
+    "strings": "convert them with `int` or `float` where they are read",
+}
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -116,7 +129,7 @@ class OrNone(Expr):
     def value(self, scope: Scope) -> Any:
         try:
             return value_of(self.inner, scope)
-        except (NoColumn, Incomparable, BodyUndecodable):
+        except (NoColumn, WrongItems, Incomparable, BodyUndecodable):
             raise
         except Missing as missing:
             scope.replaced.append(missing)
@@ -281,8 +294,20 @@ class Call(Expr):
         try:
             return self.function(scope, *values) if self.wants_scope else self.function(*values)
         except (TypeError, ValueError, KeyError, IndexError) as error:
+            if isinstance(error, TypeError) and (kind := self._kind_of_wrong_items(values)):
+                message = f"`{self.describe()}` is not defined for {kind}: {show(values[0])}"
+                raise WrongItems(message, help=_FIXES[kind]) from None
             shown = ", ".join(map(show, values))
             raise Missing(f"{self.name}({shown}) has no value: {error}") from None
+
+    def _kind_of_wrong_items(self, values: list[Any]) -> str:
+        """Items of several types, or a none among them, may be the system's fault."""
+        items = values[0] if self.name in _OF_ITEMS and len(values) == 1 else None
+        if not (isinstance(items, list | tuple) and items):
+            return ""
+        if all(isinstance(each, Mapping) for each in items):
+            return "records"
+        return "strings" if all(isinstance(each, str) for each in items) else ""
 
     def describe(self) -> str:
         return f"{self.name}({', '.join(map(describe, self.arguments))})"

@@ -59,6 +59,17 @@ class BodyCut(BodyTruncated):
     """A fault may have cut a body short."""
 
 
+class WrongItems(Missing):
+    """A function is not defined for the items of a list, as `sorted` is not for records.
+
+    No state of the system would give it a value, so it is an error of the plan.
+    """
+
+    @property
+    def as_error_of_plan(self) -> str:
+        return f"the plan has a mistake: {self.message}"
+
+
 class Incomparable(Missing):
     """A comparison or condition has values of the wrong types. `or none` does not hide this."""
 

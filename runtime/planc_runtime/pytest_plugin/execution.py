@@ -285,6 +285,7 @@ def options_of(item: pytest.Function, declaration: ScenarioDeclaration) -> Optio
         run_id=session.run_id,
         setup_copies=session.setup_copies if shares_setups else None,
         failed_systems=session.failed_systems if is_guarded else None,
+        broken_loads=None if request.backend == "sim" else session.broken_loads,
         verdict_only=request.verdict_only,
         stop_at=request.stop_at,
         watch=request.watch,

@@ -263,6 +263,10 @@ class Session:
         """A folder of this session alone, because each trial of a hunt is meant to fail."""
         return Path(shared_folder_of_workers(self._config) or self._shared_folder, "failed")
 
+    @property
+    def broken_loads(self) -> Path:
+        return self.failed_systems.with_name("broken")
+
     @cached_property
     def _shared_folder(self) -> str:
         from planc_host.shared_folder import new_shared_folder

@@ -177,3 +177,38 @@ async def store_that_starts_once(node):
         marker.touch()
         await asyncio.start_server(serve, node.address, 7000)
     await asyncio.Event().wait()
+
+
+async def registers(node):
+    """Store values at /kv/KEY. It answers 503 for ELECTION seconds, and hangs after `GET /hang`."""
+    values, loop, hangs = {}, asyncio.get_running_loop(), False
+    elected = loop.time() + float(os.environ.get("ELECTION", 0))
+
+    def answer(method, path, body):
+        if loop.time() < elected:
+            return 503, "no leader"
+        if path in ("/tables", "/hang"):
+            return 200, "[{}, {}]"
+        if not path.startswith("/kv/"):
+            return {"/conflict": 409, "/login": 401}.get(path, 404), "no such route"
+        if method == "PUT":
+            values[path] = body
+        return (200, f'{{"value": "{values[path]}"}}') if path in values else (404, "no such key")
+
+    async def serve(reader, writer):
+        nonlocal hangs
+        with contextlib.suppress(OSError, asyncio.IncompleteReadError):
+            while head := (await reader.readuntil(b"\r\n\r\n")).decode():
+                length = head.lower().partition("content-length:")[2].partition("\r")[0]
+                body = (await reader.readexactly(int(length or 0))).decode()
+                method, path, _ = head.split(" ", 2)
+                if hangs:
+                    continue
+                hangs = path == "/hang"
+                code, text = answer(method, path, body)
+                writer.write(
+                    f"HTTP/1.1 {code} X\r\nContent-Length: {len(text)}\r\n\r\n{text}".encode()
+                )
+
+    await asyncio.start_server(serve, node.address, 7000)
+    await asyncio.Event().wait()

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from planc_runtime.engine.monitor.assumed_roles_view import HypotheticalView
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.node_observation_history import Observations
+from planc_runtime.errors import CannotRun
 from planc_runtime.interfaces.exchange import Exchange, Quote, examples_of
 from planc_runtime.plan.builtin_functions import CountBy, StatusOf
 from planc_runtime.plan.call_conditions import CallCondition, CallOutcome
@@ -36,6 +37,7 @@ from planc_runtime.plan.scope import (
     NotObserved,
     Scope,
     StatusUnavailable,
+    WrongItems,
 )
 from planc_runtime.plan.truth import describe_left_out, is_true
 from planc_runtime.plan.value_diff import evidence_lines
@@ -58,6 +60,7 @@ class Sample:
     """
     condition_error: str = ""
     """An error in the condition itself."""
+    mistake: WrongItems | None = field(default=None, kw_only=True)
     roles: Sequence[tuple[str, str]] = ()
     """The (cluster, role) pairs that the condition refers to."""
     doubt: str = ""
@@ -134,6 +137,8 @@ async def sample_condition(
     if isinstance(condition, Expr):
         await prefetch(condition, scope)
     sample = _sample(condition, scope, view, observations)
+    if sample.mistake is not None:
+        raise CannotRun(sample.mistake.as_error_of_plan, help=sample.mistake.help)
     quotes = quotes_in(condition, scope)
     calls = [each for each in scope.readings.values() if isinstance(each, CallOutcome)]
     return replace(sample, quotes=quotes, calls=calls) if quotes or calls else sample
@@ -193,6 +198,8 @@ def _with_evidence(
     roles = tuple(view.asked)
     seen = [*_observed_values(condition, scope), *_forced_stops(condition, scope)]
     seen += _left_out_nodes(condition, scope) if missing is None else ()
+    if isinstance(missing, WrongItems):
+        return Sample(None, seen, roles=roles, mistake=missing)
     if isinstance(missing, Incomparable):
         return Sample(None, seen, condition_error=missing.message, roles=roles)
     unavailable = [

@@ -39,12 +39,12 @@ def answer_of(client: Client, operation: str, found: ReplyClass) -> Answer:
     """Return what a reply says about the health of a service."""
     if found is ReplyClass.OK:
         return Answer.SERVED
-    if found in _ERRORS or _is_groundless_refusal(client, operation, found):
+    if found in _ERRORS or is_groundless_refusal(client, operation, found):
         return Answer.ERROR
     return Answer.SILENCE if found in UNANSWERED else Answer.SERVED
 
 
-def _is_groundless_refusal(client: Client, operation: str, found: ReplyClass) -> bool:
+def is_groundless_refusal(client: Client, operation: str, found: ReplyClass) -> bool:
     """Return whether no state of a healthy application explains a refusal."""
     if operation not in client.operations:
         return False

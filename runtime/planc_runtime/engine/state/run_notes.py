@@ -53,6 +53,8 @@ class RunNotes:
     """The remarks on the races that the run could not provoke or judge."""
     ended_before_load: bool = False
     """True if a step ended the body before its first workload."""
+    never_worked: tuple[str, str] | None = None
+    """The workload whose operation has ended the run by never working, and a line about that."""
     is_partial: bool = False
     """True if a stress run has left something to the declared run."""
     turned_away: int = 0

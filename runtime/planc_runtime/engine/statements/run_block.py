@@ -16,6 +16,7 @@ from itertools import filterfalse
 from typing import TYPE_CHECKING, Any
 
 from planc_runtime.engine.inputs.workload_values import WorkloadValues, remarks
+from planc_runtime.engine.loads.operation_proof import OperationProof
 from planc_runtime.engine.loads.runner import LoadRunner
 from planc_runtime.engine.nodes.template_rendering import number
 from planc_runtime.engine.scenario_config import ScenarioConfig
@@ -190,6 +191,7 @@ class BlockRunner:
     flow: ControlFlow
     injectors: InjectorFactory
     load_runner: LoadRunner
+    proof: OperationProof
     workload_values: WorkloadValues
     upgrades: Upgrades
     open_suite: Callable[[Suite], Awaitable[RunsSuite]]
@@ -227,6 +229,7 @@ class BlockRunner:
         began = self.context.now()
         async with self.load_runner.subscribed(workloads):
             await self.execute(collected, workloads, length, rate, until, suites)
+        self.proof.after_block()
         self.load_runner.check_flows(workloads, began)
         for runner in suites:
             await self.conclude_suite(runner)
@@ -322,6 +325,8 @@ class BlockRunner:
                 for begin, actions in filterfalse(is_early, block.planned):
                     running.start(begin, actions)
                 loads = loads or drive(None)
+                if workloads and self.proof.watches(block.planned):
+                    running.watch(self.proof.watch())
                 if until is None:
                     ending = [e for w, e in zip(workloads, loads, strict=True) if w not in endless]
                     await self._wait_for_end(block, running, [*ending, *commands], seconds)

@@ -34,7 +34,7 @@ class RunningSystemGuard:
     def note_invariant(self, monitor: InvariantMonitor) -> None:
         self._invariants.append(monitor)
 
-    async def before_fault(self) -> None:
+    async def before_fault(self, _fault: Fault) -> None:
         """Give the checks and the load their first chance to show an unhealthy system."""
         for monitor in self._invariants:
             if not (monitor.samples or monitor.unknown):

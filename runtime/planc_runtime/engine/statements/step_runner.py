@@ -16,6 +16,7 @@ from planc_runtime.engine.calls.fanout import Fanout
 from planc_runtime.engine.calls.unsent_call_detection import why_unsent
 from planc_runtime.engine.clients.not_found_tracker import is_not_found
 from planc_runtime.engine.control_hooks import ControlHooks
+from planc_runtime.engine.loads.operation_proof import OperationProof
 from planc_runtime.engine.nodes.template_rendering import number, render_template
 from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.state.operation_log import OperationLog
@@ -46,7 +47,7 @@ from planc_runtime.plan.actions import Step
 from planc_runtime.plan.call_conditions import UNSENT_HELP, CallCondition
 from planc_runtime.plan.call_results import AbsentResult, DataResult, MultiNodeResult, UnsentResult
 from planc_runtime.plan.cross_service import Agrees, Appears
-from planc_runtime.plan.expectations import LevelsOff
+from planc_runtime.plan.expectations import AcknowledgedWrites, HistoryIs, LevelsOff
 from planc_runtime.plan.expr import CallResult, Expr, NamedValue, describe, value_of
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.requests import NOTHING
@@ -77,7 +78,9 @@ class StepRunner:
         missed_deadlines: MissedDeadlines,
         new_leak_checks: Callable[[], LeakChecks],
         late_effects: LateEffects,
+        proof: OperationProof,
     ) -> None:
+        self._proof = proof
         self.late_effects = late_effects
         self._new_leak_checks = new_leak_checks
         self._leak_checks: LeakChecks | None = None
@@ -305,6 +308,8 @@ class StepRunner:
         self._recorder.record_claim(location, claim_of(expectation))
         if self._controls.can_skip(expectation):
             return
+        if isinstance(expectation, HistoryIs | AcknowledgedWrites):
+            self._proof.require()
         if needs_checker(expectation):  # A plain condition polls by itself.
             await self._context.refresh(expectation)
         await self._evaluator.log_checks.wait_for_output(expectation)

@@ -27,7 +27,7 @@ from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.loop_items import loop_items
 from planc_runtime.plan.node_targets import AnyOf, InRole, NodeGroup, OneNode
 from planc_runtime.plan.nodeset import NodeSet, NodeView
-from planc_runtime.plan.scope import Missing, Scope
+from planc_runtime.plan.scope import Missing, Scope, WrongItems
 from planc_runtime.plan.variables import Argument, Variable, as_written
 
 
@@ -124,6 +124,8 @@ def _named(name: str, value: Any, scope: Scope) -> NamedValue:
     quotes = quotes_in(value, scope)
     try:
         return NamedValue(value_of(value, scope), name, quotes=quotes)
+    except WrongItems:
+        raise
     except Missing as missing:
         raise RequestFailed(f"{describe(value)} has no value: {missing}", *quotes) from None
 

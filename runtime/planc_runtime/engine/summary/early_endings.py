@@ -28,10 +28,10 @@ from planc_runtime.errors import (
     UserCodeFailed,
 )
 from planc_runtime.history.verdict import Concern, Result
-from planc_runtime.interfaces.exchange import examples_in
+from planc_runtime.interfaces.exchange import NeverWorked, examples_in
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scenario import ScenarioDeclaration
-from planc_runtime.plan.scope import Missing
+from planc_runtime.plan.scope import Missing, WrongItems
 from planc_runtime.plan.sourcemap import PlanLine, end_of_loop, locate, module_map, statements_after
 from planc_runtime.results.summary import (
     WITHIN_BUDGET,
@@ -47,11 +47,14 @@ from planc_vocabulary.result_kinds import IS_CHECK, ResultKind
 _KINDS = {
     Aborted: ResultKind.ABORTED,
     KnownSymptom: ResultKind.KNOWN_SYMPTOM,
+    NeverWorked: ResultKind.WORKLOAD_REJECTED,
     Overloaded: ResultKind.OVERLOAD,
     UnusableSuite: ResultKind.SUITE_UNUSABLE,
     UserCodeFailed: ResultKind.USER_CODE,
 }
 """The kinds of the errors that end a scenario, other than a plain failed step."""
+_MISTAKES_IN_CODE = frozenset({"NameError", "ImportError", "ModuleNotFoundError"})
+"""No answer of a system can cause these, unlike a KeyError or a TypeError."""
 
 
 class Excluded(NotSupported):
@@ -139,6 +142,12 @@ def _record(
             violation = _over_budget(error, declaration)
             summary.expectations.insert(0, violation)
             return Ending.FAILED_STEP, first_of([violation])
+        case WrongItems():
+            line = where or locate_scenario(declaration)
+            return Ending.ERROR, f"{line}: {error.as_error_of_plan}\n{error.help}"
+        case UserCodeFailed() if error.exception in _MISTAKES_IN_CODE:
+            line = where or locate_scenario(declaration)
+            return Ending.ERROR, f"{line}: the plan's Python has a mistake: {error.message}"
         case Inconclusive() | StepFailed() | Missing():
             line = where or locate_scenario(declaration)
             step = _ended_step(error, line)

@@ -9,6 +9,7 @@ from math import inf
 from planc_runtime.checkers.log_patterns import WINDOW_MARGIN, Log
 from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.engine.clients.second_logins import SecondLogins
+from planc_runtime.engine.loads.operation_proof import OperationProof
 from planc_runtime.engine.monitor.merged_log import LINE_TIMES, POLLED_TIMES
 from planc_runtime.engine.monitor.status_poller import Observer
 from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
@@ -40,6 +41,7 @@ from planc_runtime.interfaces.external_nodes import HasOtherLogs
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.results.failure_text import LISTED, by_statement, failure_text, failures_of
 from planc_runtime.results.part_verdicts import judge_parts
+from planc_runtime.results.story import WITHOUT_SERVICE
 from planc_runtime.results.summary import (
     NO_UNEXPECTED_EXIT,
     ExpectationSummary,
@@ -74,6 +76,7 @@ class ScenarioOutcome:
     inconclusive: InconclusiveReasons
     second_logins: SecondLogins
     clients: ClientFactory
+    proof: OperationProof
 
     def conclude(self, unreached: Sequence[Reason] = ()) -> None:
         """Complete the results and the reasons, and store the verdict with its explanation."""
@@ -117,9 +120,15 @@ class ScenarioOutcome:
         return None
 
     def _reasons(self, unreached: Sequence[Reason]) -> list[Reason]:
+        if self.recorder.notes.never_worked:
+            return []  # Whatever else is missing follows from that.
         cut_short = untested_replacements(self.topology, self.oplog, self.phases, self.faults)
+        of_the_run = list(self.inconclusive.reasons())
+        if WITHOUT_SERVICE.isdisjoint(each.kind for each in of_the_run):
+            kind = ResultKind.WORKLOAD_REJECTED
+            of_the_run += (Reason(kind=kind, text=each) for each in self.proof.reasons())
         found = (
-            *self.inconclusive.reasons(),
+            *of_the_run,
             *self.second_logins.reasons(),
             *unreached,
             *cut_short,
@@ -255,7 +264,9 @@ class ScenarioOutcome:
     def _mention_rejected_load(self) -> None:
         """Name the responses of a workload without any success, unless the verdict does."""
         summary = self.recorder.summary
-        described = self.inconclusive.rejected_load.descriptions()
+        if self.recorder.notes.never_worked:
+            return
+        described = [*self.inconclusive.rejected_load.descriptions(), *self.proof.descriptions()]
         summary.remarks[:0] = [text for text in described if text not in summary.because]
 
     def fill_in(self) -> None:

@@ -16,7 +16,7 @@ from planc_runtime.engine.verdicts.crash_loops import CrashLoops
 from planc_runtime.engine.verdicts.meetings import Meetings
 from planc_runtime.engine.verdicts.reach import Reach
 from planc_runtime.engine.wiring.checks import Checks, build_checks
-from planc_runtime.engine.wiring.evidence import build_evidence
+from planc_runtime.engine.wiring.evidence import Evidence, build_evidence
 from planc_runtime.engine.wiring.interpreter import build_hold, build_interpreter
 from planc_runtime.engine.wiring.monitoring import Monitoring, build_monitoring
 from planc_runtime.engine.wiring.recovery import build_recovery
@@ -60,7 +60,7 @@ def assemble(
         monitoring.user_code,
         monitoring.monitors,
         requests.controls,
-        _outcome(run, monitoring, requests, checks),
+        _outcome(run, monitoring, requests, evidence, checks),
         mocks,
         interpreter,
         monitoring.supervisor,
@@ -92,7 +92,7 @@ def _reach(run: RunState, checks: Checks) -> Reach:
 
 
 def _outcome(
-    run: RunState, monitoring: Monitoring, requests: Requests, checks: Checks
+    run: RunState, monitoring: Monitoring, requests: Requests, evidence: Evidence, checks: Checks
 ) -> ScenarioOutcome:
     return ScenarioOutcome(
         run.config,
@@ -106,4 +106,5 @@ def _outcome(
         checks.inconclusive,
         requests.logins,
         requests.client_factory,
+        evidence.proof,
     )

@@ -10,6 +10,7 @@ from planc_runtime.engine.evidence.convergence_retries import Convergence
 from planc_runtime.engine.evidence.final_reads import FinalReads
 from planc_runtime.engine.evidence.queue_drain import QueueDrain
 from planc_runtime.engine.loads.key_reservation_policy import ReservedKeys
+from planc_runtime.engine.loads.operation_proof import OperationProof
 from planc_runtime.engine.loads.policy import LoadPolicy
 from planc_runtime.engine.loads.recoveries import RecoveryWatcher
 from planc_runtime.engine.loads.runner import LoadRunner
@@ -25,6 +26,7 @@ from planc_vocabulary.simulator_versions import STRESS_RUNS
 class Evidence:
     load_policy: LoadPolicy
     load_runner: LoadRunner
+    proof: OperationProof
     final_reads: FinalReads
     queue_drain: QueueDrain
     convergence: Convergence
@@ -53,6 +55,16 @@ def build_evidence(run: RunState, monitoring: Monitoring, requests: Requests) ->
         load_policy,
         monitoring.aim,
     )
+    proof = OperationProof(
+        config,
+        run.recorder.notes,
+        oplog,
+        faults,
+        run.extender,
+        clients,
+        monitoring.exits,
+        is_real=run.world.real_time,
+    )
     final_reads = FinalReads(
         config,
         run.world,
@@ -67,6 +79,7 @@ def build_evidence(run: RunState, monitoring: Monitoring, requests: Requests) ->
     return Evidence(
         load_policy,
         load_runner,
+        proof,
         final_reads,
         QueueDrain(config, topology, oplog, phases, clients, faults, run.extender),
         Convergence(topology, oplog, final_reads, run.extender),

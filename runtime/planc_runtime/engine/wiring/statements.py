@@ -86,6 +86,7 @@ def build_statements(
         missed_deadlines,
         checks.leaks,
         late_effects,
+        evidence.proof,
     )
     startup = build_startup(run, monitoring, requests)
     aborts = AbortMonitor(context, recorder, oplog, faults, conditions, checks.measures)
@@ -109,6 +110,7 @@ def build_statements(
         flow,
         injectors,
         evidence.load_runner,
+        evidence.proof,
         values,
         startup.upgrader,
         partial(_open_suite, run, requests),
@@ -178,7 +180,7 @@ def _injectors(
         flow,
         requests.controls.fault_injected,
         upgrader,
-        before_fault=guard.before_fault if guard else None,
+        before_fault=[each.before_fault for each in (guard, evidence.proof) if each],
         approach=evidence.load_policy.approach,
     )
 

@@ -1,0 +1,63 @@
+"""The memory of a session for the workloads with an operation that has never worked.
+
+Another scenario that would send the same load after the same statements is not started. The memory
+is a folder, because the workers of pytest-xdist share it.
+"""
+
+from __future__ import annotations
+
+import hashlib
+from collections.abc import Mapping
+from itertools import takewhile
+from pathlib import Path
+from typing import Any
+
+from planc_runtime.engine.loads.operation_proof import proves_operations
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.scenario_folder import writing
+from planc_runtime.engine.state.run_notes import RunNotes
+from planc_runtime.interfaces.exchange import NeverWorked
+from planc_runtime.results.summary import ScenarioSummary
+from planc_vocabulary.scenario_facts import Feature
+
+_INVARIANTS = ("always ", "never ", "invariant ")
+
+
+def remember_broken_load(
+    config: ScenarioConfig, parameters: Mapping[str, Any], summary: ScenarioSummary, notes: RunNotes
+) -> None:
+    if notes.never_worked is None:
+        return
+    workload, text = notes.never_worked
+    if path := _file(config, parameters, summary, workload):
+        with writing(path):
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text(f"{summary.line}\n{text}", "utf-8", "replace")
+
+
+def refuse_broken_load(
+    config: ScenarioConfig, parameters: Mapping[str, Any], summary: ScenarioSummary
+) -> None:
+    """Raise NeverWorked if another scenario has shown that a load of this one does not work."""
+    for workload in sorted(config.declaration.facts.workloads):
+        if (path := _file(config, parameters, summary, workload)) and path.exists():
+            line, _, text = path.read_text("utf-8").partition("\n")
+            if text and line != summary.line:
+                raise NeverWorked(f"not started, because in the scenario at {line}, {text}")
+            # A repetition of that scenario decides again.
+            path.unlink(missing_ok=True)
+
+
+def _file(
+    config: ScenarioConfig, parameters: Mapping[str, Any], summary: ScenarioSummary, workload: str
+) -> Path | None:
+    declaration, folder = config.declaration, config.options.broken_loads
+    has_own_cluster = Feature.OWN_CLUSTER in declaration.facts.features
+    if folder is None or has_own_cluster or not proves_operations(config):
+        return None
+    texts = (each.text for each in summary.statements)
+    before = takewhile(lambda text: not (text.startswith("run ") and workload in text), texts)
+    set_up = [text for text in before if not text.startswith(_INVARIANTS)]
+    clusters = [each.name for each in declaration.clusters]
+    identity = (str(config.root), declaration.plan.source, clusters, workload, parameters, set_up)
+    return folder / hashlib.sha256(repr(identity).encode()).hexdigest()

@@ -1,0 +1,138 @@
+"""The account of an operation that never worked: its request, the answer and the line to fix."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Sequence
+from pathlib import Path
+
+from planc_runtime.clients.error_hints import suggest_fix
+from planc_runtime.engine.clients.factory import ClientFactory
+from planc_runtime.engine.loads.unproven_operations import Unproven
+from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.history.operation import Operation
+from planc_runtime.interfaces.exchange import Exchange, NeverWorked
+from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass, in_plain_words
+from planc_runtime.plan.excerpts import excerpt
+from planc_runtime.plan.location import SourceLocation
+from planc_runtime.plan.sourcemap import PlanLine, plan_text
+from planc_runtime.plan.value_formatting import show
+
+_LONGEST_DECLARATION = 200
+_SERVER_ERROR = re.compile(r"5\d\d\b")
+_NOT_FOUND = re.compile(r"40[45]\b")
+_UNAUTHORIZED = re.compile(r"^401\b|\b(UNAUTHENTICATED|NOAUTH|WRONGPASS|28P01|28000|1045)\b")
+"""These only choose the advice. Such errors have no class of their own."""
+_SET_UP = "that `after ready` creates what it needs"
+_CONNECTION = "check the client's port, protocol and login, and the address of the server"
+_OF_THE_CLIENT = {
+    ReplyClass.CONNECTION_REFUSED: _CONNECTION,
+    ReplyClass.UNREACHABLE: _CONNECTION,
+    ReplyClass.CONNECTION_LOST: _CONNECTION,
+    ReplyClass.LOGIN_FAILED: "check the client's credentials",
+    ReplyClass.TIMEOUT: "check the client's port, and raise its `timeout` if a login or a request "
+    "takes longer; if the cluster starts slowly, wait for it in `after ready`",
+}
+_OF_THE_OPERATION = {
+    ReplyClass.OK: "check the field in its `returns`, and that it asks where `write` stores",
+    ReplyClass.NOT_FOUND: f"check its path, and {_SET_UP}",
+    ReplyClass.MISSING_COLUMN: "check the column in its `returns`",
+    ReplyClass.NOT_SENT: "check its arguments and the client's settings",
+}
+_OTHERWISE = f"check its request and its `returns`, the client's credentials, and {_SET_UP}"
+
+
+def as_error(
+    broken: Sequence[Unproven], config: ScenarioConfig, clients: ClientFactory
+) -> NeverWorked:
+    first = _most_telling(broken)
+    exchange, (line, advice) = _exchange(first, config, clients), _fix(first, config)
+    return NeverWorked(
+        f"{_headline(first, broken)}, so no fault was injected and nothing was tested",
+        lambda: exchange,
+        help=f"{_side(first)}: {advice}\n{line}  {line.text}",
+        summary=f"`{first.name}` never worked (see {line})",
+    )
+
+
+def in_one_line(broken: Sequence[Unproven], config: ScenarioConfig, clients: ClientFactory) -> str:
+    first = _most_telling(broken)
+    exchange, (line, advice) = _exchange(first, config, clients), _fix(first, config)
+    answer = f"`{exchange.request}` got {in_plain_words(exchange.response)}"
+    return f"{_headline(first, broken)}, even without a fault: {answer}; at {line}, {advice}"
+
+
+def _most_telling(broken: Sequence[Unproven]) -> Unproven:
+    """A read may fail only because no write works."""
+    return min(broken, key=lambda e: e.workload.client.operations[e.name].meaning.verb != "write")
+
+
+def _headline(first: Unproven, broken: Sequence[Unproven]) -> str:
+    others = ", ".join(f"`{each.name}`" for each in broken if each is not first)
+    return (
+        f"`{first.name}` of the workload {first.workload.name} never worked "
+        f"in {len(first.failures):,} requests" + (others and f" (nor did {others})")
+    )
+
+
+def _side(broken: Unproven) -> str:
+    request = _typical(broken)
+    if request.succeeded:
+        return "the plan is the likely cause, unless the system stores nothing at all"
+    if _SERVER_ERROR.match(request.error or ""):
+        return "either the plan is wrong, or the system cannot serve this request at all"
+    return "the plan is the likely cause"
+
+
+def _typical(broken: Unproven) -> Operation:
+    [(usual, _)] = Counter(each.reply_class for each in broken.failures).most_common(1)
+    return next(each for each in reversed(broken.failures) if each.reply_class is usual)
+
+
+def _exchange(broken: Unproven, config: ScenarioConfig, clients: ClientFactory) -> Exchange:
+    request = _typical(broken)
+    text = clients.request_text(broken.workload.client, request.f, request.args)
+    response = request.error or f"{excerpt(show(request.value))}, which no request has written"
+    if samples := config.errors.of_operations([request], 0.0):
+        text, quoted = samples[0].request or text, samples[0].response
+        # The error says what the plan could not read in a response that looks fine.
+        is_evident = request.reply_class is not ReplyClass.ERROR or response in quoted
+        response = quoted if is_evident else f"{quoted} ({response})"
+    return Exchange(text or f"{request.f}(...)", response, request.display_node or "")
+
+
+def _fix(broken: Unproven, config: ScenarioConfig) -> tuple[PlanLine, str]:
+    request, workload = _typical(broken), broken.workload
+    found, location = request.reply_class, workload.client.location
+    hint = suggest_fix(request.error)
+    if _UNAUTHORIZED.search(request.error or ""):
+        found = ReplyClass.LOGIN_FAILED
+    if found is ReplyClass.TIMEOUT:
+        return _line_within(location, r"timeout\s", config), _OF_THE_CLIENT[found]
+    if found is ReplyClass.LOGIN_FAILED:
+        login = _line_within(location, r"(auth|connect|header)\s", config)
+        return login, hint or _OF_THE_CLIENT[found]
+    if hint or found in _OF_THE_CLIENT:
+        return config.line(location), hint or _OF_THE_CLIENT[found]
+    if _NOT_FOUND.match(request.error or ""):
+        found = ReplyClass.NOT_FOUND
+    advice = _OF_THE_OPERATION.get(found, _OTHERWISE)
+    if found not in UNANSWERED and found is not ReplyClass.OK:
+        advice += f"; if it is meant to fail, `expect error rate of {broken.name} == 100%`"
+    return _line_within(location, rf"{re.escape(broken.name)}\s*\(", config), advice
+
+
+def _line_within(location: SourceLocation | None, start: str, config: ScenarioConfig) -> PlanLine:
+    """Return a line of a declaration, or else its header. Only headers have source marks."""
+    header = config.line(location)
+    if location is None:
+        return header
+    depth = 0
+    for number in range(header.number, header.number + _LONGEST_DECLARATION):
+        text = plan_text(Path(location.file), config.declaration.plan.source, header.file, number)
+        if depth == 1 and re.match(start, text):
+            return PlanLine(header.file, number, text)
+        if (depth := depth + text.count("{") - text.count("}")) <= 0:
+            break
+    return header
