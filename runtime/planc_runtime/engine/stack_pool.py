@@ -6,12 +6,20 @@ says how the scenario has ended on each of them.
 
 from __future__ import annotations
 
+import json
 import os
 from dataclasses import dataclass
 from pathlib import Path
+from typing import NamedTuple
 
 COUNT_VARIABLE = "PLANC_STACKS"
 """Fixes the number of stacks, whatever the load of the host is."""
+
+
+class StackEnd(NamedTuple):
+    has_passed: bool = False
+    failure: str = ""
+    """The reason, if a check of the scenario has failed. It is empty after any other end."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,12 +40,15 @@ class StackPool:
         else:
             (self.folder / "wanted").unlink(missing_ok=True)
 
-    def note_end(self, number: int, *, has_passed: bool) -> None:
-        (self.folder / f"{number}-{has_passed}").touch()
+    def note_end(self, number: int, end: StackEnd) -> None:
+        draft = self.folder / "draft"
+        draft.write_text(json.dumps(end), "utf-8")
+        draft.replace(self.folder / str(number))
 
-    def has_passed(self, number: int) -> bool | None:
+    def end_of(self, number: int) -> StackEnd | None:
         """Return None until the scenario has ended on that stack."""
-        return next((e for e in (True, False) if (self.folder / f"{number}-{e}").exists()), None)
+        file = self.folder / str(number)
+        return StackEnd(*json.loads(file.read_bytes())) if file.exists() else None
 
 
 def required_stacks() -> range | None:

@@ -18,7 +18,7 @@ import pytest
 from planc_host.system_calls.resources import usable_cpus
 from planc_runtime.engine.options import Options
 from planc_runtime.engine.scenario_folder import alias_of, remove_data
-from planc_runtime.engine.stack_pool import StackPool, required_stacks
+from planc_runtime.engine.stack_pool import StackEnd, StackPool, required_stacks
 from planc_runtime.plan.scenario import ScenarioDeclaration
 from planc_runtime.pytest_plugin.execution import folder_of
 from planc_runtime.pytest_plugin.forked_run import ForkedRun
@@ -80,7 +80,7 @@ class FurtherStacks:
 
     def give_up(self) -> None:
         while self._numbers:
-            self.pool.note_end(self._numbers.pop(), has_passed=False)
+            self.pool.note_end(self._numbers.pop(), StackEnd())
 
     def collect(self) -> None:
         """Tell the first stack about those that have ended."""
@@ -91,10 +91,12 @@ class FurtherStacks:
             self._running.remove(stack)
             self._ended.append(stack.options)
             summary = ScenarioSummary.find(folder_of(self._item, stack.options))
-            is_whole = stack.leave().cause is None and not (ending.error or ending.is_interrupted)
-            expected = (ScenarioVerdict.PASSED, ScenarioVerdict.XFAILED)
-            has_passed = is_whole and summary is not None and summary.verdict in expected
-            self.pool.note_end(stack.options.stack, has_passed=has_passed)
+            end = StackEnd()
+            if stack.leave().cause is None and summary and not ending.error:
+                has_failed = summary.verdict is ScenarioVerdict.FAILED
+                failure = summary.because.partition("\n")[0] if has_failed else ""
+                end = StackEnd(summary.verdict is ScenarioVerdict.PASSED, failure)
+            self.pool.note_end(stack.options.stack, end)
 
     def interrupt(self) -> None:
         """A second interrupt would cut the clean-up short."""

@@ -37,3 +37,17 @@ def test_two_stacks_run_the_trials_of_one_and_find_the_same(tmp_path, monkeypatc
     assert not list(tmp_path.glob("reports/*/stack-2"))
     [junit] = tmp_path.glob("reports/*/junit.xml")
     assert len(ElementTree.parse(junit).findall(".//testcase")) == 1
+
+
+def test_a_check_that_fails_only_on_a_further_stack_allows_no_pass(tmp_path, monkeypatch):
+    monkeypatch.setenv("PLANC_STACKS", "2")
+    check = 'expect exec "realpath {web.data}" on web has not (output contains "/stack-2/")'
+    plan = f"{FIXED_SET.rstrip().removesuffix('}')}{check}\n}}\n"
+
+    summary = explore(tmp_path, "", [BOOK, VOTE], plan=plan)
+
+    [block] = (each for each in summary.expectations if "trial_list" in each.data)
+    assert summary.verdict == "inconclusive"
+    assert "the scenario failed on a further stack (see stack-2)" in summary.because
+    assert block.data["stacks"] == 1
+    assert block.data["writes"] == {"api.book": "tested", "api.vote": "tested"}

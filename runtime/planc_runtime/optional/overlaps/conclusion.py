@@ -55,6 +55,8 @@ class Conclusion:
     workers: WorkerStart
     missed_jobs: MissedJobs
     of_further_stacks: dict[int, Observations] = field(default_factory=dict)
+    lost_stacks: dict[int, str] = field(default_factory=dict)
+    """Those whose trials were repeated, each with the failure of its scenario, if it had one."""
 
     def announce_findings(self, alarms: Sequence[Alarm]) -> None:
         # A later alarm may show that an `xfail` line covers an earlier one.
@@ -87,8 +89,8 @@ class Conclusion:
             self.recorder.summary.replay = self._replay(new[0])
 
     def observations(self) -> Observations:
-        notes = [*self._omissions(), *map(Routine, self._routine_notes())]
-        return Observations(list(gaps_of(self.search)), notes)
+        gaps = list(gaps_of(self.search))
+        return Observations(gaps, [*self._omissions(gaps), *map(Routine, self._routine_notes())])
 
     def record(self, *, is_dry: bool) -> None:
         self.record_findings()
@@ -229,6 +231,9 @@ class Conclusion:
                     f"a trial went wrong once and could not be repeated: {alarm.symptom} by "
                     f"{alarm.culprit.call.name}; try `{self._replay(alarm)}`"
                 )
+        for number, failure in self.lost_stacks.items():
+            if failure:
+                yield f"the scenario failed on a further stack (see stack-{number}): {failure}"
         for worker in sorted(self.workers.late):
             yield (
                 f"{worker} took over {LONGEST_START:g} s to open a connection, so its jobs may be "
@@ -255,29 +260,23 @@ class Conclusion:
         elif tally.void > tally.done.total():
             yield "most trials tested nothing: if the service has a rate limit, turn it off"
 
-    def _omissions(self) -> Iterator[str]:
+    def _omissions(self, gaps: Sequence[Gap]) -> Iterator[str]:
         """Yield what was not tested, although no line of the plan is needed to accept that."""
         tally, session = self.search.tally, self.search.runner.session
         observer = self.search.runner.observer
-        # A hunt counts them itself.
-        if tally.left_out and self.config.options.overlap_seconds is None:
-            total = plural(tally.left_out + tally.done.total() + tally.void, "trial")
-            yield f"left out: the last {tally.left_out} of {total}; `planc hunt` runs them"
         for place, entry in tally.without_limit.items():
             yield (
                 f"{entry.call.name} kept lowering {place.table}.{place.column} and reached no "
                 "limit, so overdrawing is not tested: begin with a smaller amount"
             )
-        if idle := [each.call.name for each in session.reads if each.call.may_write]:
+        reads = (each.call.name for each in session.reads if each.call.may_write)
+        if idle := [name for name in reads if all(gap.call != name for gap in gaps)]:
             yield f"taken for reads, because they changed no record: {_listed(idle)}"
-        if reads := [each.entry.call.name for each in tally.writing_reads if not each.is_write]:
-            yield f"taken for reads, but they change a table: {_listed(reads)}; {DECLARE_WRITE}"
         of_timers = observer.relevance.timed | session.slow_work.unawaited
         if timed := sorted(map(_timed_text, of_timers)):
             yield f"not tested: what a timer or a job of over {WINDOW} s does to {_listed(timed)}"
         if silent := sorted(self.workers.silent):
             yield f"not tested: any jobs of {_listed(silent)}, which opened no connection"
-        yield from observer.databases.unread
         yield from observer.watch.blind_spots if observer.watch else ()
 
     def _routine_notes(self) -> Iterator[str]:
@@ -286,6 +285,15 @@ class Conclusion:
         observer = self.search.runner.observer
         if folders := [f"stack-{each}" for each in sorted(self.of_further_stacks)]:
             yield f"further stacks ran some of the trials; their logs are in {', '.join(folders)}"
+        for number in self.lost_stacks:
+            yield f"the trials of stack-{number} were repeated, because it ended without a pass"
+        # A hunt counts them itself.
+        if tally.left_out and self.config.options.overlap_seconds is None:
+            total = plural(tally.left_out + tally.done.total() + tally.void, "trial")
+            yield f"left out: the last {tally.left_out} of {total}; `planc hunt` runs them"
+        if reads := [each.entry.call.name for each in tally.writing_reads if not each.is_write]:
+            yield f"taken for reads, but they change a table: {_listed(reads)}; {DECLARE_WRITE}"
+        yield from observer.databases.unread
         if spared := " and ".join(sorted(set(tally.spared))):
             yield f"only some writes met {spared}; `planc hunt` tries the others"
         if tally.void:

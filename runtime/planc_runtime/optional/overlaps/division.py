@@ -48,6 +48,8 @@ class Division:
         self._joined = asyncio.Event()
         self._queue: list[Batch] = []
         self._owners: dict[int, Stack] = {}
+        self._used: set[Stack] = set()
+        self.discarded_alarms: list[Alarm] = []
         self._done: dict[Batch, tuple[Stack, BatchResult]] = {}
 
     @property
@@ -62,7 +64,7 @@ class Division:
         return [each for each in groups if each not in self._owners]
 
     def has_used(self, stack: Stack) -> bool:
-        return any(each is stack for each, _ in self._done.values())
+        return stack in self._used
 
     def add(self, stack: Stack) -> None:
         """A stack can join at any time."""
@@ -76,7 +78,7 @@ class Division:
     def discard(self, stack: Stack) -> None:
         """Forget the results of a stack that takes no more batches. The next `run` repeats them."""
         for batch in [batch for batch, (each, _) in self._done.items() if each is stack]:
-            del self._done[batch]
+            self.discarded_alarms += self._done.pop(batch)[1].alarms
             self._queue.append(batch)
         for group in self.groups_of(stack):
             del self._owners[group]
@@ -104,6 +106,7 @@ class Division:
         for batch in sorted(self._queue):
             if batch.turn is not None or self._owners.setdefault(batch.group, stack) is stack:
                 self._queue.remove(batch)
+                self._used.add(stack)
                 return batch
         return None
 

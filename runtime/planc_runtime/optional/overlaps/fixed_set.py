@@ -42,7 +42,7 @@ class OwnStack:
             (type(each).__name__, [entry.position for entry in each.entries])
             for each in self.search.subjects
         ]
-        return writes, subjects
+        return sorted(self.search.runner.session.entries), writes, subjects
 
     async def run(self, batch: Batch) -> BatchResult:
         search = self.search

@@ -10,7 +10,7 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from contextlib import closing, suppress
 from dataclasses import dataclass
 from typing import NamedTuple
@@ -138,34 +138,32 @@ class FirstStack:
     async def _await_required_stacks(self) -> None:
         if (pool := self._pool) is None or self._server is None:
             return
-
-        def have_joined_or_ended() -> bool:
-            missing = set(required_stacks() or ()) - {each.number for each in self._joined}
-            return all(pool.has_passed(each) is not None for each in missing)
-
-        await _until(have_joined_or_ended)
+        for number in required_stacks() or ():
+            while not (pool.end_of(number) or number in [e.number for e in self._joined]):  # noqa: ASYNC110
+                await asyncio.sleep(_POLL)
 
     async def _settle_accounts(self) -> None:
         pool, stacks = self._pool, [each for each in self._joined if self._division.has_used(each)]
         self._pool = None  # No stack joins any more.
         self._division.keep_only_first()
         if pool is not None:
-            accounts = await asyncio.gather(*(self._account_of(each, pool) for each in stacks))
-            for stack, account in zip(stacks, accounts, strict=True):
-                if account is None:
-                    self._division.discard(stack)
-                else:
-                    self._add(stack.number, account)
+            await asyncio.gather(*(self._settle_account(each, pool) for each in stacks))
         await self._division.run([])
+        # A harm that the repetition has not shown again leaves a doubt.
+        self._search.tally.unconfirmed += self._division.discarded_alarms
 
-    async def _account_of(self, stack: _FurtherStack, pool: StackPool) -> _Account | None:
-        try:
+    async def _settle_account(self, stack: _FurtherStack, pool: StackPool) -> None:
+        account = None
+        with suppress(StackLost):
             await stack.link.send(_Finish(self._division.groups_of(stack)))
-            account: _Account = await stack.link.receive()
-        except StackLost:
-            return None
-        await _until(lambda: pool.has_passed(stack.number) is not None)
-        return account if pool.has_passed(stack.number) else None
+            account = await stack.link.receive()
+        while (end := pool.end_of(stack.number)) is None:  # noqa: ASYNC110 (another process)
+            await asyncio.sleep(_POLL)
+        if account is not None and end.has_passed:
+            self._add(stack.number, account)
+        else:
+            self._division.discard(stack)
+            self._conclusion.lost_stacks[stack.number] = end.failure
 
     def _add(self, number: int, account: _Account) -> None:
         self._search.tally.add(account.tally)
@@ -203,8 +201,3 @@ async def serve(search: Search, conclusion: Conclusion, pool: StackPool, number:
 
 def _link(reader: asyncio.StreamReader, writer: asyncio.StreamWriter, search: Search) -> StackLink:
     return StackLink(reader, writer, search.runner.session.entries, search.incidents.faults)
-
-
-async def _until(condition: Callable[[], bool]) -> None:
-    while not condition():  # noqa: ASYNC110 (another process)
-        await asyncio.sleep(_POLL)

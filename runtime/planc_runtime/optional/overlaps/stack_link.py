@@ -84,6 +84,4 @@ class _Unpickler(pickle.Unpickler):
         kind, position = pid
         if kind == "incident":
             return self._link.incidents[position]
-        if position not in self._link.entries:
-            raise StackLost
         return self._link.entries[position]
