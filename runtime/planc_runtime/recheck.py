@@ -178,7 +178,7 @@ def default_property(history: History) -> str:
         return "at-least-once"
     normalized = normalize_history(history)
     verbs = {operation.f for operation in normalized}
-    if verbs == {"txn"}:
+    if verbs - {"final_read"} == {"txn"}:
         return "strict-serializable"
     if verbs == {GENERATE}:
         return "unique-ids"

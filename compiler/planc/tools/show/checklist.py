@@ -24,6 +24,7 @@ from planc.tools.show.text_formatting import SourceText, join_words
 from planc_vocabulary.additions import additions_for
 from planc_vocabulary.faults import FAULTS, HEALED_BY_START, VERSION_CHANGES
 from planc_vocabulary.implied_checks import IMPLIED_CHECKS, Has, exit_permission
+from planc_vocabulary.lock_properties import OF_LOCKS
 from planc_vocabulary.measures import ERROR_MEASURES
 from planc_vocabulary.overlaps import ADVISORY
 from planc_vocabulary.recovery_exemptions import EXEMPTIONS, REMOVING, Checked, Exemption
@@ -140,6 +141,10 @@ class _Checklist:
                 yield terms.ALLOWED_HARM, self.quoted(part.span)
         if self.scenario.allows_idle_faults:
             yield terms.IDLE_FAULTS, "the scenario says `allow idle-faults`"
+        for client in self.plan.declarations if self.facts.properties & OF_LOCKS else ():
+            if isinstance(client, m.Client) and client.has_sessions:
+                lease = f"lease for {client.lease:g}s per session"
+                yield terms.SESSION_EXPIRY, f"the client `{client.name}` says `{lease}`"
 
     def omitted_runs(self) -> Iterator[tuple[terms.Term, str]]:
         scenario = self.scenario

@@ -67,6 +67,12 @@ IDLE_FAULTS = Term(
     "With `allow idle-faults`, a scenario can pass although a fault had no effect.",
     "faults.md",
 )
+SESSION_EXPIRY = Term(
+    "session expiry",
+    "With `lease for ... per session`, a lock may pass to another owner without a release, half "
+    "of that time after a fault or the end of its client.",
+    "clients.md#lease-for",
+)
 LESS_STRESS = Term(
     "no stress",
     "`stress off` removes the stress run, and so does a seed of an early simulator. On a system "
@@ -82,7 +88,7 @@ SKIPPED_BACKEND = Term(
 
 def all_terms() -> Iterator[Term]:
     yield from (NESTED_CHECK, ALLOWED_EXIT, KNOWN_BUG, ALLOWED_HARM)
-    yield from (IDLE_FAULTS, LESS_STRESS, SKIPPED_BACKEND)
+    yield from (IDLE_FAULTS, SESSION_EXPIRY, LESS_STRESS, SKIPPED_BACKEND)
     for check in IMPLIED_CHECKS:
         otherwise = "fails" if check.can_fail else "is inconclusive"
         text = f"planc checks this by itself: {check.rule}. Otherwise the scenario {otherwise}."

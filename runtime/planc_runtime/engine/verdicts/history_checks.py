@@ -37,7 +37,6 @@ from planc_runtime.engine.verdicts.fault_evidence_checks import (
 )
 from planc_runtime.engine.verdicts.history_checker_runner import run_checker
 from planc_runtime.engine.verdicts.lock_lease_annotation import (
-    OF_LOCKS,
     Leases,
     as_doubt_about_sessions,
 )
@@ -51,6 +50,7 @@ from planc_runtime.history.windows import Window
 from planc_runtime.plan.expectations import AcknowledgedWrites, HistoryIs
 from planc_vocabulary.final_read_properties import NEED_DRAIN
 from planc_vocabulary.hunt_faults import EVERY_REPLICA
+from planc_vocabulary.lock_properties import OF_LOCKS
 from planc_vocabulary.simulator_versions import CONFIRMS, CURRENT, STRESS_RUNS
 from planc_vocabulary.windowed_properties import SESSION_PROPERTIES, WINDOWED_PROPERTIES
 

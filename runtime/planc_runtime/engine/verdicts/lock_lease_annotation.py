@@ -18,7 +18,6 @@ from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.library_loader import declared
 
-OF_LOCKS = frozenset({"mutually-exclusive", "linearizable", "sequential"})
 _VERBS = frozenset({"acquire", "renew", "release"})
 _HINT = (
     "the lock counts as held until it is released; if the server expires it, state the length in "
