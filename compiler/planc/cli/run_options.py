@@ -48,6 +48,8 @@ _EXCLUDED = {
     ),
 }
 _MOST_SHARDS = 1000
+SHRINKING_BACKENDS = ("sim", "local", "docker")
+"""The backends on which each run of the shrinker gets a new cluster on this host."""
 
 
 def split(arguments: Sequence[str]) -> tuple[list[str], list[str]]:
@@ -229,7 +231,7 @@ def _add_debugging(parser: Parser) -> None:
     option(
         "--shrink",
         action="store_true",
-        help="on sim, shrink each scenario that violates a safety property and save it as a plan",
+        help="find the faults that each failure needs, measure how often it recurs, and save it",
     )
 
 
@@ -289,8 +291,11 @@ def reject_conflicts(options: argparse.Namespace) -> None:
         raise UsageError(
             f"runs on {options.on} are not reproducible", "`--check-determinism` is for --on sim"
         )
-    if options.shrink and options.on != "sim":
-        raise UsageError(f"runs on {options.on} are not reproducible", "`--shrink` is for --on sim")
+    if options.shrink and options.on not in SHRINKING_BACKENDS:
+        raise UsageError(
+            f"a failure cannot be shrunk on {options.on}",
+            f"`--shrink` is for --on {', '.join(SHRINKING_BACKENDS)}",
+        )
     if options.simulator and options.on != "sim":
         raise UsageError(f"{options.on} has no simulator", "`--simulator` is for --on sim")
     for name in ("plant", "shrink", "new_baseline", "coverage") if options.control else ():

@@ -22,6 +22,7 @@ from planc.cli.output.exit_reason import show_exit_reason
 from planc.cli.output.gates import show_gates
 from planc.cli.output.progress import progress_display
 from planc.cli.output.run_summary import show_run, status_of
+from planc.cli.output.shrink_hint import shrink_hints
 from planc.cli.output.transcript import Transcript
 from planc.cli.run_options import (
     has_workers,
@@ -211,7 +212,9 @@ class _Run:
 
     def request(self) -> RunRequest:
         options = self.options
-        side_by_side = not (options.n or options.dask or options.hold)
+        # The shrinker needs only one failure, so further repetitions should not have begun.
+        needs_one_failure = options.shrink and options.x
+        side_by_side = not (options.n or options.dask or options.hold or needs_one_failure)
         return RunRequest(
             root=self.project.root,
             run_id=self.id,
@@ -286,9 +289,11 @@ class _Run:
         if options.plant:
             verdicts.show_missed(options.plant.replace(",", "` or `"), result.outcomes)
         if options.shrink:
-            request = self.request()
-            for line in optional_parts.shrink(self.project, result.outcomes, request, command):
-                print(line, flush=True)
+            show = partial(print, flush=True)
+            optional_parts.shrink(self.project, result.outcomes, self.request(), command, show)
+        else:
+            for line in shrink_hints(result.outcomes, self.reports.folder):
+                print(line)
         show_gates(rich_console(width=text_width()), gates)
         status = exit_status(config, gates.gates, inputs, status)
         if options.shard and status == SKIPPED:

@@ -1,100 +1,170 @@
-"""Driver of `planc run --shrink`, which reduces the failed scenarios of a normal run to minimal
-reproducing plans.
+"""Driver of `planc run --shrink`, which finds the faults that a failed scenario needs, saves it
+with only those as a finding, and measures how often that fails.
 """
 
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator, Sequence
-from dataclasses import replace
-from functools import partial
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
 
 from planc.execution.runner.pytest_supervisor import on_stop_signal
 from planc.execution.runner.request import RunRequest
-from planc.execution.runner.violation_classification import violations_of
-from planc.optional.hunt.findings.failure_confirmation import Confirmer, Run
+from planc.optional.hunt.findings.failure_confirmation import Confirmer
 from planc.optional.hunt.findings.failure_signature import symptom_of
 from planc.optional.hunt.findings.failure_triage import Triage
-from planc.optional.hunt.findings.finding_store import FindingStore
+from planc.optional.hunt.findings.finding_store import Finding, FindingStore
+from planc.optional.hunt.plans.plan_printer import print_plan, print_schedule
+from planc.optional.hunt.plurals import plural
 from planc.optional.hunt.scenarios.base_scenario import BaseScenario
-from planc.optional.hunt.scenarios.base_scenario_loader import load_base_scenarios
+from planc.optional.hunt.scenarios.base_scenario_loader import load_cases
 from planc.optional.hunt.schedules.unresolved_schedules import UnresolvedSchedules
 from planc.optional.hunt.stats import HuntStats
-from planc.optional.hunt.trials.run_to_trial_converter import trial_from_run
-from planc.optional.hunt.trials.trial import InvalidTrialError, Trial
-from planc.optional.hunt.trials.trial_executor import local_executor
-from planc.optional.hunt.trials.trial_result import TrialResult
+from planc.optional.hunt.trials.run_to_trial_converter import trial_as_written, trial_from_run
+from planc.optional.hunt.trials.trial import InvalidTrialError, PlanFile, Trial
+from planc.optional.hunt.trials.trial_executor import TrialExecutor, compile_plan, local_executor
+from planc.optional.hunt.trials.trial_result import TrialResult, read_trial_result
 from planc.project.project import Project
+from planc_host.text_sanitizer import sanitize
 from planc_runtime.results.events import read_events
 from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.summary import ScenarioSummary
 
+Show = Callable[[str], None]
+
+
+class _NotShrunkError(Exception):
+    """The message says why a failure cannot be shrunk."""
+
 
 def shrink_failures(
-    project: Project, outcomes: Sequence[ScenarioResult], request: RunRequest, command: str
-) -> Iterator[str]:
-    """Save a minimal plan for each safety violation, and yield a line per failed scenario."""
-    failed = {each.case: each for each in outcomes if each.verdict == "failed"}.values()
-    if not failed:
-        return
-    store = FindingStore(project, None, command)
-    bases = load_base_scenarios(project, sorted({_plan_path(each) for each in failed}))
-    with local_executor(project) as executor, on_stop_signal(executor.stop):
-        stats = HuntStats()
-        triage = Triage(Confirmer(executor.run, store, True), stats, UnresolvedSchedules())
-        shrink = partial(_shrink, executor.run, triage, stats, request)
-        for outcome in failed:
-            location = f"{_plan_path(outcome)}:{outcome.line.rpartition(':')[2]}"
-            cases = [base for base in bases if base.location == location]
-            yield f"{outcome.line}: {shrink(cases, outcome)}"
-
-
-def _plan_path(outcome: ScenarioResult) -> str:
-    """Return the path of a scenario's plan, relative to the project root."""
-    return os.path.normpath(outcome.replay.split("::")[0].split()[-1]).replace(os.sep, "/")
-
-
-def _shrink(
-    run: Run,
-    triage: Triage,
-    stats: HuntStats,
+    project: Project,
+    outcomes: Sequence[ScenarioResult],
     request: RunRequest,
-    cases: Sequence[BaseScenario],
-    outcome: ScenarioResult,
-) -> str:
-    """Shrink one failure and describe the result. `cases` are the scenario's base scenarios."""
-    if not cases:
-        return "not shrunk: shrinking needs a load and an invariant"
-    folder = request.reports / outcome.folder
-    summary = ScenarioSummary.find(folder)
-    if summary is None or all(e.concern in ("service", "step") for e in violations_of(summary)):
-        return "not shrunk: no invariant was violated"
-    known = {" ".join(each.text.split()) for each in summary.expectations if each.known_bug}
-    for base in cases:
-        try:
-            trial = trial_from_run(base, summary, read_events(folder), request.plant)
-            if trial is None:
-                return "not shrunk: a fault was injected before the load started"
-            result = run(trial, None)
-        except InvalidTrialError as error:
-            return f"not shrunk: {error}"
-        if violations := tuple(each for each in result.violations if each.text not in known):
-            return _save(triage, stats, trial, replace(result, violations=violations))
-    return "not shrunk: the failure does not reproduce with the faults at fixed times"
+    command: str,
+    show: Show,
+) -> None:
+    """Shrink each failed scenario. `show` gets a line for each run, and then the result."""
+    failures = {(each.plan, each.case): each for each in outcomes if each.verdict == "failed"}
+    if not failures:
+        show("nothing was shrunk, because no scenario has failed")
+    for outcome in failures.values():
+        folder = request.reports / outcome.folder
+        if (summary := ScenarioSummary.find(folder)) is None:
+            show(f"{outcome.line}: not shrunk: its results are missing")
+            continue
+        show(sanitize(f"shrinking {outcome.line}  {outcome.title}"))
+        with (
+            local_executor(project, summary.backend, allow_hosts=request.allow_hosts) as executor,
+            on_stop_signal(executor.stop),
+        ):
+            store = FindingStore(project, None, command, summary.backend)
+            failed = _FailedRun(project, outcome, summary, folder, executor, store, show)
+            try:
+                lines = [*failed.shrink()]
+            except (_NotShrunkError, InvalidTrialError) as error:
+                lines = [f"{outcome.line}: not shrunk: {error}"]
+        for line in lines:
+            show(sanitize(line))
+        if executor.stops:
+            return
 
 
-def _save(triage: Triage, stats: HuntStats, trial: Trial, result: TrialResult) -> str:
-    before = {each.plan.path: each.plan.text for each in stats.findings}
-    triage.submit(trial, result)
-    while triage.confirm_next():
-        pass
-    new = [e.plan for e in stats.findings if not e.is_earlier]
-    if changed := [each.path for each in new if each.text != before.get(each.path, "")]:
-        return f"shrunk: {', '.join(changed)}"
-    symptoms = {symptom_of(each, trial.base) for each in result.violations}
-    known = [
-        e.plan.path for e in stats.findings if symptom_of(e.violation, e.trial.base) in symptoms
-    ]
-    if any(known):
-        return f"found before: {', '.join(filter(None, known))}"
-    return "not shrunk: it is an accepted advisory, or it fails without any fault"
+@dataclass(frozen=True)
+class _FailedRun:
+    project: Project
+    outcome: ScenarioResult
+    summary: ScenarioSummary
+    folder: Path
+    executor: TrialExecutor
+    store: FindingStore
+    show: Show
+
+    def shrink(self) -> Iterator[str]:
+        trial, result = self._starting_point()
+        stats = HuntStats()
+        confirmer = Confirmer(self._run, self.store, self.store.is_deterministic, is_requested=True)
+        triage = Triage(confirmer, stats, UnresolvedSchedules())
+        triage.submit(trial, result)
+        while triage.confirm_next():
+            pass
+        if not (saved := [each for each in stats.findings if each.plan.path]):
+            raise _NotShrunkError(
+                next(iter(stats.withdrawn.values()), "it is an accepted advisory")
+            )
+        for finding in saved:
+            yield from self._describe(finding, len(trial.schedule))
+
+    def _starting_point(self) -> tuple[Trial, TrialResult]:
+        """Return a trial that has shown the failure, with its result."""
+        summary, line = self.summary, int(self.outcome.line.rpartition(":")[2])
+        cases = load_cases(self.project, summary.source, line, summary.backend)
+        if not cases:
+            raise _NotShrunkError("it needs a cluster and literal cases, and no `explore together`")
+        trials = [trial_as_written(each, summary) for each in cases]
+        for each in trials:
+            compile_plan(self.project, self.store.unsaved(each), self.folder / "test_shrunk.py")
+        source = PlanFile(summary.source, cases[0].sources[summary.source])
+        first = read_trial_result(trials[0], source, self.outcome, self.folder)
+        if not first.violations:
+            raise _NotShrunkError("a step has failed, but no check")
+        base = trials[0].base
+        symptoms = {symptom_of(each, base) for each in first.violations}
+        # The results do not say which of the cases has failed, so those have to run again.
+        candidates = [*self._recorded_trials(cases), *(trials if summary.params else ())]
+        for trial in candidates:
+            result = self._run(trial, None)
+            alike = (each for each in result.violations if symptom_of(each, base) in symptoms)
+            if violations := tuple(alike):
+                return trial, replace(result, violations=violations)
+        if summary.params:
+            raise _NotShrunkError(f"it did not fail again in {plural(len(cases), 'case')}")
+        return trials[0], replace(first, kept=self.folder)
+
+    def _recorded_trials(self, cases: Sequence[BaseScenario]) -> Iterator[Trial]:
+        """Yield the run with its faults at fixed times, if that can give a smaller result.
+
+        It can take a statement such as `crash any of db every 2s` apart. On `sim`, the shrinker can
+        also shorten its faults and its load. The fault of a block may need that block's variables.
+        """
+        faults = self.summary.faults
+        has_repeated = len({each.line for each in faults}) < len(faults)
+        is_worth_it = has_repeated or self.store.is_deterministic
+        if not is_worth_it or any(each.incident for each in faults):
+            return
+        for base in cases:
+            try:
+                events = read_events(self.folder)
+                if trial := trial_from_run(base, self.summary, events, self.summary.planted):
+                    plan = PlanFile(base.plan, print_plan(trial))
+                    compile_plan(self.project, plan, self.folder / "test_shrunk.py")
+                    yield trial
+            except InvalidTrialError:
+                continue
+
+    def _run(self, trial: Trial, plan: PlanFile | None) -> TrialResult:
+        result = self.executor.run(trial, plan)
+        # Only the runs of a recorded schedule on `sim` are too many and too short to be listed.
+        if trial.is_as_written or not self.store.is_deterministic:
+            faults = "; ".join(print_schedule(trial)) or "no fault"
+            self.show(sanitize(f"  {result.verdict:<7} with {faults}"))
+        return result
+
+    def _describe(self, finding: Finding, faults_before: int) -> Iterator[str]:
+        path = os.path.relpath(self.project.root / finding.plan.path)
+        if finding.is_earlier:
+            yield f"{self.outcome.line}: found before: {path}"
+            is_advisory = finding.advisory is not None
+            replay = self.store.replay_command(
+                finding.plan.path, self.summary.planted, is_advisory=is_advisory
+            )
+            yield f"  replay: {replay}"
+            return
+        faults = print_schedule(finding.trial)
+        yield f"{self.outcome.line}: shrunk: {path}"
+        count = f"{len(faults)} of its {plural(faults_before, 'fault')}"
+        yield f"  `{finding.violation.text}` fails with {count}{':' if faults else '.'}"
+        yield from (f"    {each}" for each in faults)
+        yield from (f"  {each}" for each in finding.details)
+        yield f"  replay: {finding.replay}"

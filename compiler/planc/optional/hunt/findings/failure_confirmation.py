@@ -47,6 +47,13 @@ class Confirmer:
     has_time: Callable[[float], bool] = lambda seconds: True
     run_in_overtime: Run | None = None
     """Runs a trial to its end although the time is used up. None if `run` has no time limit."""
+    is_requested: bool = False
+    """Whether the user has asked for this confirmation, which then measures the rate in full."""
+
+    @property
+    def varies_seeds(self) -> bool:
+        """Whether replays have consecutive seeds, as the repetitions of a saved finding do."""
+        return self.is_requested or not self.deterministic
 
     def attempt(
         self, trial: Trial, plan: PlanFile | None, seconds: float, *, is_required: bool = False
@@ -101,6 +108,7 @@ class Confirmation(ABC):
         # Confirming every cause in full would take as many runs as the search itself. Only the
         # controls can tell a flaky test command from a failure, though.
         is_worth_it = is_first and (confirmer.deterministic or failure.advisory is None)
+        is_worth_it |= confirmer.is_requested
         self._is_thorough = is_worth_it or failure.violation.kind is ResultKind.SUITE_FAILED
 
     @property
@@ -108,7 +116,7 @@ class Confirmation(ABC):
         """How often the saved text has failed in its replays, or None if one run is conclusive."""
         outcomes = self._replays[self.failure.trial]
         is_exact = self._confirmer.is_exact(self.failure) or bool(outcomes)
-        if self._confirmer.deterministic and is_exact and all(outcomes):
+        if is_exact and all(outcomes) and not self._confirmer.varies_seeds:
             return None
         return FailureRate(sum(outcomes), len(outcomes))
 
@@ -149,8 +157,7 @@ class Confirmation(ABC):
     ) -> TrialResult:
         """Run the text with which a trial would be saved, and count that as one of its replays."""
         outcomes = self._replays[trial]
-        # The repetitions of a saved finding have consecutive seeds, so its rate must hold for them.
-        offset = 0 if self._confirmer.deterministic else len(outcomes)
+        offset = len(outcomes) if self._confirmer.varies_seeds else 0
         seeded = replace(trial, seed=trial.seed + offset)
         plan = self._confirmer.store.unsaved(seeded)
         result = self._attempt(seeded, plan, reserve, is_required=is_required)
@@ -198,7 +205,7 @@ class Confirmation(ABC):
             return 1
         if not self._is_thorough:
             return _FEW_REPLAYS if self._is_first and not any(outcomes) else 1
-        if not all(outcomes):
+        if self._confirmer.is_requested or not all(outcomes):
             return _MAX_REPLAYS
         return self.exact_replays if self._confirmer.deterministic else _FEW_REPLAYS
 

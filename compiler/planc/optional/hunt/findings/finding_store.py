@@ -88,6 +88,9 @@ class FindingStore:
         with self._lock:
             near = {*self._folder_for(trial).glob("*.plan")}
             paths = {*near, *self._plans.rglob("*.plan")} - self._written
+        if trial.is_as_written:
+            # A finding that is being shrunk does not explain its own failure.
+            paths.discard(self._root / trial.base.plan)
         prefix = FINDING_TITLE_PREFIX.encode()
         files = (each for each in sorted(paths) if each.is_file())
         return [self._read(each) for each in files if each in near or prefix in each.read_bytes()]

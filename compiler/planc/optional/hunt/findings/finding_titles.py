@@ -6,7 +6,7 @@ from planc.optional.hunt.trials.trial import Trial
 from planc.optional.hunt.trials.trial_result import TrialViolation
 from planc.syntax import nodes as n
 from planc.syntax.printer import SyntaxPrinter
-from planc.syntax.traversal import walk
+from planc.syntax.traversal import walk, written_name
 from planc_vocabulary.faults import CRASHES, DAMAGING, DOWN_KINDS, PARTITIONS
 from planc_vocabulary.multiplicities import NEVER
 from planc_vocabulary.result_kinds import DUPLICATED, ResultKind
@@ -75,6 +75,11 @@ def occasion_of(trial: Trial, culprit: Trial) -> str:
     printer = SyntaxPrinter(trial.base.sources)
     entries = (each for each in culprit.schedule if not each.is_operator_action)
     faults = [e for each in entries for e in walk(each.statements) if isinstance(e, n.Fault)]
+    if trial.is_as_written:
+        statements = (each.statements[0] for each in culprit.schedule)
+        blocks = [written_name(e.name) for e in statements if isinstance(e, n.FaultCall)]
+        if blocks:
+            return f"despite {' and '.join(dict.fromkeys(blocks))}"
     if not faults:
         for action in culprit.base.actions:
             if any(each.statements == action.entry.statements for each in culprit.schedule):

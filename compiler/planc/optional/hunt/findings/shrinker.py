@@ -57,8 +57,8 @@ def shrink(
     trial: Trial, fails: FailurePredicate, check: n.Node | None = None, *, real_time: bool = False
 ) -> Trial:
     """Return a smaller trial that still fails. `check` is the statement that `trial` violates."""
-    if check in trial.base.load_checks:
-        # A measure is only comparable over the same load.
+    if check in trial.base.load_checks or trial.is_as_written:
+        # A measure is only comparable over the same load, and a written scenario keeps its own.
         return _remove_faults(_shortest_prefix(trial, fails, shorten=False), fails)
     trial = _first_failing(_planned_clients(trial), fails, 1 if real_time else None) or trial
     trial = _first_failing(with_claimed_faults(trial), fails, 1) or trial

@@ -59,9 +59,29 @@ def print_plan(
     `allowed_rules` are lint rules with their reasons. A plan with its own `title` is a different
     scenario than its base, so it does not inherit `covers`.
     """
-    printer = _PlanPrinter(trial if catches else replace(trial, planted_bug=None))
+    trial = trial if catches else replace(trial, planted_bug=None)
+    if trial.is_as_written:
+        return _print_as_written(trial, as_title(title or trial.base.title), tags)
+    printer = _PlanPrinter(trial)
     text = "\n".join(printer.lines(comments, allowed_rules, title, tags))
     return format_source(_without_unused_libraries(text, trial.base.uses))
+
+
+def print_schedule(trial: Trial) -> list[str]:
+    """Return one line for each fault of a trial."""
+    printer = _PlanPrinter(trial)
+    lines = map(printer.fault, trial.schedule)
+    return [" ".join(each.split()) for each in lines]
+
+
+def _print_as_written(trial: Trial, title: str, more_tags: Sequence[str]) -> str:
+    written = trial.base.written
+    assert written is not None
+    tags = dict.fromkeys((*written.tags, *more_tags))
+    settings = [f"catches {trial.planted_bug}"] if trial.planted_bug else []
+    settings += [f"tags {', '.join(tags)}"] if tags else []
+    settings += [f"seed {trial.seed}", f"simulator {trial.simulator}"]
+    return written.printed(trial.schedule, FINDING_TITLE_PREFIX + title, title, settings)
 
 
 def repeated_loads(plan: PlanFile) -> list[n.RepeatTimes]:
@@ -212,20 +232,20 @@ class _PlanPrinter:
         for fault in schedule:
             if fault.chained and fault is not chain[0]:
                 continue
-            text = "\n".join(self._chain(chain)) if fault.chained else self._fault(fault)
+            text = "\n".join(self._chain(chain)) if fault.chained else self.fault(fault)
             if "\n" in text:
                 yield f"at {self._time(fault.at)} {{\n{text}\n}}"
             else:
                 yield text if fault.is_background else f"at {self._time(fault.at)} {text}"
 
     def _chain(self, faults: Sequence[ScheduledFault]) -> Iterator[str]:
-        yield self._fault(faults[0])
+        yield self.fault(faults[0])
         for previous, fault in pairwise(faults):
             if fault.at > previous.at:
                 yield f"wait {self._time(fault.at - previous.at)}"
-            yield self._fault(fault)
+            yield self.fault(fault)
 
-    def _fault(self, fault: ScheduledFault) -> str:
+    def fault(self, fault: ScheduledFault) -> str:
         text = "\n".join(map(self._syntax.text, fault.statements))
         if fault.is_team_action:
             return f"{text}\nwait {self._time(REJOIN)}"

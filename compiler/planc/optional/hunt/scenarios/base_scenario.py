@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from planc.optional.hunt.plans.syntax_node_helpers import CHECKS
+from planc.optional.hunt.plans.written_plan import WrittenPlan
 from planc.optional.hunt.scenarios.check_selection import CheckNote
 from planc.optional.hunt.scenarios.clean_up import CleanUp
 from planc.optional.hunt.scenarios.fault_model import FaultModel
@@ -122,6 +123,8 @@ class BaseScenario:
     """How long the plan itself watches for a late duplicate."""
     accepted_advisories: tuple[tuple[AdvisoryKind, str], ...] = ()
     """What the scenario, its plan and the files that it uses `allow`, each with the reason."""
+    written: WrittenPlan | None = field(default=None, compare=False, repr=False)
+    """The scenario with all its statements. Only `load_cases` provides it."""
 
     @property
     def location(self) -> str:

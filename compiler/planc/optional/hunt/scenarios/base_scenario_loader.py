@@ -29,6 +29,7 @@ from planc.optional.hunt.plans.syntax_node_helpers import (
     quantity,
     seconds_of,
 )
+from planc.optional.hunt.plans.written_plan import WrittenPlan
 from planc.optional.hunt.scenarios.base_scenario import (
     COUNTED_LOAD_SECONDS,
     DEFAULT_LOAD_SECONDS,
@@ -129,21 +130,7 @@ def load_base_scenarios(
     location of each other scenario of the plans, with the reason why it is left out.
     """
     unused = {} if unused is None else unused
-    root = project.root.absolute()
-    build = Build(UnmarkedInputs(str(root)), None, project.config)
-    others = (relative_path(path.absolute(), root) for path in _plan_files(project))
-    paths = dict.fromkeys([*plans, *(path.replace(os.sep, "/") for path in others)])
-    models = {path: model for path in paths if (model := build.model(path)) is not None}
-    trees = {path: build.project.load(path).tree for path in models}
-    sources = {path: build.source(path).text for path in models}
-    authored = [plan for plan in models.values() if not plan.title.startswith(FINDING_TITLE_PREFIX)]
-    facts = _ProjectFacts(
-        str(root),
-        build,
-        sources,
-        collect_tested_faults(authored),
-        ServiceInvariants(authored, trees),
-    )
+    facts, models = _read_project(project, plans)
     bases = [
         base
         for path in plans
@@ -159,13 +146,42 @@ def load_base_scenarios(
             no_checks = f"it has no invariant{f' ({omitted})' if omitted else ''}"
             unused[base.location] = no_checks if is_loaded else _NO_LOAD
     checked = _without_repetitions(checked, unused)
-    variants = collect_cluster_variants(authored, trees, sources)
+    authored = _authored(models)
+    trees = {path: facts.build.project.load(path).tree for path in models}
+    variants = collect_cluster_variants(authored, trees, facts.sources)
     services = (e for plan in authored for e in plan.declarations if isinstance(e, m.Service))
     params = frozenset(name for service in services for name, _ in service.params)
     return [
         replace(base, variants=tuple(apply_cluster_variants(base, variants)), known_params=params)
         for base in checked
     ]
+
+
+def load_cases(project: Project, plan: str, line: int, backend: str) -> list[BaseScenario]:
+    """Return the cases of the scenario on a line, even if a hunt would find nothing to check."""
+    facts, models = _read_project(project, [plan])
+    if plan not in models:
+        return []
+    return [*_PlanLoader(facts, models[plan]).base_scenarios(backend, {}, line)]
+
+
+def _read_project(
+    project: Project, plans: Sequence[str]
+) -> tuple[_ProjectFacts, dict[str, m.Plan]]:
+    root = project.root.absolute()
+    build = Build(UnmarkedInputs(str(root)), None, project.config)
+    others = (relative_path(path.absolute(), root) for path in _plan_files(project))
+    paths = dict.fromkeys([*plans, *(path.replace(os.sep, "/") for path in others)])
+    models = {path: model for path in paths if (model := build.model(path)) is not None}
+    trees = {path: build.project.load(path).tree for path in models}
+    sources = {path: build.source(path).text for path in models}
+    authored = _authored(models)
+    tested, invariants = collect_tested_faults(authored), ServiceInvariants(authored, trees)
+    return _ProjectFacts(str(root), build, sources, tested, invariants), models
+
+
+def _authored(models: Mapping[str, m.Plan]) -> list[m.Plan]:
+    return [plan for plan in models.values() if not plan.title.startswith(FINDING_TITLE_PREFIX)]
 
 
 def _without_repetitions(bases: list[BaseScenario], unused: dict[str, str]) -> list[BaseScenario]:
@@ -211,9 +227,14 @@ class _PlanLoader:
         self._file = facts.build.project.load(plan.path)
         self._symbols = facts.build.analyzer.files[plan.path]
 
-    def base_scenarios(self, backend: str, unused: dict[str, str]) -> Iterator[BaseScenario]:
+    def base_scenarios(
+        self, backend: str, unused: dict[str, str], line: int | None = None
+    ) -> Iterator[BaseScenario]:
+        """With a `line`, yield only the scenario there, as it is written and even without load."""
         nodes = [each for each in self._file.tree.declarations if isinstance(each, n.Scenario)]
         for index, (node, scenario) in enumerate(zip(nodes, self._plan.scenarios, strict=True)):
+            if line not in (None, node.span.line):
+                continue
             location = f"{self._plan.path}:{node.span.line}"
             excluded = backend in dict(scenario.skip_on)
             if excluded or backend not in (scenario.only_on or (backend,)):
@@ -225,7 +246,7 @@ class _PlanLoader:
                 continue
             in_stack = is_stack(clusters_of(self._plan, scenario))
             has_run = any(isinstance(each, m.Run) for each in parts)
-            if not has_load(node, self._symbols) and (has_run or not in_stack):
+            if not (line or has_load(node, self._symbols)) and (has_run or not in_stack):
                 unused[location] = _LIBRARY_LOAD if has_run else _NO_LOAD
                 continue
             unused[location] = "the values of its cases are not literals"
@@ -234,6 +255,7 @@ class _PlanLoader:
             uses = {each.span: each for each in parts if isinstance(each, m.FaultUse)}
             for case, plan in self._expand(node, scenario):
                 model = plan.scenarios[index]
+                written = self._written(case, parts) if line else None
                 case = names.with_unambiguous_nodes(case)
                 finder = ActionFinder(case, self._symbols, clusters_of(plan, model))
                 # In a stack, a block with calls and an `eventually` checks the recovery.
@@ -241,12 +263,22 @@ class _PlanLoader:
                 plain = with_loads_at_top(case, model, self._symbols, names.reserved, actions, uses)
                 is_loaded = any(isinstance(each, n.Run) for each in plain.body)
                 unused[location] = "it has no cluster" if is_loaded else _NO_LOAD
-                if is_loaded or in_stack:
+                if is_loaded or in_stack or line:
                     loaded = plain if is_loaded else _with_idle_period(plain)
-                    bases.append(self._base_scenario(loaded, plan, model, names, finder))
+                    base = self._base_scenario(loaded, plan, model, names, finder)
+                    bases.append(replace(base, written=written))
             if bases := [base for base in bases if base.fault_models]:
                 del unused[location]
                 yield from bases
+
+    def _written(self, case: n.Scenario, parts: Sequence[m.Part]) -> WrittenPlan:
+        def injects(use: m.FaultUse) -> bool:
+            inner = m.walk_scenario(self._plan, use)
+            return any(isinstance(each, m.FaultInjection) for each in inner)
+
+        blocks = (each.name for each in parts if isinstance(each, m.FaultUse) and injects(each))
+        sources = self._facts.sources
+        return WrittenPlan.of(sources[self._plan.path], SyntaxPrinter(sources).text(case), blocks)
 
     def _expand(
         self, node: n.Scenario, scenario: m.Scenario

@@ -17,6 +17,8 @@ _REAL_SHRINK_RUNS = 12
 """The limit on shrinking runs on real servers, where each run takes real time."""
 _STACK_SHRINK_RUNS = 7
 """The limit for a real stack, which is slow to start."""
+_REQUESTED_SHRINK_RUNS = 30
+"""The limit on real servers if no search waits for the time."""
 _RUNAWAY_SHRINK_RUNS = 5
 """Each failing run of a livelock spends the whole budget of a run."""
 
@@ -65,7 +67,7 @@ class ScheduleConfirmation(Confirmation):
                 # A violation may come late, so the schedule before is a suspect too.
                 suspects = (replace(trial, earlier=()), trial.earlier[-1])
                 trial = next(filter(self._fails, suspects), trial)
-            if is_slow and check not in trial.base.load_checks:
+            if is_slow and not (check in trial.base.load_checks or trial.is_as_written):
                 isolate_faults(trial, self._fails)
             else:
                 shrink(trial, self._fails, check, real_time=not self._confirmer.deterministic)
@@ -73,6 +75,8 @@ class ScheduleConfirmation(Confirmation):
         if self._is_cut_short:
             extent = "" if shrunk == trial else " fully"
             yield f"It is not{extent} shrunk, because the hunt ended."
+        elif self._confirmer.is_requested and len(self._outcomes) >= self._shrink_limit():
+            yield f"It may not be fully shrunk, because that ends after {len(self._outcomes)} runs."
         elif with_planned_clients(shrunk.base) != shrunk.base:
             yield "It is not fully shrunk: it failed only with more clients than the plan has."
 
@@ -81,6 +85,8 @@ class ScheduleConfirmation(Confirmation):
             return _RUNAWAY_SHRINK_RUNS
         if self._confirmer.deterministic:
             return float("inf")
+        if self._confirmer.is_requested:
+            return _REQUESTED_SHRINK_RUNS
         return _STACK_SHRINK_RUNS if self._is_real_stack else _REAL_SHRINK_RUNS
 
     def _fails(self, candidate: Trial) -> bool:

@@ -1,5 +1,5 @@
-"""Converter from a recorded run to a replayable test case with a fixed fault schedule, so that the
-failure can be shrunk.
+"""Converter from a recorded run to a replayable test case, so that the failure can be shrunk. That
+has either the scenario's own statements, or the recorded faults at fixed times.
 """
 
 from __future__ import annotations
@@ -7,8 +7,18 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 
-from planc.optional.hunt.plans.syntax_node_helpers import GENERATED, UPGRADE_KINDS, group, name
+from planc.optional.hunt.plans.syntax_node_helpers import (
+    GENERATED,
+    UPGRADE_KINDS,
+    group,
+    name,
+)
 from planc.optional.hunt.scenarios.base_scenario import BaseScenario
+from planc.optional.hunt.scenarios.statement_filter import (
+    is_cross_service_check,
+    is_declared,
+    is_history_check,
+)
 from planc.optional.hunt.schedules.fault_schedule import ScheduledFault
 from planc.optional.hunt.trials.trial import InvalidTrialError, Trial
 from planc.source.load import from_text
@@ -18,6 +28,35 @@ from planc.syntax.traversal import substitute, with_fields
 from planc_runtime.results.events import Event, WorkloadEvent
 from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.simulator_versions import CURRENT
+
+
+def trial_as_written(base: BaseScenario, summary: ScenarioSummary) -> Trial:
+    """Return the trial that repeats a run with all statements of its scenario."""
+    assert base.written is not None
+    # With fewer faults, the mark of a known bug might no longer fit, so its check has to go.
+    known = {" ".join(each.text.split()) for each in summary.expectations if each.known_bug}
+    written = base.written.without_checks(known)
+    base = replace(
+        base,
+        written=written,
+        sources={**base.sources, **written.sources},
+        inferred_checks=frozenset(filter(_may_need_fault, written.checks)),
+        uses_local_files=True,
+    )
+    return Trial(
+        base=base,
+        schedule=written.schedule,
+        load_duration=None,
+        seed=summary.seed,
+        planted_bug=summary.planted,
+        simulator=summary.simulator or CURRENT,
+        is_as_written=True,
+    )
+
+
+def _may_need_fault(check: n.Node) -> bool:
+    """Such a check may ask for the effect of a fault, and then fail because that is missing."""
+    return not (is_declared(check) or is_history_check(check) or is_cross_service_check(check))
 
 
 def trial_from_run(

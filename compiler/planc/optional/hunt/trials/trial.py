@@ -75,6 +75,8 @@ class Trial:
     episode: Episode | None = None
     reports_rounds: bool = field(default=False, compare=False)
     """Whether each episode ends with a `heal`, at which the run records its recovery."""
+    is_as_written: bool = False
+    """Whether it is `base.written` with some of its own faults, instead of `base.steps`."""
 
     @property
     def is_at_points(self) -> bool:
