@@ -11,7 +11,9 @@ from pathlib import Path
 
 from planc.execution.runner.pytest_supervisor import on_stop_signal
 from planc.execution.runner.request import RunRequest
+from planc.execution.runner.violation_classification import SAFETY
 from planc.optional.hunt.findings.failure_confirmation import Confirmer
+from planc.optional.hunt.findings.failure_grouping import failures_of
 from planc.optional.hunt.findings.failure_signature import symptom_of
 from planc.optional.hunt.findings.failure_triage import Triage
 from planc.optional.hunt.findings.finding_store import Finding, FindingStore
@@ -86,7 +88,10 @@ class _FailedRun:
         stats = HuntStats()
         confirmer = Confirmer(self._run, self.store, self.store.is_deterministic, is_requested=True)
         triage = Triage(confirmer, stats, UnresolvedSchedules())
-        triage.submit(trial, result)
+        # Each further symptom would take as many runs, and the finding keeps its check anyway.
+        leaders = (each.violation for each in failures_of(trial, result))
+        gravest = min(leaders, key=lambda each: each.concern != SAFETY)
+        triage.submit(trial, replace(result, violations=(gravest,)))
         while triage.confirm_next():
             pass
         if not (saved := [each for each in stats.findings if each.plan.path]):
