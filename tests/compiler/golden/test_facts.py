@@ -55,7 +55,7 @@ def adaptable(declaration: ScenarioDeclaration) -> Facts:
     """A module that needs the adapter always runs alone, so it needs no fact about that."""
     facts = declaration.stated_facts
     assert facts is not None
-    return replace(facts, features=facts.features - {Feature.HOST_PROGRAM})
+    return replace(facts, features=facts.features - {Feature.HOST_PROGRAM, Feature.EXPECTS_ERRORS})
 
 
 def compiled(root: Path, body: str, header: str = "") -> ScenarioDeclaration:
