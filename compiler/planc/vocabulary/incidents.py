@@ -279,12 +279,15 @@ _UNANSWERED = 400
 
 
 def _lost_replies_to(member: int) -> tuple[IncidentFault, ...]:
-    """The node keeps its clients, so that it has a reason to repeat what it has forwarded."""
+    """The node keeps its clients, so that it has a reason to repeat what it has forwarded.
+
+    The partition ends just before the reset, or it would block the connection of the retry. The
+    slow links keep the replies from arriving in between.
+    """
     at = member * _TURN + _TURN // 4
-    return (
-        IncidentFault(("partition_one_way",), _UNANSWERED + 50, at, member=member, is_inbound=True),
-        IncidentFault(("cut",), at=at + _UNANSWERED, member=member, hits_rivals=True),
-    )
+    deaf = IncidentFault(("partition_one_way",), _UNANSWERED - 20, at, is_inbound=True)
+    reset = IncidentFault(("cut",), at=at + _UNANSWERED, hits_rivals=True)
+    return tuple(replace(each, member=member, is_chained=True) for each in (deaf, reset))
 
 
 LOST_PEER_REPLIES = _among_peers(
