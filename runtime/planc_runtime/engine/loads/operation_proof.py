@@ -172,7 +172,9 @@ class OperationProof:
 
     def _is_overdue(self, broken: Unproven) -> bool:
         is_refused = all(each.reply_class in _REFUSALS for each in broken.failures)
-        since, now = broken.failures[0].invoked, self._phases.now()
+        # A step between two loads may have set up what the first one lacked.
+        since = max(broken.failures[0].invoked, self._phases.load_since or 0.0)
+        now = self._phases.now()
         bound = _PATIENCE_IF_REFUSED if is_refused else _PATIENCE
         if now < since + bound:
             return False
