@@ -6,8 +6,12 @@ from enum import StrEnum
 
 DEFAULT_SECONDS = 45.0
 """The usual time of a block without `for`, whose trials are counted instead of timed."""
+JOB_WINDOW = 2.5
+"""The least seconds for which a run follows a write. An idle queue may poll every two seconds."""
 UNTESTED, ADVISORY = "untested", "advisory"
 """What `allow` names besides a harm, and what `expect no` names."""
+JOB = "job"
+"""What `expect` names for the slow job of a call. It is no keyword, because it is a common name."""
 SKIPPED = "skipped"
 """What `allow` names for a call that only runs in order, such as a login."""
 

@@ -881,6 +881,7 @@ module.exports = grammar({
       $.known_harm,
       $.allowed_harm,
       $.no_advisory,
+      $.declared_job,
     ),
 
     known_harm: $ => seq('xfail', $.id, 'by', $.plain, optional(seq('in', $.text)), $.text),
@@ -888,6 +889,8 @@ module.exports = grammar({
     allowed_harm: $ => seq('allow', $.id, 'by', $.plain, optional(seq('in', $.text)), $.text),
 
     no_advisory: $ => seq('expect', 'no', 'advisory', 'by', $.plain, optional(seq('in', $.text))),
+
+    declared_job: $ => seq('expect', $.name, 'by', $.plain, 'in', $.text, 'within', $._expr),
 
     _new_version: $ => choice(
       $.dotted,

@@ -268,6 +268,7 @@ from planc_runtime.plan.node_targets import running as running
 from planc_runtime.plan.node_targets import spares as spares
 from planc_runtime.plan.node_targets import zone as zone
 from planc_runtime.plan.overlaps import allowed_harm as allowed_harm
+from planc_runtime.plan.overlaps import declared_job as declared_job
 from planc_runtime.plan.overlaps import explored as explored
 from planc_runtime.plan.overlaps import explored_expect as explored_expect
 from planc_runtime.plan.overlaps import known_harm as known_harm

@@ -86,6 +86,7 @@ _FIXED: dict[tuple[str, str, str], list[str]] = {
     ("known_harm", "plain", "BY"): ["kv.write"],
     ("allowed_harm", "plain", "BY"): ["kv.write"],
     ("no_advisory", "plain", "BY"): ["kv.write"],
+    ("declared_job", "plain", "BY"): ["kv.write"],
     ("function_call", "postfix", ""): ["foo", "lib.foo"],
     ("function_call_by", "postfix", ""): ["foo"],
     ("stop_policy", "NAME", "THEN"): ["SIGKILL"],

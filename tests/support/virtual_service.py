@@ -1,16 +1,18 @@
-"""A service with jobs and timers, whose tables follow a virtual clock."""
+"""A service with jobs and timers, whose tables and statements follow a virtual clock."""
 
 from collections import Counter
 from copy import deepcopy
 from types import SimpleNamespace
 from unittest.mock import Mock
 
+from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.optional.databases.contents import TableRows
-from planc_runtime.optional.overlaps.changes import Aspect, Place, change_between
+from planc_runtime.optional.overlaps.changes import Aspect, Place
+from planc_runtime.optional.overlaps.ledger import Ledger
 from planc_runtime.optional.overlaps.observer import Observer
 from planc_runtime.optional.overlaps.relevance import Relevance
-from planc_runtime.optional.overlaps.slow_work import SlowWork
 from planc_runtime.optional.overlaps.stages import Entry, Stage
+from planc_runtime.optional.overlaps.study import Study
 
 FIRST_TABLES = {
     "orders": [],
@@ -20,15 +22,23 @@ FIRST_TABLES = {
 }
 MAIL, METRICS = (Place(Aspect.SENT, "provider", column=each) for each in ("/mail", "/metrics"))
 EVENTS, SOLD = Place(Aspect.ADDED, "events"), Place(Aspect.CELL, "totals", column="sold")
+SERVER, SQLITE, TLS = VISIBILITIES = ("server", "sqlite", "tls")
+"""A server shows its SQL, SQLite only its commits, and TLS nothing."""
 
 
 class Service:
+    """It is its own `Databases` and `StatementWatch`. It holds no commit, so some share a read."""
+
+    servers = ()
+
     def __init__(self):
-        self.time, self.due, self.serial = 0.0, [], 100
+        self.time, self.due, self.serial, self.reads = 0.0, [], 100, 0
         self.tables, self.sent, self.statements = deepcopy(FIRST_TABLES), Counter(), []
+        self.visibility, self.sender = SERVER, "worker"
         effects = SimpleNamespace(count=self.sent.copy, periodic=set())
         self.observer = Observer(self, self, Relevance(), effects, lambda: self.time)
-        self.slow_work = SlowWork(self.observer, 0.1)
+        self.ledger = Ledger(self.observer, lambda sender: sender.rstrip("12"), {"worker"})
+        self.study = Study(self.ledger)
 
     async def sleep(self, seconds):
         self.time += seconds
@@ -37,6 +47,7 @@ class Service:
             task[1](self)
 
     async def read(self):
+        self.reads += 1
         return {
             name: TableRows(("id",), list(map(dict, rows))) for name, rows in self.tables.items()
         }
@@ -45,38 +56,53 @@ class Service:
         self.due.append((self.time + seconds, work))
 
     def every(self, seconds, work):
-        for turn in range(1, 100):
-            self.after(turn * seconds, work)
+        def tick(_):
+            work(self)
+            self.after(seconds, tick)
 
-    async def order(self, job, delay):
-        """Restore the tables, and send an order that reads the totals and starts a job."""
+        self.after(seconds, tick)
+
+    async def restore(self):
         self.tables = deepcopy(FIRST_TABLES)
-        stage = Stage(None, await self.read(), {}, self.sent.copy())
-        self.log("SELECT sold from totals", "web")
-        insert("orders", item="tea")(self)
+        self.clear()
+        return Stage(None, await self.read(), {}, self.sent.copy())
+
+    def take_order(self, job, delay):
+        """Handle a request that reads the totals, adds an order and starts a job."""
+        sent_by("web", lambda _: self.log("SELECT sold from totals"))(self)
+        sent_by("web", insert("orders", item="tea"))(self)
         if job:
             self.after(delay, job)
+
+    async def order(self, job, delay):
+        stage = await self.restore()
+        self.take_order(job, delay)
         return stage
 
-    def log(self, sql, sender="worker"):
-        self.statements.append(statement(sql, sender=sender, time=self.time))
+    def log(self, sql):
+        changes, label = not sql.startswith("SELECT"), sql.partition(" ")[0]
+        fields = self.sender, self.sender
+        if self.visibility == SERVER:
+            self.statements.append(SqlStatement(*fields, label, sql, self.time, changes, changes))
+        elif self.visibility == SQLITE and changes:
+            self.statements.append(SqlStatement(*fields, "COMMIT", "", self.time, True, True, True))
 
     def clear(self):
-        self.statements.clear()
+        self.statements = []
 
-    async def study(self, job, delay=1.0):
+    async def studied(self, job, delay=1.0):
         """Return an order as the trials would get it."""
 
         async def order(*_):
             return await self.order(job, delay)
 
         entry, stage = Entry(0, None, Mock(), None, 0, 0), await order()
-        entry.prompt = change_between(stage.contents, await self.read())
-        _, entry.late = await self.observer.settle(await self.read(), self.slow_work.quiet)
-        entry.note_effects(stage, await self.read(), self.observer)
-        await self.slow_work.follows(entry, stage, await self.read(), self.slow_work.quiet)
-        await self.slow_work.watch_end()
-        (entry,) = await self.slow_work.confirm([entry], [entry], order)
+        entry.call.name = "shop.order"
+        recording = await self.ledger.after_response(stage.contents, stage.sent)
+        await self.study.follow(entry, recording)
+        self.study.note(entry, stage, recording)
+        await self.study.watch_end()
+        await self.study.confirm([entry], [entry], order)
         return entry
 
 
@@ -84,10 +110,20 @@ def statement(sql, **fields):
     return Mock(sql=sql, label="", changes=not sql.startswith("SELECT"), commits=True, **fields)
 
 
+def sent_by(sender, work):
+    def as_sender(service):
+        usual, service.sender = service.sender, sender
+        work(service)
+        service.sender = usual
+
+    return as_sender
+
+
 def insert(table, **cells):
     def work(service):
         service.serial += 1
         service.tables[table].append({"id": service.serial, **cells})
+        service.log(f"INSERT into {table} values ({service.serial})")
 
     return work
 
@@ -105,4 +141,9 @@ def post(route):
 
 
 def update(table, row, **cells):
-    return lambda service: service.tables[table][row].update(cells)
+    def work(service):
+        for each in service.tables[table][row : row + 1]:
+            each.update(cells)
+        service.log(f"UPDATE {table} set {', '.join(f'{name} = ?' for name in cells)}")
+
+    return work

@@ -18,13 +18,14 @@ MARK = '    xfail lost-update by shop.edit in "jars" "ticket 12"\n'
 ALLOWANCE = '    allow untested by shop.create "it only fills a cache"\n'
 INVARIANT = "    expect call shop.show(jar) has json.grams >= 0\n"
 STRICTNESS = "    expect no advisory by shop.edit\n"
+JOB = '    expect job by shop.edit in "labels" within 30s\n'
 INCIDENT = "    crash app\n"
 BLOCK = f"""  explore together {{
     let id = unique_number()
     let jar = call shop.create(id)
     call shop.edit(jar, "top") on app
     call shop.show(jar)
-{INVARIANT}{STRICTNESS}{INCIDENT}{MARK}  }}
+{INVARIANT}{STRICTNESS}{JOB}{INCIDENT}{MARK}  }}
 """
 PLAN = f"""plan "Jars"
 
@@ -56,7 +57,9 @@ def test_the_tools_accept_and_describe_it(project: Path, planc: Planc) -> None:
     assert planc("fmt").status == 0
     assert plan.read_text() == text
     assert "nothing to report" in planc("lint").out
-    assert "explore together" in planc("show", str(plan)).out
+    shown = " ".join(planc("show", str(plan)).out.split())
+    assert "explore together" in shown
+    assert "expect job by shop.edit" in shown
     done = planc("check", "--on", "sim")
     assert "`sim` cannot run `explore together`" in done.out + done.err
 
@@ -78,6 +81,9 @@ def test_the_tools_accept_and_describe_it(project: Path, planc: Planc) -> None:
         ('"top") on app', '"top") on n1, n2', "must go to one node"),
         ('"top") on app', '"top") on each of app', "must go to one node"),
         ("ticket 12", "", "needs a reason"),
+        ("expect job", "expect jobs", "only a job can be expected"),
+        ("within 30s", "within 30", "must be a duration"),
+        ("job by shop.edit", "job by shop.melt", "does not call `shop.melt`"),
         ("by shop.edit in", "by edit in", "does not name a client"),
         ("together {", "together for 5 {", "must be a duration"),
         ("call shop.create(1) on app", "expect error rate < 1%", "records no operations"),
@@ -90,6 +96,16 @@ def test_a_mistake_is_one_error(
     done = planc("check")
     assert message in done.out + done.err
     assert (done.out + done.err).count("error[") == 1
+
+
+def test_a_result_may_still_be_named_job(project: Path, planc: Planc) -> None:
+    lines = "let job = call shop.show(jar)\nexpect job.grams > 0\nexpect job != none\n"
+    (project / "plans/small.plan").write_text(PLAN.replace(MARK, lines))
+
+    assert planc("compile").status == 0
+
+    module = (project / "generated/test_small.py").read_text()
+    assert 'declared_job(shop, "edit", table="labels", seconds=30' in module
 
 
 def test_a_machine_may_still_be_named_together(project: Path, planc: Planc) -> None:
@@ -117,6 +133,8 @@ def test_a_machine_may_still_be_named_together(project: Path, planc: Planc) -> N
         (MARK, MARK + ALLOWANCE.replace("untested", "skipped")),
         (">= 0", ">= -5"),
         (STRICTNESS, ""),
+        (JOB, ""),
+        ("within 30s", "within 1min"),
     ],
 )
 def test_a_weaker_edit(old: str, new: str, tmp_path: Path) -> None:

@@ -9,7 +9,7 @@ from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.known_bug_resolver import reason_of
 from planc.analysis.scope import Scope
 from planc.syntax import nodes as n
-from planc_vocabulary.overlaps import SKIPPED, UNTESTED, Harm, Incident
+from planc_vocabulary.overlaps import JOB, SKIPPED, UNTESTED, Harm, Incident
 
 _STEPS = (n.Let, n.CallStatement, n.Expect, n.Fault, n.Broken)
 
@@ -106,6 +106,15 @@ def _known_harm(
     if harm not in harms and node.verb != "expect":
         message, help = f"there is no harm `{harm}`", f"the harms are {', '.join(harms)}"
         resolver.problems.unknown("unknown-harm", node.harm.span, message, harm, harms, help=help)
+    seconds = None
+    if node.within is not None:
+        seconds = resolver.number(node.within, scope, "duration", "the time of a job", least=0)
+        if harm != JOB:
+            message = f"only a job can be expected of a call, and not `{harm}`"
+            help = f'write `expect {JOB} by CLIENT.OPERATION in "TABLE" within 30s`'
+            resolver.problems.unknown(
+                "unknown-harm", node.harm.span, message, harm, [JOB], help=help
+            )
     client = resolver.names.declared(node.client, scope, "client")
     if client is None:
         return None
@@ -126,5 +135,6 @@ def _known_harm(
         client=client,
         operation=operation,
         table=resolver.plain(node.table, "the table") if node.table else None,
+        seconds=seconds,
         xfail=reason if node.verb == "xfail" else "",
     )

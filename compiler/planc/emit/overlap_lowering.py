@@ -12,7 +12,7 @@ from planc.emit.expression_lowering import Expressions
 from planc.emit.python_names import Names, identifier
 from planc.emit.python_tree import Argument, Call, Constant, Lambda, call, keyword, planc
 from planc.emit.source_line_comments import SourceMarks
-from planc_vocabulary.overlaps import ADVISORY
+from planc_vocabulary.overlaps import ADVISORY, JOB
 
 
 def explore_together(
@@ -51,5 +51,8 @@ def _known_harm(exprs: Expressions, node: m.KnownHarm) -> Call:
     client, operation = exprs.lower(node.client), Constant(node.operation)
     if node.harm == ADVISORY:
         return planc("no_advisory", client, operation, *table)
+    if node.harm == JOB:
+        seconds = keyword("seconds", Constant(node.seconds))
+        return planc("declared_job", client, operation, *table, seconds)
     function = "known_harm" if node.xfail else "allowed_harm"
     return marked(planc(function, Constant(node.harm), client, operation, *table), node)

@@ -178,7 +178,8 @@ class Explore(Markable):
 class KnownHarm(Markable):
     """A line of `explore together` about one call. Without `xfail`, it is an `allow`.
 
-    `harm` is a value of `Harm`, `UNTESTED`, `SKIPPED`, or `ADVISORY` for `expect no advisory`.
+    `harm` is a value of `Harm`, `UNTESTED`, `SKIPPED`, `ADVISORY` for `expect no advisory`, or
+    `JOB` for `expect job`, which has `seconds`.
     """
 
     kind: Literal["known_harm"] = "known_harm"
@@ -186,6 +187,7 @@ class KnownHarm(Markable):
     client: Reference
     operation: str
     table: str | None = None
+    seconds: float | None = None
 
 
 class ExploreTogether(Item):

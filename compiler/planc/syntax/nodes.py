@@ -424,6 +424,8 @@ class KnownHarm(Node):
     reason: Text | None
     verb: str = "xfail"
     """It is "xfail", "allow" or "expect"."""
+    within: Expr | None = None
+    """The time of `expect job`."""
 
 
 class ExploreTogether(Node):

@@ -58,6 +58,15 @@ class CallRule:
     table: str | None
 
 
+@dataclass(frozen=True, slots=True)
+class DeclaredJob:
+    """An `expect job` line: after each call, a job changes a table or calls a mock in time."""
+
+    call: str
+    table: str
+    seconds: float
+
+
 @dataclass(frozen=True, eq=False, slots=True)
 class Invariant:
     """An `expect` of a block. Its step yields the condition."""
@@ -72,7 +81,7 @@ class Invariant:
         return isinstance(condition, Step | CallCondition)
 
 
-BlockEntry = ExploredStep | KnownHarm | CallRule | Invariant | Action
+BlockEntry = ExploredStep | KnownHarm | CallRule | DeclaredJob | Invariant | Action
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -84,6 +93,7 @@ class ExploreTogether:
     rules: tuple[CallRule, ...] = ()
     invariants: tuple[Invariant, ...] = ()
     incidents: tuple[Fault, ...] = ()
+    jobs: tuple[DeclaredJob, ...] = ()
 
     @property
     def skipped(self) -> set[str]:
@@ -112,7 +122,10 @@ class ExploreTogether:
         known = tuple(each for each in entries if isinstance(each, KnownHarm))
         rules = tuple(each for each in entries if isinstance(each, CallRule))
         incidents = tuple(each for each in entries if isinstance(each, Fault))
-        return cls(tuple(steps), seconds, known, location, rules, tuple(invariants), incidents)
+        jobs = tuple(each for each in entries if isinstance(each, DeclaredJob))
+        return cls(
+            tuple(steps), seconds, known, location, rules, tuple(invariants), incidents, jobs
+        )
 
 
 def explored(build: Callable[..., Any], *, name: str | None = None) -> ExploredStep:
@@ -147,6 +160,11 @@ def allowed_harm(
 def no_advisory(client: Client, operation: str, *, table: str | None = None) -> CallRule:
     """Make the advisories of `explore together` about one call fail the scenario."""
     return CallRule(ADVISORY, _call_name(client, operation), table)
+
+
+def declared_job(client: Client, operation: str, *, table: str, seconds: float) -> DeclaredJob:
+    """Make `explore together` await a slow job of one call, in a table or at a mock."""
+    return DeclaredJob(_call_name(client, operation), table, seconds)
 
 
 def _call_name(client: Client, operation: str) -> str:

@@ -61,6 +61,8 @@ NO_CLAUSES = {
     *("explore_together", "known_harm"),
     # So do these; tests/acceptance/overlaps/test_outside_view.py checks them.
     *("allowed_harm", "no_advisory"),
+    # It needs a job too; tests/runtime/engine/overlaps/test_study.py checks it.
+    "declared_job",
     # It needs a second file; tests/runtime/lifecycle/test_service_settings.py checks it.
     "setting_env_from",
     # These need running servers or Kubernetes; tests/runtime/{external,kubernetes} have them.

@@ -137,6 +137,11 @@ class Statements(Expectations):
         call = self.client_and_operation(path, "by ")
         return n.KnownHarm(span, subject, *call, table, None, "expect")
 
+    def declared_job(self, span: Span, children: Children) -> n.KnownHarm:
+        subject, path, table, within = children
+        call = self.client_and_operation(path, "by ")
+        return n.KnownHarm(span, subject, *call, table, None, "expect", within)
+
     def heal(self, span: Span, children: Children) -> n.Heal:
         return n.Heal(span, children[0] if children else None)
 

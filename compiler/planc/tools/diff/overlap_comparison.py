@@ -12,7 +12,10 @@ from planc.tools.diff.change import NEUTRAL, STRONGER, WEAKER, by_size
 from planc.tools.diff.change_collector import Differ, PendingChange, Scope
 from planc.tools.diff.known_bug_comparison import compare_known_bugs
 from planc.tools.diff.revision_snapshot import Revision
-from planc_vocabulary.overlaps import ADVISORY
+from planc_vocabulary.overlaps import ADVISORY, JOB
+
+_CHECKS = (ADVISORY, JOB)
+"""The lines that ask for more, unlike those that accept a finding."""
 
 
 def compare_overlaps(
@@ -27,14 +30,22 @@ def compare_overlaps(
         other = before if key in after else after
         # A mark without a table includes those with one.
         is_included = (key[0], None) in other
-        added, removed = (STRONGER, WEAKER) if mark.harm == ADVISORY else (WEAKER, STRONGER)
+        added, removed = (STRONGER, WEAKER) if mark.harm in _CHECKS else (WEAKER, STRONGER)
         subject = "a known bug" if mark.xfail else "a rule for one call"
         if key in other:
             compare_known_bugs(differ, before[key], after[key])
+            _compare_job_times(differ, before[key], after[key])
         elif key in after:
             differ.add(NEUTRAL if is_included else added, "xfail", subject, None, mark)
         else:
             differ.add(NEUTRAL if is_included else removed, "xfail", subject, mark)
+
+
+def _compare_job_times(differ: Differ, old: m.KnownHarm, new: m.KnownHarm) -> None:
+    if old.seconds is not None and new.seconds is not None:
+        verdict = by_size(old.seconds, new.seconds, WEAKER)
+        texts = f"{old.seconds:g}s", f"{new.seconds:g}s"
+        differ.add(verdict, "timeout", "the time for a job", texts=texts, lines=(old.span, new.span))
 
 
 def _compare_steps(

@@ -26,7 +26,7 @@ from planc_vocabulary.faults import FAULTS, HEALED_BY_START, VERSION_CHANGES
 from planc_vocabulary.implied_checks import IMPLIED_CHECKS, Has, exit_permission
 from planc_vocabulary.lock_properties import OF_LOCKS
 from planc_vocabulary.measures import ERROR_MEASURES
-from planc_vocabulary.overlaps import ADVISORY
+from planc_vocabulary.overlaps import ADVISORY, JOB
 from planc_vocabulary.recovery_exemptions import EXEMPTIONS, REMOVING, Checked, Exemption
 from planc_vocabulary.scenario_facts import Feature
 from planc_vocabulary.scenario_runs import Run, runs_for
@@ -137,7 +137,7 @@ class _Checklist:
         for part in self.parts:
             if isinstance(part, m.Markable) and part.xfail:
                 yield terms.KNOWN_BUG, self.quoted(part.span)
-            elif isinstance(part, m.KnownHarm) and part.harm != ADVISORY:
+            elif isinstance(part, m.KnownHarm) and part.harm not in (ADVISORY, JOB):
                 yield terms.ALLOWED_HARM, self.quoted(part.span)
         if self.scenario.allows_idle_faults:
             yield terms.IDLE_FAULTS, "the scenario says `allow idle-faults`"

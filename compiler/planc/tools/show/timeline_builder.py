@@ -153,6 +153,8 @@ class _TimelineBuilder:
                 length = self.number(duration)
                 return self.add("check", part, now, None if length is None else now + length)
             case m.ExploreTogether():
+                for job in (each for each in part.known if each.seconds is not None):
+                    self.moment("check", job, now)
                 return self.add("check", part, now, now + part.limit, "explore together")
             case m.Abort():
                 return self.moment("step", part, now)

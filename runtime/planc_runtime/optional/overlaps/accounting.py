@@ -7,7 +7,6 @@ from typing import NamedTuple
 
 from planc_runtime.clients.exchange_text import exchange_of
 from planc_runtime.optional.overlaps.finding_text import target_text
-from planc_runtime.optional.overlaps.job_repetitions import WINDOW
 from planc_runtime.optional.overlaps.missed_jobs import MissedJobs
 from planc_runtime.optional.overlaps.search import Search
 from planc_runtime.optional.overlaps.sql_traces import named_in
@@ -106,15 +105,16 @@ def _untested_jobs(search: Search) -> Iterator[Gap]:
         calls = {entry.call.name, *earlier}
         return Gap(entry.call.name, reason, is_idle=True, tables=[table], job_of=calls)
 
-    slow_work = session.slow_work
-    for table, entry in sorted(slow_work.too_slow.items()):
+    study = session.study
+    for table, entry in sorted(study.unclaimed.items()):
         reason = (
-            f"the job of this or an earlier call does not always change {table} within {WINDOW} s: "
-            "shorten the delay or the poll interval of the queue"
+            f"the job of this or an earlier call does not always change {table} within "
+            f"{study.window_of(entry):g} s: add a line such as "
+            f'`expect job by {entry.call.name} in "{table}" within 30s`'
         )
         yield gap(entry, reason, table)
-    for table, entry in sorted(slow_work.beside_timer.items()):
-        reason = f"its job and a timer change the same part of {table}: turn the timer off"
+    for table, entry in sorted(study.beside_timer.items()):
+        reason = f"it and a timer change the same part of {table}: turn the timer off"
         yield gap(entry, reason, table)
 
 

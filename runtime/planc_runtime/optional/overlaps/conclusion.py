@@ -24,7 +24,6 @@ from planc_runtime.optional.overlaps.accounting import (
 from planc_runtime.optional.overlaps.answers import is_refusal
 from planc_runtime.optional.overlaps.changes import Aspect, Place
 from planc_runtime.optional.overlaps.invariants import Violation
-from planc_runtime.optional.overlaps.job_repetitions import WINDOW
 from planc_runtime.optional.overlaps.missed_jobs import MissedJobs
 from planc_runtime.optional.overlaps.search import Search
 from planc_runtime.optional.overlaps.trials import Advisory, Alarm, Method, findings_among
@@ -234,6 +233,11 @@ class Conclusion:
         for number, failure in self.lost_stacks.items():
             if failure:
                 yield f"the scenario failed on a further stack (see stack-{number}): {failure}"
+        for job in session.study.absent_jobs(session.entries.values()):
+            yield (
+                f"the job of {job.call} did not always change {job.table} within "
+                f"{job.seconds:g} s: check that its worker runs, or correct the `expect job` line"
+            )
         for worker in sorted(self.workers.late):
             yield (
                 f"{worker} took over {LONGEST_START:g} s to open a connection, so its jobs may be "
@@ -272,9 +276,8 @@ class Conclusion:
         reads = (each.call.name for each in session.reads if each.call.may_write)
         if idle := [name for name in reads if all(gap.call != name for gap in gaps)]:
             yield f"taken for reads, because they changed no record: {_listed(idle)}"
-        of_timers = observer.relevance.timed | session.slow_work.unawaited
-        if timed := sorted(map(_timed_text, of_timers)):
-            yield f"not tested: what a timer or a job of over {WINDOW} s does to {_listed(timed)}"
+        if timed := sorted(map(_timed_text, observer.relevance.timed)):
+            yield f"not tested: what a timer or an unknown job does to {_listed(timed)}"
         if silent := sorted(self.workers.silent):
             yield f"not tested: any jobs of {_listed(silent)}, which opened no connection"
         yield from observer.watch.blind_spots if observer.watch else ()

@@ -33,12 +33,12 @@ async def explore(
     if seconds != 0 and search.services.workers:
         await workers.wait(search.services.workers, session.quiet)
     began = now()
-    missed_jobs = MissedJobs(session.slow_work, session.send_again, search.services.cluster_of)
+    missed_jobs = MissedJobs(session.study, session.send_again)
     conclusion = Conclusion(config, recorder, block, search, workers, missed_jobs)
     search.on_alarm = conclusion.announce_findings
     if not recorder.quiet:
         search.on_trial = partial(_show_progress, config)
-    session.slow_work.is_sought = seconds != 0
+    session.study.is_sought = seconds != 0
     # Only a scenario's first block is divided, because a further stack cannot wait for the next.
     pool = None if recorder.notes.explorations else config.options.stack_pool
     if config.options.stack > 1:
@@ -58,7 +58,7 @@ async def explore(
         if is_usable and seconds is None:
             await first_stack.run()
         elif is_usable and seconds:
-            await search.run_for(began + session.slow_work.seconds, seconds)
+            await search.run_for(began + session.study.seconds, seconds)
         await workers.review(session.entries.values())
         if is_usable and seconds != 0 and not search.has_new_finding():
             await _find_missed_jobs(search, workers, missed_jobs)
@@ -97,7 +97,7 @@ async def _find_missed_jobs(search: Search, workers: WorkerStart, missed_jobs: M
     writes = session.writes + idle
     if search.selection:
         writes = [entry for entry in writes if entry.call.name in search.selection]
-    await missed_jobs.find(entry for entry in writes if entry not in search.tally.unrepeatable)
+    await missed_jobs.find([e for e in writes if e not in search.tally.unrepeatable], uncalled)
 
 
 async def _check_run_in_order(runner: Runner) -> None:

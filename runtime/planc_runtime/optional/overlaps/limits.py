@@ -10,6 +10,7 @@ from planc_runtime.optional.overlaps.answers import is_broken, is_throttled
 from planc_runtime.optional.overlaps.changes import Aspect, Change, Facts, Place, change_between
 from planc_runtime.optional.overlaps.points import tables_of
 from planc_runtime.optional.overlaps.runs import Run, Runner
+from planc_runtime.optional.overlaps.scripts import await_scripts
 from planc_runtime.optional.overlaps.stages import Entry, Start, Write
 from planc_runtime.optional.overlaps.trials import Tally
 
@@ -36,6 +37,8 @@ async def last_accepting_start(runner: Runner, entry: Entry, tally: Tally) -> St
     contents = (stage := await session.stage(start)).contents
     reachable = (steps for steps in falling.values() if steps <= _MAX_STEPS)
     for done in range(max([_BLIND_STEPS, *reachable])):
+        observer.clear()
+        sent = observer.effects.count()
         reply = await session.repeat_write(stage, entry)
         if is_throttled(reply) or is_broken(reply):
             stage.start = start._replace(repeated=(entry,) * done)
@@ -48,8 +51,9 @@ async def last_accepting_start(runner: Runner, entry: Entry, tally: Tally) -> St
                 tally.unreached_limits[entry] = "a rate limit or an error came first"
             return None
         before, contents = contents, await observer.read()
-        if contents == before:
-            contents, _ = await observer.settle(contents, 0.0, entry.late.with_margin())
+        if contents == before and entry.late.places:
+            job = await await_scripts(session.ledger, [entry.late], before, sent, entry.late.limit)
+            contents = job.contents
         change = change_between(before, contents)
         facts = observer.relevance.of(change)
         if not (entry.acknowledgement.matches(reply) and facts):

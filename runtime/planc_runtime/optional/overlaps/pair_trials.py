@@ -29,7 +29,6 @@ from planc_runtime.optional.overlaps.runs import Run, Runner
 from planc_runtime.optional.overlaps.services import Services
 from planc_runtime.optional.overlaps.sql_traces import queried_in
 from planc_runtime.optional.overlaps.stages import Entry, Stage, Start, Write
-from planc_runtime.optional.overlaps.timers import ignore_periodic_requests
 from planc_runtime.optional.overlaps.trials import (
     Advisory,
     Alarm,
@@ -248,7 +247,7 @@ class Pair:
         assert watch is not None
         assert trial.point is not None
         call = self._writes[second].entry.call
-        grace = self.entries[first].late.with_margin().seconds if trial.is_late else 0.0
+        grace = self.entries[first].late.limit if trial.is_late else 0.0
 
         def is_unheard() -> bool:
             senders = {each.sender for each in watch.statements[len(order) :]}
@@ -320,8 +319,6 @@ class Pair:
         outcome, serial = runner.outcome(run), Serial(*map(runner.outcome, self._serial))
         if runner.is_patient and not any(map(outcome.is_like, (serial.ab, serial.ba))):
             run = await self._after_delayed_jobs(await runner.later(run))
-            extra = runner.outcome(run).sent - (serial.ab.sent | serial.ba.sent)
-            await ignore_periodic_requests(self._observer, extra)
             outcome, serial = runner.outcome(run), Serial(*map(runner.outcome, self._serial))
         notes = self._observer.relevance.bookkeeping.notes_in(run.change)
         difference = judge_overlap(outcome, serial, notes)

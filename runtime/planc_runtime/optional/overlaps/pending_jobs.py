@@ -49,7 +49,7 @@ async def ignores_repetition(runner: Runner, alone: Run, apart: Run, in_job: Poi
 async def _twice_in_series(runner: Runner, alone: Run, in_job: Point | None) -> Run | None:
     """Return None if the second request was stored, which the held job may then overwrite."""
     (write,), watch, databases = alone.writes, runner.observer.watch, runner.observer.databases
-    delay = write.entry.late.with_margin().seconds
+    delay = write.entry.late.limit
     stage = await runner.session.stage(alone.stage.start)
     hold = await watch.hold(in_job.matcher()) if watch and in_job else None
 

@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 from contextlib import suppress
+from dataclasses import replace
 from decimal import Decimal
 
 from planc_runtime.optional.overlaps.answers import is_throttled
 from planc_runtime.optional.overlaps.cell_values import is_reference
 from planc_runtime.optional.overlaps.changes import Aspect, Change, Facts
-from planc_runtime.optional.overlaps.observer import LateWork
+from planc_runtime.optional.overlaps.observer import LATE_WAIT
 from planc_runtime.optional.overlaps.points import cached_reads
 from planc_runtime.optional.overlaps.runs import Run, Runner
+from planc_runtime.optional.overlaps.scripts import Effect, Script
 from planc_runtime.optional.overlaps.session import NoFreshRecords
 from planc_runtime.optional.overlaps.stages import Entry, Start, Write
 
@@ -80,10 +82,14 @@ async def _after_restore(runner: Runner, entry: Entry) -> Run | None:
 
 async def _after_late_work(runner: Runner, run: Run, entry: Entry) -> Run:
     """Work after the answer may have been so quick in the first run that it was not noticed."""
-    quiet, awaited = runner.session.quiet, LateWork(frozenset(entry.places)).with_margin()
-    _, late = await runner.observer.settle(run.end.contents, quiet, awaited)
+    ledger, ticks = runner.session.ledger, runner.session.study.ticks
+    recording = await ledger.after_response(run.stage.contents, run.stage.sent)
+    await recording.follow(LATE_WAIT)
     if runner.has_worked(run := await runner.reread(run)):
-        entry.late = LateWork(late.places, late.seconds + quiet)
+        own = [
+            replace(e, follows_response=True) for e in recording.postings if not ticks.explain(e)
+        ]
+        entry.late = Script.of(ledger, own, run.answered, Effect(run.change, run.sent), ticks.idle)
     return run
 
 

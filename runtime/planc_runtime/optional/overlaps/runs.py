@@ -12,20 +12,20 @@ from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.optional.databases.contents import Contents
-from planc_runtime.optional.overlaps.answers import is_served, values_in
+from planc_runtime.optional.overlaps.answers import is_refusal, is_served, values_in
 from planc_runtime.optional.overlaps.changes import Change, Place, change_between
 from planc_runtime.optional.overlaps.invariants import Invariants, Violation
-from planc_runtime.optional.overlaps.job_progress import JobProgress
-from planc_runtime.optional.overlaps.job_repetitions import LONGEST_DELAY
-from planc_runtime.optional.overlaps.observer import LATE_WAIT, LateWork, Observer
+from planc_runtime.optional.overlaps.observer import LATE_WAIT, Observer
 from planc_runtime.optional.overlaps.oracle import Outcome
+from planc_runtime.optional.overlaps.scripts import await_scripts
 from planc_runtime.optional.overlaps.sender import Sender
 from planc_runtime.optional.overlaps.session import Session
 from planc_runtime.optional.overlaps.sql_traces import interpreted
 from planc_runtime.optional.overlaps.stages import Entry, Stage, Start, State, Write
+from planc_runtime.optional.overlaps.study import LONGEST_DELAY
 
-_QUICK, _LONGEST_QUIET = 0.1, 0.25
-"""Seconds."""
+_PATIENCE = 0.3
+"""The least seconds for which a confirmation awaits commits that are in no script."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,7 +77,8 @@ class Runner:
 
     def has_worked(self, run: Run) -> bool:
         outcome = self.outcome(run)
-        return all(outcome.acknowledged) and bool(outcome.facts or run.sent)
+        has_effect = outcome.facts or run.sent or any(e.entry.saves_again for e in run.writes)
+        return all(outcome.acknowledged) and bool(has_effect)
 
     async def send(self, stage: Stage, write: Write, lane: int = 0) -> Reply:
         return await self.sender.send(stage.call_of(write.entry, is_variant=write.is_variant), lane)
@@ -161,24 +162,18 @@ class Runner:
         has_held_worker: bool = False,
     ) -> Run:
         """Read what a trial has left. `ended` has the connections that it has broken."""
-        observer, began = self.observer, self.observer.now()
         entries = [write.entry for write in writes]
-        served = [entry for entry, reply in zip(entries, replies, strict=True) if is_served(reply)]
-        contents = await self._settled(stage, entries, ended)
-        late = LateWork(seconds=max((entry.late.seconds for entry in served), default=0.0))
+        # A call may start its job and then fail, as when the answer to its commit is lost.
+        calls = zip(entries, replies, strict=True)
+        started = [entry for entry, reply in calls if not is_refusal(reply)] or entries
         # A worker that was held may have missed a notification, so a job awaits its next poll.
-        limit = late.allowing(LONGEST_DELAY if has_held_worker else 0.0).with_margin().seconds
-        # The first of two jobs ends the usual wait, and looks as if nothing had happened twice.
-        has_several_jobs = sum(bool(entry.late.places) for entry in served) > 1
-        while has_several_jobs and observer.now() < began + limit:
-            if not JobProgress.since(stage, contents, observer).may_lack_a_job(served):
-                break
-            contents, _ = await observer.settle(contents, _LONGEST_QUIET)
+        may_miss_job = has_held_worker and sum(bool(each.late.places) for each in started) > 1
+        contents = await self._settled(stage, started, ended, LONGEST_DELAY * may_miss_job)
         return self._run(stage, writes, replies, contents)
 
     async def later(self, run: Run) -> Run:
         """Read the tables of the latest run again, when a worker has had time to repair them."""
-        await self.observer.settle(await self.observer.read(), self.session.quiet)
+        await self.observer.settle(self.session.quiet)
         return await self.reread(run)
 
     async def reread(self, run: Run) -> Run:
@@ -202,21 +197,15 @@ class Runner:
         )
 
     async def _settled(
-        self, before: Stage, writes: Sequence[Entry], ended: Collection[str]
+        self, before: Stage, writes: Sequence[Entry], ended: Collection[str], limit: float = 0.0
     ) -> Contents:
-        observer = self.observer
-        contents = await observer.read(ended)
-        if not (with_jobs := [write for write in writes if write.late.tables]):
-            return contents
-        seconds = max(write.late.seconds for write in with_jobs)
-        limit = max(LATE_WAIT, 2 * seconds)
-        progress, awaited = JobProgress.since(before, contents, observer), set[Place]()
-        for write in with_jobs:
-            # A worker that is quick may have finished before the first read.
-            is_quick = write.late.seconds <= _QUICK
-            awaited |= progress.outstanding(write) if is_quick else write.late.places
-        quiet = min(seconds + 0.05, _LONGEST_QUIET)
-        if self.is_patient:
-            quiet = min(limit, 3 * seconds + 0.3)
-        contents, _ = await observer.settle(contents, quiet, LateWork(frozenset(awaited), limit))
-        return contents
+        """Return the tables once the scripts of some writes have come, or at their limit."""
+        if not (scripts := [write.late for write in writes if write.late.places]):
+            return await self.observer.read(ended)
+        limit = max(limit, *(each.limit for each in scripts))
+        ledger = self.session.ledger
+        progress = await await_scripts(ledger, scripts, before.contents, before.sent, limit)
+        if not self.is_patient:
+            return progress.contents
+        seconds = max(each.seconds for each in scripts)
+        return await self.observer.settle(_PATIENCE + min(3 * seconds, LATE_WAIT))

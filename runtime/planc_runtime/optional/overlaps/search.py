@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 from math import inf, isfinite
 
 from planc_runtime.optional.overlaps import trial_list
-from planc_runtime.optional.overlaps.changes import Aspect, Place, parts_of
+from planc_runtime.optional.overlaps.changes import Aspect
 from planc_runtime.optional.overlaps.incidents import Incidents
 from planc_runtime.optional.overlaps.invariants import Violation
 from planc_runtime.optional.overlaps.pair_trials import Pair
@@ -18,13 +18,6 @@ from planc_runtime.optional.overlaps.services import Services
 from planc_runtime.optional.overlaps.session import NoFreshRecords, RestoreFailed
 from planc_runtime.optional.overlaps.stages import Entry
 from planc_runtime.optional.overlaps.subjects import Subjects
-from planc_runtime.optional.overlaps.timers import (
-    LONGEST_PERIOD,
-    Pause,
-    ignore_ticks,
-    possibly_timed,
-    watch_ticks,
-)
 from planc_runtime.optional.overlaps.trials import (
     Advisory,
     Alarm,
@@ -68,8 +61,6 @@ class Search:
     """The ranks of each subject's trials before any of them has run."""
     _studied: set[Subject] = field(default_factory=set)
     _harmed: set[Subject] = field(default_factory=set)
-    _watched: set[Place] = field(default_factory=set)
-    """The parts of tables that have been watched for the ticks of a timer."""
 
     async def prepare(self) -> None:
         """Choose the subjects. Raises RestoreFailed."""
@@ -266,44 +257,23 @@ class Search:
         return trial_list.ALLOWED if is_allowed else trial_list.result_of(found)
 
     async def _without_ticks(self, subject: Subject, alarms: list[Alarm]) -> list[Alarm]:
-        """Watch the harmed places that a timer may change, and ignore its ticks."""
-        observer, session = self.runner.observer, self.runner.session
-        failures = [alarm for alarm in alarms if alarm.fails]
-        own = parts_of(place for write in session.writes for place in write.change.facts)
-        harmed = parts_of(place for alarm in failures for place in alarm.places)
-        # An advisory is no reason to stop comparing what a write changes.
-        unlike = (alarm for alarm in alarms if alarm.kind is Advisory.NOT_SERIAL)
-        harmed |= parts_of(place for alarm in unlike for place in alarm.places) - own
-        late = session.slow_work.places | session.slow_work.unawaited
-        late |= {place for write in session.writes for place in write.first_run_only}
-        parts = possibly_timed(observer, harmed, session.writes, late)
-        parts -= self._watched
-        if not parts:
+        """Drop the alarms of a trial that has met an unknown timer, and repeat that trial."""
+        session = self.runner.session
+        doubtful = [each for each in alarms if each.fails or each.kind is Advisory.NOT_SERIAL]
+        if not doubtful:
             return alarms
-        self._watched |= parts
-        ticks = await watch_ticks(observer, parts, LONGEST_PERIOD)
-        runs = (run for alarm in alarms for run in (alarm.run, *alarm.references.values()))
-        compared = Pause({}, statements=[each for run in runs for each in run.statements])
-        ticking = parts & ticks.parts
-        # The polls for a job look like ticks that change nothing, so a write's parts must change.
-        ticking |= {part for part in parts - own if ticks.store_again(part, compared)}
-        if not ticking:
+        places = [place for alarm in doubtful for place in alarm.places]
+        runs = (run for alarm in doubtful for run in (alarm.run, *alarm.references.values()))
+        statements = [each for run in runs for each in run.statements]
+        if not await session.study.finds_further_ticks(places, statements, session.writes):
             return alarms
-        for part in ticking:
-            if marks := ticks.marks_of(part, session.writes):
-                observer.relevance.timer_rows[part.table] = marks
-                continue
-            ignore_ticks(observer, [part], session.writes)
-            if any(part in parts_of(each.places) - each.first_run_only for each in session.writes):
-                # A write changes that place too, so the harm is neither proven nor refuted.
-                self.tally.unconfirmed += (e for e in failures if part in parts_of(e.places))
         # The ticks may have hidden another harm, so the repetition must not be left out.
         trial = alarms[0].trial
         if trial.rank.round is Round.FURTHER:
             trial = trial._replace(rank=Rank(Round.SECOND))
-        needs_luck = failures and trial.method is Method.NO_HOLD
+        needs_luck = trial.method is Method.NO_HOLD and any(each.fails for each in alarms)
         subject.pending.extend([trial] * (_REPETITIONS_WITHOUT_HOLD if needs_luck else 1))
-        return [alarm for alarm in alarms if ticking.isdisjoint(parts_of(alarm.places))]
+        return []
 
     def _report(self, alarm: Alarm) -> None:
         if self._is_known(alarm):

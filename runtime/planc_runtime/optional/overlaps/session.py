@@ -21,13 +21,19 @@ from planc_runtime.optional.overlaps.answers import (
     values_in,
 )
 from planc_runtime.optional.overlaps.bookkeeping import Sighting
-from planc_runtime.optional.overlaps.changes import Change, change_between, names_of_new_rows
+from planc_runtime.optional.overlaps.changes import (
+    Aspect,
+    Change,
+    Place,
+    change_between,
+    names_of_new_rows,
+)
 from planc_runtime.optional.overlaps.earlier_steps import Definition, needed_by, substituted
-from planc_runtime.optional.overlaps.observer import Observer
+from planc_runtime.optional.overlaps.ledger import Ledger, Recording
 from planc_runtime.optional.overlaps.sender import Call, Sender
-from planc_runtime.optional.overlaps.slow_work import SlowWork
 from planc_runtime.optional.overlaps.sql_traces import mentions
 from planc_runtime.optional.overlaps.stages import Entry, Stage, Start, State, links_with_own_effect
+from planc_runtime.optional.overlaps.study import Study
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.expr import Expr, NamedValue, var
 from planc_runtime.plan.overlaps import ExploreTogether
@@ -51,9 +57,7 @@ class Session:
         block: ExploreTogether,
         earlier: Sequence[Definition],
         sender: Sender,
-        observer: Observer,
-        *,
-        has_worker: bool,
+        ledger: Ledger,
     ) -> None:
         self.steps, self.skipped = block.steps, block.skipped
         self._is_whole_session = block.is_whole_session
@@ -72,10 +76,11 @@ class Session:
         unbound = [each.bound({name: var(name) for name in each.uses}) for each in block.steps]
         self._earlier = needed_by(unbound, earlier)
         self._sender = sender
-        self._observer = observer
+        self._observer = observer = ledger.observer
+        self.ledger = ledger
         self._databases = observer.databases
-        self.quiet = _WORKER_QUIET if has_worker else _QUIET
-        self.slow_work = SlowWork(observer, self.quiet)
+        self.quiet = _WORKER_QUIET if ledger.workers else _QUIET
+        self.study = Study(ledger, block.jobs)
         self._states: dict[int, State] = {}
         self._before_slow_work: State | None = None
         """The state that the last write has left at first, if a slow job has changed it since."""
@@ -129,7 +134,7 @@ class Session:
                 result = NamedValue(await self._sender.value_of(source), step.name)
             if step.name:
                 self._results[step.name], available[step.name] = result, earliest
-        await self.slow_work.watch_end()
+        await self.study.watch_end()
         await self._remember(len(self.steps))
         self._restore_mocks = self._observer.effects.checkpoint()
         self._learn_bookkeeping()
@@ -138,8 +143,7 @@ class Session:
         calls = [each for each in self.entries.values() if each.call.name not in self.skipped]
         intended = self._intended_writes()
         writes = [each for each in calls if each in intended or each.is_link]
-        for entry in await self.slow_work.confirm(writes, calls, self.send_again):
-            self.entries[entry.position] = entry
+        await self.study.confirm(writes, calls, self.send_again)
         failed = [entry for entry in self.entries.values() if not is_served(entry.reply)]
         self.refused += (self.entries.pop(entry.position) for entry in failed)
         self._classify()
@@ -198,6 +202,24 @@ class Session:
         """Send a write with its arguments evaluated again."""
         _, call = await self._bind_twice(entry.position, stage.results, stage.renewed)
         return await self._sender.send(call)
+
+    async def bind_after(self, stage: Stage, write: Entry, reply: Reply, later: Entry) -> None:
+        """Let a later call use the reply to a write. The writes between them are left out."""
+        results = dict(stage.results)
+        try:
+            for position in range(write.position, later.position):
+                step, entry = self.steps[position], self.entries.get(position)
+                if step.name is None or step.name not in results:
+                    continue
+                if position == write.position:
+                    results[step.name] = result_of(reply, step.name)
+                elif entry is None or entry.is_read:
+                    source = substituted(step.bound(results), stage.renewed)
+                    results[step.name] = await self._repeat(source, results[step.name])
+            stage.calls[later] = await self._bind_twice(later.position, results, stage.renewed)
+        except StepFailed as failure:
+            raise NoFreshRecords(failure.message) from None
+        stage.results = results
 
     async def _go_to_limit(self, stage: Stage) -> None:
         observer = self._observer
@@ -259,26 +281,10 @@ class Session:
 
     async def _observe(self, entry: Entry, stage: Stage, quiet: float) -> None:
         observer = self._observer
-        observer.clear()
-        after = await self._send(entry, stage)
-        may_write = entry.is_link or not entry.call.is_declared_read
-        may_leave_work = is_served(entry.reply) and may_write
-        is_awaited = may_leave_work and quiet and entry.call.name not in self.skipped
-        if may_leave_work:
-            if entry.is_link and after == stage.contents:
-                # Most links are reads, so later work counts only if it follows each repetition.
-                quiet = min(quiet, _QUIET)
-            elif is_awaited and after == stage.contents:
-                # The first write may create the database, or leave all of its work to a queue.
-                await self._databases.discover()
-                after, quiet = await observer.read(), _WORKER_QUIET
-            after, entry.late = await observer.settle(after, quiet)
-        entry.note_effects(stage, after, observer)
-        if may_leave_work:
-            early = self.state_with(after)
-            has_job = is_awaited and await self.slow_work.follows(entry, stage, after, quiet)
-            if has_job or not entry.is_link:
-                self._before_slow_work = early if has_job else None
+        recording = await self._send(entry, stage)
+        if is_served(entry.reply) and (entry.is_link or not entry.call.is_declared_read):
+            await self._follow(entry, recording, quiet)
+        self.study.note(entry, stage, recording)
         has_effect = bool(entry.change.facts or entry.sent)
         entry.is_read = entry.call.is_declared_read and not (entry.is_link and has_effect)
         # Only an expectation could tell that a page is stale.
@@ -291,20 +297,34 @@ class Session:
         observer.relevance.bookkeeping.learn_input(entry.change, arguments)
         observer.relevance.bookkeeping.learn_shown(entry.change, values_in(entry.reply) - arguments)
 
-    async def _send(self, entry: Entry, stage: Stage) -> Contents:
-        """Return the tables right after the response."""
+    async def _follow(self, write: Entry, recording: Recording, quiet: float) -> None:
+        is_awaited = quiet and write.call.name not in self.skipped
+        if is_awaited and not (recording.postings or write.is_link):
+            # The first write may create the database, or leave all of its work to a queue.
+            if await self._databases.discover():
+                await recording.read_response()
+            quiet = _WORKER_QUIET
+        await recording.follow(quiet)
+        early, count = self.state_with(recording.contents), len(recording.postings)
+        if is_awaited and self.study.is_sought:
+            await self.study.follow(write, recording)
+        has_slow_work = len(recording.postings) > count
+        if has_slow_work or not write.is_link:
+            self._before_slow_work = early if has_slow_work else None
+
+    async def _send(self, entry: Entry, stage: Stage) -> Recording:
         call, known_users = stage.call_of(entry), self._sender.with_cookies()
-        entry.reply = await self._sender.send(call)
+        sending = self._sender.send(call)
+        entry.reply, recording = await self.ledger.record(sending, stage.contents, stage.sent)
         entry.acknowledgement = Acknowledgement(entry.reply)
-        after = await self._observer.read()
-        entry.prompt = change_between(stage.contents, after)
+        entry.prompt = change_between(stage.contents, recording.contents)
         # The rows of a first visit are a session, even if they do not show its cookie.
         is_first_visit = call.user in self._sender.with_cookies() - known_users
         opens_session = is_first_visit and not entry.prompt.rows
         may_be_checked = call.is_flow or (self._has_invariants and self.steps[entry.position].name)
         if call.is_declared_read and not (opens_session or may_be_checked):
             entry.is_link = only_confirms(entry.reply)
-        return after
+        return recording
 
     async def _needs_fewer_queries(self, read: Entry, stage: Stage) -> bool:
         observer = self._observer
@@ -391,11 +411,33 @@ class Session:
         relevance.omitted.clear()
         for each in candidates:
             each.places = [*relevance.of(each.change), *each.sent]
+        for each in self._intended_writes():
+            if not each.places and each.call.may_write:
+                each.places = self._places_saved_again(each, candidates)
+                each.saves_again = bool(each.places)
         for link in (each for each in self.entries.values() if each.is_link):
             link.is_read = not link.places
         tried = [each for each in self.entries.values() if each.call.name not in self.skipped]
         self.writes = [each for each in tried if each.places]
         self.reads = [each for each in tried if not each.places]
+
+    def _places_saved_again(self, entry: Entry, writes: Sequence[Entry]) -> list[Place]:
+        """Return the records of other writes that a call updates without a visible change.
+
+        It may save a whole row, and so undo another call. SQLite does not show which row that is.
+        """
+        stores = (each for each in entry.statements if each.changes or each.is_embedded)
+        updates = [each for each in stores if not each.label.startswith("DELETE")]
+        if entry.change.facts and not any(each.sql for each in updates):
+            tables = entry.change.tables
+        else:
+            tables = {place.table for write in writes for place in write.places}
+        cells = {place for write in writes for place in write.places if place.aspect is Aspect.CELL}
+        return sorted(
+            cell
+            for cell in cells
+            if cell.table in tables and any(mentions(each, [cell.table]) for each in updates)
+        )
 
     async def _fresh_records(self, start: Start) -> Stage:
         """Repeat the steps before a position. One that works only once keeps its first result."""
@@ -428,7 +470,7 @@ class Session:
             (e.late.seconds for e in self.entries.values() if e.position < start.position),
             default=0,
         )
-        contents, _ = await self._observer.settle(await self._observer.read(), late * 1.5)
+        contents = await self._observer.settle(late * 1.5)
         sent, fresh = self._observer.effects.count(), names_of_new_rows(before, contents)
         return Stage(start, contents, results, sent, fresh, calls, renewed)
 

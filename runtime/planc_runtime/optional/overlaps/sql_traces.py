@@ -56,4 +56,7 @@ def interpreted(
             found.append(replace(each, commits=True))
         else:
             found.append(replace(each, sql="") if is_hidden else each)
+    if found and found[-1].is_embedded and not writes:
+        # SQLite shows no commit for a transaction that has stored the same values again.
+        found.append(replace(found[-1], label="COMMIT", changes=True, commits=True))
     return found

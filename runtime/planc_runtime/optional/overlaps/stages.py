@@ -15,10 +15,9 @@ from planc_runtime.optional.overlaps.changes import (
     Change,
     Place,
     RowNames,
-    change_between,
     parts_of,
 )
-from planc_runtime.optional.overlaps.observer import LateWork, Observer
+from planc_runtime.optional.overlaps.scripts import Script
 from planc_runtime.optional.overlaps.sender import Call, User
 from planc_runtime.optional.overlaps.sql_traces import interpreted
 from planc_runtime.plan.expr import Expr
@@ -48,7 +47,7 @@ class Entry:
     """The same statements; see `sql_traces.interpreted`."""
     prompt: Change = field(default_factory=Change)
     """What has changed by the time of its response."""
-    late: LateWork = field(default_factory=LateWork)
+    late: Script = field(default_factory=Script)
     sent: Counter[Place] = field(default_factory=Counter)
     needs_fresh_records: bool = False
     was_refused_later: bool = False
@@ -57,6 +56,8 @@ class Entry:
     """What it has changed after a restore."""
     unrepeated_tables: set[str] = field(default_factory=set)
     """What it no longer changes on fresh records, so that the trials test only a part of it."""
+    saves_again: bool = False
+    """Whether it executes a write statement that changes no record when it runs alone."""
     is_cached: bool = False
     """Whether it is a read that needs fewer statements when it is repeated."""
     is_link: bool = False
@@ -70,18 +71,15 @@ class Entry:
         is_harmless = self.call.is_declared_read or not self.change.facts
         return is_harmless and bool(leaves_of(self.reply))
 
-    @property
-    def first_run_only(self) -> set[Place]:
-        """The parts that a repetition has left alone. A timer may have fired in the first run."""
-        tables = self.repeated_tables or self.change.tables
-        return parts_of(place for place in self.change.facts if place.table not in tables)
-
-    def note_effects(self, stage: Stage, contents: Contents, observer: Observer) -> None:
-        """Attribute to the call all that has happened since a stage."""
-        self.change = change_between(stage.contents, contents, stage.fresh)
-        self.statements = tuple(observer.statements)
-        self.trace = interpreted(self.statements, contents, self.change.tables)
-        self.sent = observer.effects.count() - stage.sent
+    def note_effects(
+        self,
+        change: Change,
+        sent: Counter[Place],
+        statements: Sequence[SqlStatement],
+        contents: Contents,
+    ) -> None:
+        self.change, self.sent, self.statements = change, sent, statements
+        self.trace = interpreted(statements, contents, change.tables)
 
 
 def links_with_own_effect(entries: Sequence[Entry]) -> list[Entry]:

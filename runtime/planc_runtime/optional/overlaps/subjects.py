@@ -12,6 +12,7 @@ from planc_runtime.optional.overlaps.changes import Aspect
 from planc_runtime.optional.overlaps.incident_trials import IncidentTrials
 from planc_runtime.optional.overlaps.incidents import Incidents
 from planc_runtime.optional.overlaps.interruption_trials import Interruptions
+from planc_runtime.optional.overlaps.job_trials import JobAndCall
 from planc_runtime.optional.overlaps.limits import last_accepting_start
 from planc_runtime.optional.overlaps.pair_trials import Choice, Pair
 from planc_runtime.optional.overlaps.points import Distance, cached_reads, distance
@@ -69,6 +70,9 @@ class Subjects:
             if self._is_selected(entry):
                 subjects.append(Interruptions(self.runner, self.services, self.tally, run))
                 subjects.append(SlowCommits(self.runner, run))
+            for later in runs if entry.late.places else ():
+                if entry.position < later.earliest and self._is_selected(entry, later):
+                    subjects.append(JobAndCall(self.runner, run, later))
             for read in cached_reads(session.reads, entry):
                 if self._is_selected(read, entry) and read.earliest <= entry.home:
                     subjects.append(CacheFill(self.runner, read, entry))

@@ -13,7 +13,7 @@ from planc_runtime.optional.overlaps.changes import tables_at
 from planc_runtime.optional.overlaps.runs import Runner
 from planc_runtime.optional.overlaps.sql_traces import mentions
 from planc_runtime.optional.overlaps.stages import Entry, Stage, Start, Write
-from planc_runtime.optional.overlaps.timers import LONGEST_PERIOD
+from planc_runtime.optional.overlaps.ticks import LONGEST_PERIOD
 
 View = Mapping[Entry, Reply]
 Order = tuple[Write, ...]

@@ -20,6 +20,7 @@ from planc_runtime.optional.overlaps.earlier_steps import Definition
 from planc_runtime.optional.overlaps.exploration import explore
 from planc_runtime.optional.overlaps.incidents import Incidents
 from planc_runtime.optional.overlaps.invariants import Invariants
+from planc_runtime.optional.overlaps.ledger import Ledger
 from planc_runtime.optional.overlaps.mock_effects import MockEffects
 from planc_runtime.optional.overlaps.observer import Observer
 from planc_runtime.optional.overlaps.relevance import Relevance
@@ -56,7 +57,8 @@ async def explore_together(
             effects = stack.enter_context(closing(MockEffects(mocks)))
             observer = Observer(databases, watch, Relevance(), effects, run.context.now)
             services = Services(run.topology, factory, statements.waiter, databases.nodes)
-            session = Session(block, earlier, sender, observer, has_worker=bool(services.workers))
+            ledger = Ledger(observer, services.cluster_of, services.workers)
+            session = Session(block, earlier, sender, ledger)
             evaluate = partial(evaluator.evaluate_expectation, window=None)
             invariants = Invariants(block.invariants, session, sender, observer, evaluate)
             runner = Runner(session, sender, observer, invariants)

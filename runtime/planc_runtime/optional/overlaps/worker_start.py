@@ -34,7 +34,7 @@ class WorkerStart:
     async def wait(self, workers: Collection[str], quiet: float) -> None:
         self.silent = await self._await_activity(set(workers))
         self._starts = {name: self.topology.node_on(name).starts for name in workers}
-        await self.observer.settle(await self.observer.read(), quiet)
+        await self.observer.settle(quiet)
 
     async def wait_again(self, uncalled: Collection[str], calls: Iterable[Entry]) -> None:
         """Await the workers that an incident has ended, and those with a port for their probe.

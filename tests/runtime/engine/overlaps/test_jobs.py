@@ -2,16 +2,16 @@
 
 import asyncio
 from collections import Counter
-from copy import deepcopy
 from types import SimpleNamespace
 from unittest.mock import AsyncMock, Mock
 
 import pytest
 from tests.support.virtual_service import (
     EVENTS,
-    FIRST_TABLES,
     MAIL,
+    SERVER,
     SOLD,
+    VISIBILITIES,
     count,
     insert,
     post,
@@ -20,32 +20,56 @@ from tests.support.virtual_service import (
 )
 
 from planc_runtime.optional.overlaps.changes import Change
-from planc_runtime.optional.overlaps.job_progress import JobProgress
-from planc_runtime.optional.overlaps.observer import LateWork
 from planc_runtime.optional.overlaps.pair_trials import Pair
 from planc_runtime.optional.overlaps.points import Distance
 from planc_runtime.optional.overlaps.runs import Runner
-from planc_runtime.optional.overlaps.stages import Stage, Write
+from planc_runtime.optional.overlaps.scripts import Effect, Script, missing_changes
+from planc_runtime.optional.overlaps.stages import Write
 from planc_runtime.optional.overlaps.trials import Round
 from planc_runtime.optional.overlaps.worker_start import WorkerStart
 
 
+def runner_of(service):
+    return Runner(Mock(ledger=service.ledger), None, service.observer, None)
+
+
+def reply(status):
+    return Mock(succeeded=status == 200, last_step=None, fields={"status": status})
+
+
+@pytest.mark.parametrize("visibility", VISIBILITIES)
 @pytest.mark.parametrize("delay", [0, 0.8])
 @pytest.mark.parametrize(
     "job", [count("totals", "sold"), update("orders", 0, item="packed"), post(MAIL)]
 )
-def test_a_job_that_was_quick_at_first_is_awaited_until_it_is_done(service, job, delay):
-    entry = asyncio.run(service.study(job, delay=0.02))
-    service.tables, service.due = deepcopy(FIRST_TABLES), []
-    stage = Stage(None, asyncio.run(service.read()), {}, service.sent.copy())
-    insert("orders", item="tea")(service)
-    service.after(delay, job)
-    runner, began = Runner(Mock(), None, service.observer, None), service.time
+def test_a_run_ends_when_the_script_of_its_write_has_come(service, job, delay, visibility):
+    service.visibility = visibility
+    entry = asyncio.run(service.studied(job, delay=0.02))
+    stage = asyncio.run(service.order(job, delay))
+    began, service.reads = service.time, 0
 
-    run = asyncio.run(runner.conclude(stage, [Write(entry)], [Mock(succeeded=True)]))
+    run = asyncio.run(runner_of(service).conclude(stage, [Write(entry)], [reply(200)]))
 
     assert (run.change.facts, run.sent) == (entry.change.facts, entry.sent)
-    assert service.time - began < delay + 0.3
+    assert service.time - began < delay + 0.2
+    assert service.reads == 1 or visibility != SERVER
+
+
+@pytest.mark.parametrize("visibility", VISIBILITIES)
+def test_a_poll_is_not_taken_for_the_job_that_has_its_sql(service, visibility):
+    def poll(_):
+        for row in service.tables["orders"] if service.time >= due else ():
+            row["item"] = "packed"
+        service.log("UPDATE orders set item = ? where due")
+
+    due, service.visibility = 0, visibility
+    service.every(0.1, poll)
+    entry = asyncio.run(service.studied(None))
+    due, stage = service.time + 1, asyncio.run(service.order(None, 0))
+
+    run = asyncio.run(runner_of(service).conclude(stage, [Write(entry)], [reply(200)]))
+
+    assert run.change.added["orders"][0]["item"] == "packed"
 
 
 def test_the_holds_of_a_request_do_not_displace_that_of_its_job():
@@ -61,28 +85,25 @@ def test_the_holds_of_a_request_do_not_displace_that_of_its_job():
     assert [each.point.statement.sender for each in sure] == ["web"] * 3 + ["worker"]
 
 
-@pytest.mark.parametrize("first_delay", [0.02, 0.5])
+@pytest.mark.parametrize("visibility", VISIBILITIES)
 @pytest.mark.parametrize(
     "job", [count("totals", "sold"), insert("events", kind="sale"), post(MAIL)]
 )
 @pytest.mark.parametrize(
-    ("is_served", "is_held", "jobs"), [(True, False, 2), (True, True, 2), (False, False, 1)]
+    ("status", "is_held", "jobs"),
+    [(200, False, 2), (200, True, 2), (500, False, 2), (409, False, 1)],
 )
-def test_the_job_of_each_served_call_is_awaited(
-    service, job, first_delay, is_served, is_held, jobs
+def test_the_job_of_each_call_that_is_not_refused_is_awaited(
+    service, job, status, is_held, jobs, visibility
 ):
-    service.slow_work.quiet = 1.2
-    write = Write(asyncio.run(service.study(job, delay=first_delay)))
-    service.tables, service.due = deepcopy(FIRST_TABLES), []
-    stage = Stage(None, asyncio.run(service.read()), {}, service.sent.copy())
-    service.after(first_delay, job)
-    service.after(5 if is_held else 1.2, job)
-    replies = [Mock(succeeded=True), Mock(succeeded=is_served)]
+    service.visibility = visibility
+    write = Write(asyncio.run(service.studied(job, delay=0.3)))
+    stage = asyncio.run(service.order(job, 0.3))
+    service.take_order(job, 5 if is_held else 1.2)
+    replies = [reply(200), reply(status)]
 
     run = asyncio.run(
-        Runner(Mock(), None, service.observer, None).conclude(
-            stage, [write] * 2, replies, has_held_worker=is_held
-        )
+        runner_of(service).conclude(stage, [write] * 2, replies, has_held_worker=is_held)
     )
 
     facts = {place.part: fact for place, fact in run.change.facts.items() if place.row}
@@ -167,9 +188,11 @@ def test_the_debit_and_the_credit_of_a_job_do_not_cancel(jobs):
     def transfer(amount):
         return Change({SOLD._replace(row="id = 1"): -amount, SOLD._replace(row="id = 2"): amount})
 
-    write = Mock(change=transfer(30), sent=Counter(), late=LateWork(frozenset([SOLD])))
+    script = Script(frozenset([SOLD]), whole=Effect(transfer(30), Counter()))
 
-    assert JobProgress(transfer(30 * jobs), Counter()).may_lack_a_job([write] * 2) == (jobs == 1)
+    missing = missing_changes([script] * 2, [SOLD], Effect(transfer(30 * jobs), Counter()))
+
+    assert bool(missing) == (jobs == 1)
 
 
 def test_the_first_statements_of_a_late_worker_do_not_excuse_it(service):

@@ -4,10 +4,19 @@ import asyncio
 import random
 
 import pytest
-from tests.support.virtual_service import EVENTS, MAIL, METRICS, SOLD, count, insert, post
+from tests.support.virtual_service import (
+    EVENTS,
+    MAIL,
+    METRICS,
+    SERVER,
+    SOLD,
+    VISIBILITIES,
+    count,
+    insert,
+    post,
+)
 
 from planc_runtime.optional.overlaps.changes import parts_of
-from planc_runtime.optional.overlaps.job_repetitions import WINDOW
 
 FIRST_SOLD = SOLD._replace(row="id = 1")
 JOBS = [
@@ -18,36 +27,40 @@ JOBS = [
 ]
 TIMERS = [
     (count("totals", "age"), None),
-    (count("totals", "sold", 1, "sold + 1"), SOLD),
-    (count("totals", "sold", formula="sold + 1"), SOLD),
-    (insert("events", kind="beat"), EVENTS),
+    (count("totals", "sold", 1, "sold + 1"), None),
+    (count("totals", "sold", formula="sold + 1"), FIRST_SOLD),
+    (insert("events", kind="beat"), None),
     (post(METRICS), None),
     (count("scheduler", "runs"), None),
 ]
-"""Each with the part that it shares with a job. SQL does not show which row a job has changed."""
-COINCIDENCES = [55, 314, 549, 604, 678, 703, 768, 813, 877, 1261, 1531, 1591, 11553]
-"""The seeds at which a tick prolongs a wait, or takes the place of a job in a repetition."""
+"""Each with the cell that it shares with a job."""
 
 
-@pytest.mark.parametrize("seed", [*range(40), *COINCIDENCES])
-def test_a_job_is_awaited_and_compared_or_else_named(service, seed):
-    chance, slow_work = random.Random(seed), service.slow_work
+@pytest.mark.parametrize("visibility", VISIBILITIES)
+@pytest.mark.parametrize("seed", range(30))
+def test_a_job_is_awaited_and_compared_unless_a_timer_has_its_cell(service, seed, visibility):
+    chance, study, observer = random.Random(seed), service.study, service.observer
     (job, place), (timer, shared) = chance.choice(JOBS), chance.choice(TIMERS)
     period = round(chance.uniform(0.5, 10), 2)
+    service.visibility = visibility
     service.every(period, timer)
     service.time = round(chance.uniform(0, period), 2)
-    delays = [chance.uniform(0.01, 1.2), chance.uniform(1.2, 2.4), chance.uniform(2.6, 5.4)]
-    delay, slow_work.quiet = round(chance.choice(delays), 2), chance.choice([0.15, 1.2])
+    delay = round(chance.uniform(0.01, 5.2), 2)
 
-    late = asyncio.run(service.study(job, delay)).late
+    late = asyncio.run(service.studied(job, delay)).late
 
-    named = slow_work.too_slow | slow_work.beside_timer
+    named = study.unclaimed | study.beside_timer
+    is_compared = place and not place.is_within(
+        observer.relevance.timed | observer.effects.periodic
+    )
     if job is None:
         assert not named
-    elif place.table in named:
-        assert delay > WINDOW or place.part == shared
+        assert not late.places
+    elif place == shared:
+        assert not is_compared
+        assert list(named) == ["totals"] or visibility != SERVER
     else:
-        observer = service.observer
-        assert not place.is_within(observer.relevance.timed | observer.effects.periodic)
-        assert place.part in parts_of(late.places)
-        assert late.with_margin().seconds >= delay
+        assert is_compared
+        assert not named
+        assert parts_of(late.places) == {place.part}
+        assert late.limit >= delay

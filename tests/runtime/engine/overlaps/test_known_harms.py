@@ -8,6 +8,7 @@ import pytest
 from planc_runtime.optional.overlaps.accounting import Gap
 from planc_runtime.optional.overlaps.changes import Aspect, Place
 from planc_runtime.optional.overlaps.conclusion import Conclusion
+from planc_runtime.optional.overlaps.study import Study
 from planc_runtime.optional.overlaps.trials import Alarm, Method, Tally, Trial, findings_among
 from planc_vocabulary.overlaps import UNTESTED, Harm
 
@@ -34,7 +35,9 @@ def test_a_known_harm_excuses_no_unconfirmed_one_of_another_kind(monkeypatch):
     search = SimpleNamespace(
         alarms=[TWICE],
         tally=Tally(done=Counter([Method.HOLD]), unconfirmed=[TWICE, LOST]),
-        runner=SimpleNamespace(session=SimpleNamespace(writes=[VOTE])),
+        runner=SimpleNamespace(
+            session=SimpleNamespace(writes=[VOTE], entries={}, study=Study(None))
+        ),
     )
 
     block, workers = SimpleNamespace(known=[line], incidents=()), SimpleNamespace(late=())

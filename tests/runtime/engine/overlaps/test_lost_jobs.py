@@ -7,10 +7,10 @@ from unittest.mock import AsyncMock, Mock
 import pytest
 
 from planc_runtime.optional.overlaps.changes import Aspect, Change, Place, facts_of_new_rows
-from planc_runtime.optional.overlaps.observer import LateWork
 from planc_runtime.optional.overlaps.oracle import Outcome
 from planc_runtime.optional.overlaps.pair_trials import Pair
 from planc_runtime.optional.overlaps.points import Distance
+from planc_runtime.optional.overlaps.scripts import Script
 from planc_runtime.optional.overlaps.stages import Entry, Write
 from planc_vocabulary.overlaps import Harm
 
@@ -34,7 +34,7 @@ def run_with(states, acknowledged=(True, True)):
     ],
 )
 def test_only_an_acknowledged_row_that_no_job_has_touched_is_lost(alone, in_series, trial, harm):
-    late = LateWork(frozenset([Place(Aspect.CELL, "tasks", "id = 1", "state")]))
+    late = Script(frozenset([Place(Aspect.CELL, "tasks", "id = 1", "state")]))
     write = Write(Entry(0, None, Mock(), None, 0, 0, prompt=run_with("new").change, late=late))
     runner = Mock(is_patient=False, outcome=lambda run: run.outcome)
     runner.violations, runner.invariants.broken = AsyncMock(return_value=[]), set()

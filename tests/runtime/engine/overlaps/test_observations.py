@@ -12,9 +12,9 @@ from planc_runtime.optional.overlaps import exploration
 from planc_runtime.optional.overlaps.changes import Aspect, Place
 from planc_runtime.optional.overlaps.further_stacks import FirstStack
 from planc_runtime.optional.overlaps.mock_effects import MockEffects
-from planc_runtime.optional.overlaps.observer import LateWork
 from planc_runtime.optional.overlaps.pair_trials import Pair
 from planc_runtime.optional.overlaps.points import Distance, points_of
+from planc_runtime.optional.overlaps.scripts import Script
 from planc_runtime.optional.overlaps.search import Search
 from planc_runtime.optional.overlaps.sender import Call
 from planc_runtime.optional.overlaps.session import RestoreFailed
@@ -88,7 +88,7 @@ def test_refused_and_periodic_requests_are_no_effects():
 )
 def test_a_hold_after_a_change_outlasts_the_worker(monkeypatch, late_tables, has_written, waits):
     late, hold, pauses = (
-        LateWork(frozenset(Place(Aspect.ADDED, e) for e in late_tables), 7.0),
+        Script(frozenset(Place(Aspect.ADDED, e) for e in late_tables), 7.0),
         AsyncMock(),
         [],
     )
@@ -116,8 +116,10 @@ def test_a_hold_after_a_change_outlasts_the_worker(monkeypatch, late_tables, has
 
 
 def new_search():
+    runner = MagicMock(observer=Mock(now=lambda: 0.0))
+    runner.session.study.finds_further_ticks = AsyncMock(return_value=False)
     return Search(
-        MagicMock(observer=Mock(now=lambda: 0.0)),
+        runner,
         None,
         (),
         Mock(rules=(), known=(), incidents=()),
@@ -128,7 +130,7 @@ def new_search():
 @pytest.mark.parametrize("still_differs", [True, False])
 def test_only_random_values_refute_an_advisory(still_differs):
     search, pair = new_search(), Mock(Pair, entries=(), differs=lambda _: still_differs)
-    advisory = Alarm(Advisory.NOT_SERIAL, Mock(), TRIAL, Mock(), [], {})
+    advisory = Alarm(Advisory.NOT_SERIAL, Mock(), TRIAL, Mock(statements=()), [], {})
     pair.attempt.side_effect = [[advisory], []]
 
     asyncio.run(search._try(pair, TRIAL))

@@ -1,0 +1,145 @@
+"""The trials of a write's job as a party of its own: it is held while a later call is sent.
+
+That call needs the result of the write, as the renaming of an upload does, so no pair has both.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from contextlib import suppress
+from dataclasses import replace
+
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.optional.overlaps.changes import Place, parts_of
+from planc_runtime.optional.overlaps.observer import LATE_WAIT, POLL
+from planc_runtime.optional.overlaps.oracle import differing
+from planc_runtime.optional.overlaps.points import holds
+from planc_runtime.optional.overlaps.runs import Run, Runner
+from planc_runtime.optional.overlaps.scripts import await_scripts, missing_changes
+from planc_runtime.optional.overlaps.stages import Entry, Stage, Start, Write
+from planc_runtime.optional.overlaps.trials import (
+    Alarm,
+    Method,
+    Rank,
+    Round,
+    Trial,
+    Void,
+    await_hold,
+)
+from planc_vocabulary.overlaps import Harm
+
+_SURE_HOLDS = 2
+"""How many holds of the job come before the round `FURTHER`."""
+_ATTEMPTS_BESIDE_TIMER = 3
+
+
+class JobAndCall:
+    """A `Subject`. `whole` is a run of the write that starts the job."""
+
+    def __init__(self, runner: Runner, whole: Run, later: Entry) -> None:
+        self._runner = runner
+        self._writes = (whole.writes[0], Write(later))
+        self.entries = [each.entry for each in self._writes]
+        self._alone = self._in_series = whole
+        self.pending = self._plan(whole)
+
+    @property
+    def _start(self) -> Start:
+        return Start(self.entries[0].home, any(each.needs_fresh_records for each in self.entries))
+
+    def _plan(self, whole: Run) -> list[Trial]:
+        trace, workers = whole.trace, self._runner.session.ledger.workers
+        trials: list[Trial] = []
+        for tier, point in holds(trace, *self.entries):
+            is_of_worker = point.statement.sender in workers
+            if is_of_worker or point.statement.time > whole.answered:
+                turn = len(trials)
+                rank = Rank(Round.SECOND if turn < _SURE_HOLDS else Round.FURTHER, tier, turn)
+                held = point.of_job(trace) if is_of_worker else point
+                trials.append(
+                    Trial(Method.HOLD, rank, held, is_late=True, is_of_worker=is_of_worker)
+                )
+        return trials
+
+    async def study(self) -> bool:
+        runner, (write, later) = self._runner, self._writes
+        earlier = self._in_series
+        if not runner.has_worked(alone := await runner.alone(self._start, write)):
+            return False
+        await runner.session.bind_after(alone.stage, write.entry, alone.replies[0], later.entry)
+        self._alone, self._in_series = alone, await runner.extended(alone, later)
+        if earlier.writes == self._writes:
+            runner.observer.relevance.learn_repetition(earlier.change, self._in_series.change)
+        return runner.has_worked(self._in_series)
+
+    async def attempt(self, trial: Trial) -> list[Alarm]:
+        """A timer of the same node may reach the hold first, as SQLite shows no SQL."""
+        assert trial.point is not None
+        session = self._runner.session
+        cluster = session.ledger.cluster_of(trial.point.statement.sender)
+        has_timer = any(kind.cluster == cluster for kind in session.study.ticks.idle)
+        for _ in range(_ATTEMPTS_BESIDE_TIMER * has_timer):
+            with suppress(Void):
+                return await self._attempt(trial, may_hold_timer=True)
+        return await self._attempt(trial, may_hold_timer=False)
+
+    async def _attempt(self, trial: Trial, *, may_hold_timer: bool) -> list[Alarm]:
+        runner, watch, (write, later) = self._runner, self._runner.observer.watch, self._writes
+        assert watch is not None
+        assert trial.point is not None
+        stage = await runner.session.stage(self._start)
+        hold = await watch.hold(trial.point.matcher())
+        calls = [asyncio.create_task(runner.send(stage, write))]
+        try:
+            held = await await_hold(hold, calls[0], write.entry.late.limit)
+            await asyncio.wait(calls, timeout=LATE_WAIT)
+            if not (calls[0].done() and write.entry.acknowledgement.matches(calls[0].result())):
+                raise Void
+            order = [(0, each) for each in watch.statements]
+            at_hold = await runner.reread(replace(self._alone, stage=stage))
+            await runner.session.bind_after(stage, write.entry, calls[0].result(), later.entry)
+            calls.append(asyncio.create_task(runner.send(stage, later, 1)))
+            await self._await_end_or_lock(calls[1])
+            order += [(1, each) for each in watch.statements[len(order) :]]
+            if may_hold_timer and await self._ends_although_held(stage):
+                raise Void
+        finally:
+            await hold.release()
+            replies = await asyncio.gather(*calls)
+            run = await runner.conclude(stage, self._writes[: len(replies)], replies)
+        order += [(int(e.sender != held.sender), e) for e in run.statements[len(order) :]]
+        references = {"A, then B": self._in_series}
+        alarm = Alarm(Harm.LOST_UPDATE, write.entry, trial, run, (), references, order, held)
+        alarms = alarm.of_violations(await runner.violations(run))
+        if undone := self._undone(run, at_hold):
+            alarms.append(replace(alarm, places=undone))
+        return alarms
+
+    async def _ends_although_held(self, stage: Stage) -> bool:
+        job, ledger = self.entries[0].late, self._runner.session.ledger
+        progress = await await_scripts(ledger, [job], stage.contents, stage.sent, 2 * job.seconds)
+        return not missing_changes([job], parts_of(job.places), progress.effect)
+
+    async def _await_end_or_lock(self, call: asyncio.Task[Reply]) -> None:
+        observer = self._runner.observer
+        end = observer.now() + LATE_WAIT + 3 * (self._in_series.answered - self._in_series.began)
+        while observer.now() < end:
+            await asyncio.wait([call], timeout=POLL)
+            if call.done() or await observer.databases.has_lock_wait():
+                return
+
+    def _undone(self, run: Run, at_hold: Run) -> list[Place]:
+        """Return where the call's change is gone, although the job changes nothing there itself.
+
+        What both change may end as the job leaves it, as it does if the job runs after the call.
+        """
+        now, alone, both = map(self._runner.outcome, (run, self._alone, self._in_series))
+        if not all(now.acknowledged):
+            return []
+        before = self._runner.outcome(at_hold)
+        return [
+            place
+            for place in differing(both.facts, alone.facts)
+            if now.facts.get(place) == alone.facts.get(place) == before.facts.get(place)
+            if place not in run.change.shared | self._in_series.change.shared
+        ]

@@ -1,0 +1,327 @@
+"""The study of a block's jobs: what follows a write each time, and is no tick, belongs to it."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Awaitable, Callable, Collection, Iterable, Sequence
+from dataclasses import dataclass, field, replace
+from typing import NamedTuple
+
+from planc_runtime.interfaces.sql_statements import SqlStatement
+from planc_runtime.optional.overlaps.cell_values import NOW
+from planc_runtime.optional.overlaps.changes import (
+    Aspect,
+    Change,
+    Place,
+    change_between,
+    parts_of,
+)
+from planc_runtime.optional.overlaps.ledger import Commits, Kind, Ledger, Posting, Recording
+from planc_runtime.optional.overlaps.scripts import Effect, Script, await_scripts
+from planc_runtime.optional.overlaps.sql_traces import mentions
+from planc_runtime.optional.overlaps.stages import Entry, Stage, Start
+from planc_runtime.optional.overlaps.ticks import Ticks
+from planc_runtime.plan.overlaps import DeclaredJob
+from planc_vocabulary.overlaps import JOB_WINDOW
+
+LONGEST_DELAY = 5.5
+"""The window in a system with a worker, and after the last write. Some queues poll every 5 s."""
+_COINCIDENCE = 0.1
+"""The chance of a tick during a request below which two such ticks in a row are no coincidence."""
+
+Repeat = Callable[[Entry, Start], Awaitable[Stage | None]]
+"""Sends a write again, and returns the state before it unless that fails."""
+
+
+async def send_from_home(repeat: Repeat, entry: Entry) -> Stage | None:
+    """Fall back on fresh records, because a logout or an incident may have ended the login."""
+    stage = None
+    if not entry.needs_fresh_records:
+        stage = await repeat(entry, Start(entry.home, is_fresh=False))
+    return stage or await repeat(entry, Start(entry.home, is_fresh=True))
+
+
+class FirstRun(NamedTuple):
+    recording: Recording
+    whole: Effect
+    statements: Sequence[SqlStatement]
+
+
+@dataclass(slots=True)
+class Study:
+    ledger: Ledger
+    declared: Sequence[DeclaredJob] = ()
+    is_sought: bool = True
+    """A run without trials needs no scripts."""
+    seconds: float = 0.0
+    """The time spent on the study, which a block's `for` does not count."""
+    ticks: Ticks = field(default_factory=Ticks)
+    unclaimed: dict[str, Entry] = field(default_factory=dict)
+    """The tables and mocks of the jobs that are in no script, each with the write before."""
+    beside_timer: dict[str, Entry] = field(default_factory=dict)
+    """The same for the writes that change what a timer changes too."""
+    _first_runs: dict[Entry, FirstRun] = field(default_factory=dict)
+    _last_write: Entry | None = None
+    _after_last_write: list[Posting] = field(default_factory=list)
+    _has_control: bool = False
+    _watched: set[Place] = field(default_factory=set)
+
+    @property
+    def window(self) -> float:
+        return LONGEST_DELAY if self.ledger.workers else JOB_WINDOW
+
+    def window_of(self, write: Entry) -> float:
+        return max(self.window, self._declared_time(write))
+
+    async def follow(self, write: Entry, recording: Recording) -> None:
+        """Go on recording until the end of a write's window."""
+        left = recording.answered + self.window_of(write) - self.ledger.observer.now()
+        await recording.follow(left)
+        self.seconds += max(0.0, left)
+        self._last_write = write
+
+    def note(self, entry: Entry, stage: Stage, recording: Recording) -> None:
+        """Keep the first run of a call, and give the call all of it that is no known tick."""
+        observer = self.ledger.observer
+        change = change_between(stage.contents, recording.contents, stage.fresh)
+        whole = Effect(change, observer.effects.count() - stage.sent)
+        self._first_runs[entry] = FirstRun(recording, whole, tuple(observer.statements))
+        self._attribute(entry, self._first_script(entry))
+
+    async def watch_end(self) -> None:
+        """Follow the last write for longer, and watch the idle system if anything came late."""
+        if self._last_write is not None:
+            left = LONGEST_DELAY - self.window_of(self._last_write)
+            recording = await self.ledger.from_now()
+            await recording.follow(left)
+            self.seconds += max(0.0, left)
+            self._after_last_write = recording.postings
+            await self._control_if_needed()
+
+    async def confirm(self, writes: Sequence[Entry], calls: Sequence[Entry], send: Repeat) -> None:
+        """Leave each write only its own script, and stop comparing what else has changed."""
+        if not self.is_sought:
+            return
+        await self._control_if_needed()
+        began = self.ledger.observer.now()
+        for write in writes:
+            self._attribute(write, await self._recurring_script(write, send))
+            for posting in await self._postings_in_timed_places(write, send):
+                if not self._is_bookkeeping(posting):
+                    self.beside_timer[posting.part.table] = write
+        strays = list(self._strays(writes))
+        for entry, posting in strays:
+            if self._may_be_job(posting, calls):
+                self.unclaimed.setdefault(posting.part.table, entry)
+        self._ignore_ticks(writes)
+        # One request to a mock does not show that its route is periodic.
+        parts = {each.part for _, each in strays if each.part.aspect is not Aspect.SENT}
+        self.ledger.observer.relevance.timed |= parts - _parts_of_writes(writes)
+        self.seconds += self.ledger.observer.now() - began
+
+    async def finds_further_ticks(
+        self, places: Iterable[Place], statements: Sequence[SqlStatement], writes: Sequence[Entry]
+    ) -> bool:
+        """Watch the idle system if a trial has an unknown commit, which may be a slow timer's."""
+        unknown = parts_of(places) - _parts_of_writes(writes) - self._watched
+        known = self._committed(each for write in writes for each in write.statements)
+        if not unknown and (self._has_control or self._committed(statements) <= known):
+            return False
+        self._watched |= unknown
+        return await self.watch_again(writes)
+
+    async def watch_again(self, writes: Sequence[Entry]) -> bool:
+        """Return whether the idle system now has further ticks, and stop comparing those."""
+        earlier = set(self.ticks.places)
+        await self.ticks.watch(self.ledger)
+        self._has_control = True
+        self._ignore_ticks(writes)
+        further = self.ticks.places - earlier
+        for write in filter(self._first_runs.__contains__, writes):
+            for posting in self._own_postings(write):
+                if self._shares(posting, further) and not self._is_bookkeeping(posting):
+                    self.beside_timer[posting.part.table] = write
+        return bool(further)
+
+    def absent_jobs(self, entries: Collection[Entry]) -> list[DeclaredJob]:
+        """Return the lines whose job has not followed its call each time."""
+        return [
+            job
+            for job in self.declared
+            if not any(e.call.name == job.call and job.table in e.late.tables for e in entries)
+        ]
+
+    async def _control_if_needed(self) -> None:
+        late = (e for run in self._first_runs.values() for e in run.recording.postings if e.is_late)
+        if self._has_control or not (self._after_last_write or any(late)):
+            return
+        began = self.ledger.observer.now()
+        self._after_last_write += await self.ticks.watch(self.ledger)
+        self._has_control = True
+        self.seconds += self.ledger.observer.now() - began
+        for entry in self._first_runs:
+            self._attribute(entry, self._first_script(entry))
+
+    def _own_postings(self, entry: Entry) -> list[Posting]:
+        """A worker's poll that shares a read with a request does not make that request a job."""
+        return [
+            replace(each, job_kinds=each.job_kinds - self.ticks.idle)
+            for each in self._first_runs[entry].recording.postings
+            if not self.ticks.explain(each)
+        ]
+
+    def _first_script(self, entry: Entry) -> Script:
+        run = self._first_runs[entry]
+        own = self._own_postings(entry)
+        idle = self.ticks.idle | {kind for kind in run.recording.without_effect if kind.sql}
+        script = Script.of(self.ledger, own, run.recording.answered, run.whole, idle)
+        return replace(script, declared=self._declared_time(entry))
+
+    def _declared_time(self, entry: Entry) -> float:
+        own = (job.seconds for job in self.declared if job.call == entry.call.name)
+        return max(own, default=0.0)
+
+    def _attribute(self, entry: Entry, script: Script) -> None:
+        """Give a call the effects and the statements of its request and of its script."""
+        recording, (change, sent), statements = self._first_runs[entry]
+        late = parts_of(script.places)
+        own = [e for e in self._own_postings(entry) if not e.is_late or e.part in late]
+        parts = {each.part for each in own}
+        foreign = {each.part for each in recording.postings} - parts
+        end = max([recording.first_read, *(each.time for each in own)])
+        entry.late = script
+        entry.note_effects(
+            change.without(foreign),
+            Counter({place: count for place, count in sent.items() if place in parts}),
+            [each for each in statements if each.time <= end],
+            recording.contents,
+        )
+
+    async def _recurring_script(self, write: Entry, send: Repeat) -> Script:
+        first = write.late
+        script = await self._repeated(write, first, send, is_fresh=False)
+        if script.places == first.places:
+            return script
+        # A queue may drop a job that it has done before, and a file may be gone.
+        on_fresh_records = await self._repeated(write, first, send, is_fresh=True)
+        return max(script, on_fresh_records, key=lambda each: len(each.places))
+
+    async def _repeated(
+        self, write: Entry, script: Script, send: Repeat, *, is_fresh: bool
+    ) -> Script:
+        """The second repetition follows a poll of the queue, and so waits the longest."""
+        limit = max(LONGEST_DELAY, script.declared)
+        for _ in range(2):
+            if not script.places or not (stage := await send(write, Start(write.home, is_fresh))):
+                return Script()
+            progress = await await_scripts(self.ledger, [script], stage.contents, stage.sent, limit)
+            script = script.narrowed_to(progress)
+        return script
+
+    async def _postings_in_timed_places(self, write: Entry, send: Repeat) -> list[Posting]:
+        """Return what a write changes itself, although a timer changes it too."""
+        run, late = self._first_runs[write], parts_of(write.late.places)
+        duration = run.recording.first_read - run.recording.began
+        shared = [each for each in run.recording.postings if self._shares(each, self.ticks.places)]
+        of_job = [e for e in shared if e.is_late and e.part in late and not self.ticks.explain(e)]
+        of_request = [
+            each
+            for each in shared
+            if not each.is_late
+            and not (
+                self.ticks.explain(each)
+                and self.ticks.expected_in(each.part, duration) > _COINCIDENCE
+            )
+        ]
+        if not of_request or not (stage := await send_from_home(send, write)):
+            return of_job
+        again = (await self.ledger.after_response(stage.contents, stage.sent)).postings
+        parts = {each.part for each in again if self._shares(each, self.ticks.places)}
+        if write.late.places:
+            job = write.late
+            await await_scripts(self.ledger, [job], stage.contents, stage.sent, job.limit)
+        return of_job + [each for each in of_request if each.part in parts]
+
+    def _shares(self, posting: Posting, timed: Collection[Place]) -> bool:
+        """Return whether a change is not compared once the ticks in some places are left out."""
+        part = posting.part
+        if part.aspect is Aspect.ADDED:
+            rows = posting.change.added[part.table]
+            return part in timed and all(map(self.ticks.marks[part.table].match, rows))
+        return any(place.is_within(timed) for place in posting.places)
+
+    def _is_bookkeeping(self, posting: Posting) -> bool:
+        bookkeeping = self.ledger.observer.relevance.bookkeeping
+        return all(bookkeeping.covers(place, posting.change) for place in posting.places)
+
+    def _ignore_ticks(self, writes: Sequence[Entry]) -> None:
+        observer, own = self.ledger.observer, _parts_of_writes(writes)
+        for place in self.ticks.places:
+            if place.aspect is Aspect.SENT:
+                observer.effects.periodic.add(place)
+            elif place.aspect is Aspect.ADDED and place in own:
+                observer.relevance.timer_rows[place.table] = self.ticks.marks[place.table]
+            else:
+                observer.relevance.timed.add(place)
+        # The rows that one timer adds are often deleted by a slower one.
+        removals = {Place(Aspect.REMOVED, table) for table in self.ticks.marks}
+        observer.relevance.timed |= removals - own
+
+    def _strays(self, writes: Sequence[Entry]) -> Iterable[tuple[Entry, Posting]]:
+        """Yield the late changes that are neither ticks nor in a script."""
+        for write in writes:
+            for posting in self._own_postings(write):
+                if posting.is_late and posting.part not in parts_of(write.late.places):
+                    yield write, posting
+        if self._last_write is not None:
+            for posting in self._after_last_write:
+                if not self.ticks.explain(posting):
+                    yield self._last_write, posting
+
+    def _may_be_job(self, stray: Posting, calls: Sequence[Entry]) -> bool:
+        """Return False for a scheduler's upkeep, which has nothing to do with the calls."""
+        part = stray.part
+        if part.aspect is Aspect.SENT:
+            return True
+        is_polled = stray.kinds and all(e.sql and e in self.ticks.idle for e in stray.kinds)
+        is_renewed = (part.table, part.column) in self.ticks.renewed
+        if is_polled or is_renewed or all(renews_time(e, stray.change) for e in stray.places):
+            return False
+        # A job's new rows look like a log, because no call reads them.
+        if part.aspect is not Aspect.ADDED and self._is_bookkeeping(stray):
+            return False
+        return _is_used(part.table, calls) or _copies_from(stray, calls)
+
+    def _committed(self, statements: Iterable[SqlStatement]) -> set[Kind]:
+        return set(self.ledger.kinds_of(Commits().new_in(list(statements))))
+
+
+def renews_time(place: Place, change: Change) -> bool:
+    """A time in an empty cell, such as `shipped_at`, gives its record another state."""
+    if not place.row or (place.table, place.column) not in change.stamped:
+        return False
+    before, _ = change.rows[place.table, place.row]
+    return bool(before.get(place.column))
+
+
+def _parts_of_writes(writes: Iterable[Entry]) -> set[Place]:
+    return parts_of(e for w in writes for e in (*w.change.facts, *w.sent, *w.late.places))
+
+
+def _is_used(table: str, calls: Sequence[Entry]) -> bool:
+    return any(
+        table in call.change.tables or any(mentions(each, [table]) for each in call.statements)
+        for call in calls
+    )
+
+
+def _copies_from(posting: Posting, calls: Sequence[Entry]) -> bool:
+    """Return whether a new row has the key or a text of a row that some call has added."""
+    values: set[str] = set()
+    for change in (call.change for call in calls):
+        values.update(*change.new_ids.values())
+        for row in (row for rows in change.added.values() for row in rows):
+            values.update(cell for cell in row.values() if isinstance(cell, str))
+    values -= {NOW, ""}
+    rows = posting.change.added.get(posting.part.table, ())
+    return any(str(cell) in values for row in rows for cell in row.values())

@@ -1,0 +1,119 @@
+"""The control: what a system changes while no call is running. Each such change is a tick."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, field
+
+from planc_runtime.optional.databases.contents import Contents, Row
+from planc_runtime.optional.overlaps.cell_values import masked
+from planc_runtime.optional.overlaps.changes import Aspect, Place
+from planc_runtime.optional.overlaps.ledger import Kind, Ledger, Posting
+from planc_runtime.optional.overlaps.relevance import RowMarks
+
+LONGEST_PERIOD = 10.5
+"""Seconds. A slower timer rarely fires both in a trial and in its confirmation."""
+_SHORTEST_REPETITION = 1.1
+"""Seconds. Within one second, a time would seem to be the same in each tick."""
+
+
+@dataclass(slots=True)
+class Ticks:
+    places: set[Place] = field(default_factory=set)
+    """Their parts, with single cells instead of a column whose other rows are left alone."""
+    marks: dict[str, RowMarks] = field(default_factory=dict)
+    """The values that their new rows have in common, by table."""
+    idle: set[Kind] = field(default_factory=set)
+    """The statements that need no call, whether or not they change something."""
+    renewed: set[tuple[str, str]] = field(default_factory=set)
+    _postings: dict[Place, list[Posting]] = field(default_factory=dict)
+
+    async def watch(self, ledger: Ledger) -> list[Posting]:
+        """Learn from the idle system, and return the changes that did not recur."""
+        recording = await ledger.from_now()
+        await recording.follow(LONGEST_PERIOD)
+        first = list(recording.postings)
+
+        def later() -> list[Posting]:
+            return recording.postings[len(first) :]
+
+        if first:
+            await recording.follow(_SHORTEST_REPETITION)
+            await recording.follow(
+                LONGEST_PERIOD - _SHORTEST_REPETITION,
+                until=lambda: len(_recurring(first, later())) == len(first),
+            )
+        self._learn(_recurring(first, later()), _recurring(later(), first), recording.contents)
+        self.idle |= recording.without_effect
+        self.renewed |= recording.renewed
+        return [each for each in recording.postings if not self.explain(each)]
+
+    def explain(self, posting: Posting) -> bool:
+        """Return whether the idle system makes the same change in the same way."""
+        part, marks = posting.part, self.marks.get(posting.part.table)
+        if marks and marks.values and part.aspect in (Aspect.CELL, Aspect.REMOVED):
+            # The later states of a timer's own rows may be too brief to show in the control.
+            rows = (posting.change.rows[part.table, place.row][0] for place in posting.places)
+            if all(map(marks.match, rows)):
+                return True
+        if not _is_made_like(posting, self._postings.get(part, ())):
+            return False
+        if marks and part.aspect is Aspect.ADDED:
+            return all(map(marks.match, posting.change.added[part.table]))
+        return all(place.is_within(self.places) for place in posting.places)
+
+    def expected_in(self, part: Place, seconds: float) -> float:
+        """Return how many ticks change a part in some time, at most."""
+        return len(self._postings.get(part, ())) * seconds / LONGEST_PERIOD
+
+    def _learn(self, first: Sequence[Posting], later: Sequence[Posting], tables: Contents) -> None:
+        for part in {each.part for each in first}:
+            old, new = ([e for e in each if e.part == part] for each in (first, later))
+            self._postings[part] = old + new
+            self.idle.update(kind for each in old + new for kind in each.kinds)
+            cells = {place for each in old for place in each.places}
+            has_same_cells = part.aspect is Aspect.CELL and all(e.places <= cells for e in new)
+            if has_same_cells and len({cell.row for cell in cells}) < len(tables[part.table].rows):
+                self.places |= cells
+            else:
+                self.places.add(part)
+            if part.aspect is Aspect.ADDED:
+                # A row that the timer goes on to update may be first seen in any of its states.
+                updated = {each.part.column for each in first if each.part.table == part.table}
+                self.marks[part.table] = _common_values(old, new, updated)
+
+
+def _recurring(postings: Iterable[Posting], others: Sequence[Posting]) -> list[Posting]:
+    by_part = defaultdict(list)
+    for each in others:
+        by_part[each.part].append(each)
+    return [each for each in postings if _is_made_like(each, by_part[each.part])]
+
+
+def _is_made_like(posting: Posting, others: Sequence[Posting]) -> bool:
+    """Without SQL, any of the senders of simultaneous commits may have made a change."""
+    kinds = {kind for each in others for kind in each.kinds}
+    if not (kinds and posting.kinds):
+        return bool(others)
+    if all(kind.sql for kind in posting.kinds):
+        return posting.kinds <= kinds
+    return not posting.kinds.isdisjoint(kinds)
+
+
+def _common_values(
+    first: Sequence[Posting], later: Sequence[Posting], left_out: set[str]
+) -> RowMarks:
+    old, new = (
+        _values(row for e in each for row in e.change.added[e.part.table])
+        for each in (first, later)
+    )
+    return RowMarks({name: old[name] for name in old.keys() - left_out if new[name] <= old[name]})
+
+
+def _values(rows: Iterable[Row]) -> defaultdict[str, set[str]]:
+    values = defaultdict(set)
+    for row in rows:
+        for column, cell in row.items():
+            values[column].add(masked(cell))
+    return values

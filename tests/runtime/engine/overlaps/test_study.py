@@ -1,0 +1,233 @@
+"""The study of jobs and timers, on a service whose tables follow a virtual clock."""
+
+import asyncio
+from unittest.mock import AsyncMock, MagicMock, Mock
+
+import pytest
+from tests.support.virtual_service import (
+    EVENTS,
+    MAIL,
+    METRICS,
+    SERVER,
+    SOLD,
+    SQLITE,
+    VISIBILITIES,
+    count,
+    insert,
+    post,
+    sent_by,
+    statement,
+    update,
+)
+
+from planc_runtime.optional.overlaps.changes import (
+    Aspect,
+    Change,
+    Place,
+    facts_of_new_rows,
+    parts_of,
+)
+from planc_runtime.optional.overlaps.pair_trials import Pair
+from planc_runtime.optional.overlaps.points import Distance
+from planc_runtime.optional.overlaps.scripts import Script
+from planc_runtime.optional.overlaps.search import Search
+from planc_runtime.optional.overlaps.stages import Write
+from planc_runtime.optional.overlaps.trials import Method, Rank, Round, Trial
+from planc_runtime.optional.overlaps.views import Views
+from planc_runtime.plan.overlaps import DeclaredJob
+
+
+def studied(service, job, delay=1.0):
+    return asyncio.run(service.studied(job, delay))
+
+
+@pytest.mark.parametrize("visibility", [SERVER, SQLITE])
+@pytest.mark.parametrize(
+    ("job", "table"),
+    [
+        (count("totals", "sold"), "totals"),
+        (insert("events", item="tea"), "events"),
+        (post(MAIL), "provider"),
+    ],
+)
+def test_a_job_that_is_too_slow_is_named(service, job, table, visibility):
+    service.visibility = visibility
+    service.every(3, count("scheduler", "runs"))
+
+    entry = studied(service, job, delay=9.0)
+
+    assert (list(service.study.unclaimed), entry.late.tables) == ([table], set())
+
+
+@pytest.mark.parametrize(("delay", "is_tested"), [(25, True), (300, False)])
+def test_a_declared_job_is_awaited_or_missed(service, delay, is_tested):
+    line = DeclaredJob("shop.order", "events", 30)
+    service.study.declared = [line]
+
+    entry = studied(service, insert("events", item="tea"), delay)
+
+    assert service.study.absent_jobs([entry]) == ([] if is_tested else [line])
+    assert (entry.late.limit >= delay) == is_tested
+    assert not service.study.unclaimed
+
+
+def test_a_job_that_takes_another_path_in_its_second_run_is_named(service):
+    paths = [count("totals", "sold")]
+
+    entry = studied(service, lambda _: (paths.pop() if paths else insert("events"))(service))
+
+    assert (list(service.study.unclaimed), entry.change.tables) == (["totals"], {"orders"})
+
+
+def test_a_system_without_late_commits_needs_no_control(service):
+    studied(service, None)
+
+    assert service.time < 6
+
+
+@pytest.mark.parametrize("upkeep", [count("scheduler", "runs"), insert("events", kind="boot")])
+def test_upkeep_without_a_link_to_the_calls_is_only_ignored(service, upkeep):
+    service.after(2, upkeep)
+
+    studied(service, None)
+
+    assert service.observer.relevance.timed
+    assert not service.study.unclaimed
+
+
+@pytest.mark.parametrize("visibility", VISIBILITIES)
+@pytest.mark.parametrize("period", [2, 5])
+def test_a_summary_that_a_timer_keeps_is_awaited_for_a_whole_period(service, period, visibility):
+    service.visibility = visibility
+    service.every(
+        period, lambda _: update("totals", 0, sold=len(service.tables["orders"]))(service)
+    )
+    service.time = period - 0.05
+
+    script = studied(service, None).late
+
+    assert parts_of(script.places) == {SOLD}
+    assert script.seconds == pytest.approx(period, abs=0.3)
+
+
+@pytest.mark.parametrize("visibility", VISIBILITIES)
+@pytest.mark.parametrize("job", [None, count("totals", "sold")])
+@pytest.mark.parametrize("period", [0.7, 5.0, 10.0])
+def test_a_periodic_task_in_a_queue_is_not_awaited_with_a_write(service, period, job, visibility):
+    def enqueue(_):
+        insert("events", task="sweep", state="queued")(service)
+        service.after(0.03, update("events", len(service.tables["events"]) - 1, state="done"))
+
+    service.visibility = visibility
+    service.every(period, enqueue)
+    service.time = period - 0.3
+
+    script = studied(service, job, delay=0.2).late
+
+    assert parts_of(script.places) == ({SOLD} if job else set())
+    assert not service.study.unclaimed | service.study.beside_timer
+
+
+@pytest.mark.parametrize("visibility", VISIBILITIES)
+@pytest.mark.parametrize(("item", "compared"), [("air", 2), ("tea", None)])
+def test_the_rows_of_a_timer_are_no_copies_of_a_write(service, item, compared, visibility):
+    service.visibility = visibility
+    service.every(5, sent_by("web", insert("orders", item=item)))
+
+    studied(service, None)
+
+    rows = [{"item": "tea"}, {"item": "tea"}, {"item": item}]
+    change = Change(dict(facts_of_new_rows("orders", rows)), added={"orders": rows})
+    assert service.observer.relevance.of(change).get(Place(Aspect.ADDED, "orders")) == compared
+    assert list(service.study.beside_timer) == ([] if compared else ["orders"])
+
+
+def test_one_late_request_makes_no_route_periodic(service):
+    service.every(8, post(METRICS))
+    service.after(10, post(MAIL))
+
+    studied(service, count("totals", "sold"))
+
+    assert service.observer.effects.periodic == {METRICS}
+
+
+@pytest.mark.parametrize(("method", "repetitions"), [(Method.HOLD, 1), (Method.NO_HOLD, 40)])
+def test_a_trial_that_an_unknown_timer_has_spoilt_is_repeated(service, method, repetitions):
+    service.every(9, insert("events", kind="beat"))
+    session = Mock(writes=[studied(service, None)], study=service.study)
+    search = Search(Mock(observer=service.observer, session=session), None, (), None, None)
+    alarm = MagicMock(places=[EVENTS], trial=Trial(method, Rank(Round.FURTHER)))
+    subject = Mock(pending=[])
+
+    assert asyncio.run(search._without_ticks(subject, [alarm])) == []
+    assert subject.pending == [Trial(method, Rank(Round.SECOND))] * repetitions
+    assert service.observer.relevance.timed >= {EVENTS}
+
+
+def reply(row):
+    return Mock(fields={"status": 200, "json": dict(row)}, succeeded=True, last_step=None)
+
+
+def runner_with_ticking_read(service):
+    service.every(3, count("totals", "age"))
+    service.observer.relevance.timed.add(Place(Aspect.CELL, "totals", column="age"))
+    read = Mock(trace=[statement("SELECT * from totals")], call=Mock(may_write=False))
+    runner = Mock(observer=service.observer, is_patient=False, session=Mock(reads=[read]))
+    runner.in_order = AsyncMock(return_value=Mock())
+    runner.sender.send = AsyncMock(side_effect=lambda _: reply(service.tables["totals"][0]))
+    return runner, read
+
+
+@pytest.mark.parametrize(("sold", "path"), [(0, None), (7, ("sold",))])
+def test_a_read_is_compared_except_for_what_a_timer_changes(service, sold, path):
+    runner, read = runner_with_ticking_read(service)
+    view = {read: reply({"id": 1, "age": 9, "sold": sold})}
+
+    found = asyncio.run(Views(runner).telltale(view, None, [()]))
+
+    assert (found and found.path) == path
+
+
+@pytest.mark.parametrize("sales", [0, 1])
+def test_a_tick_during_a_search_is_not_its_effect(service, sales):
+    async def call(*_):
+        service.tables["totals"][0]["sold"] += sales
+        await service.sleep(3)
+
+    runner, _ = runner_with_ticking_read(service)
+    runner.session.repeat_write = call
+
+    assert asyncio.run(Views(runner).show_effect_of(None, Mock())) == bool(sales)
+
+
+@pytest.mark.parametrize("period", [0.004, 0.3, 3])
+@pytest.mark.parametrize("step", [0, 1])
+def test_a_call_has_an_effect_if_it_changes_the_value_of_a_timer(service, step, period):
+    offset = 0
+
+    async def call(*_):
+        nonlocal offset
+        offset += step
+        await service.sleep(0.01)
+
+    runner, _ = runner_with_ticking_read(service)
+    runner.sender.send.side_effect = lambda _: reply({"age": offset + service.time // period})
+    runner.session.repeat_write = call
+    service.time = period - 0.001
+
+    assert asyncio.run(Views(runner).show_effect_of(None, Mock())) == (step and period > 0.01)
+
+
+@pytest.mark.parametrize(("delay", "sold"), [(4, 1), (60, 0)])
+def test_an_update_is_lost_only_if_the_next_poll_does_not_make_it(service, delay, sold):
+    def run_with(number):
+        return Mock(facts={SOLD: number}, change=Mock(tables={"totals"}))
+
+    service.after(delay, count("totals", "sold"))
+    runner = Mock(observer=service.observer, outcome=lambda run: run)
+    runner.reread = AsyncMock(side_effect=lambda _: run_with(service.tables["totals"][0]["sold"]))
+    write = Write(Mock(trace=(), late=Script(frozenset([SOLD]))))
+    pair = Pair(runner, None, None, [(write, write, None)], Distance.SAME_ROWS, 1)
+    pair._serial = [run_with(1)] * 4
+
+    assert asyncio.run(pair._after_delayed_jobs(run_with(0))).facts == {SOLD: sold}
