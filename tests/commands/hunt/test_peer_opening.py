@@ -94,7 +94,7 @@ def test_a_hunt_that_has_left_most_of_its_work_says_so_in_its_result():
 
     result = summary.splitlines()[-1]
     assert result.startswith("nothing was found, but the hunt has tried little: 0 of ")
-    assert markdown_report(stats, stats.coverage, [], "hunt").splitlines()[4] == f"**{result}**"
+    assert markdown_report(stats, stats.coverage, [], "hunt").splitlines()[4] == result
     assert hunt(lambda _: PASSED, 20, plan=PEERS)[2].endswith("\nnothing was found")
 
 

@@ -355,7 +355,7 @@ def markdown_report(
     )
     lines = ["# Hunt", "", code(command), ""]
     if conclusion := _conclusion(stats):
-        lines += [f"**{as_text(conclusion)}**", ""]
+        lines += [as_text(conclusion), ""]
     lines += [*stats.opening.markdown_lines(stats.findings), ""]
     lines += (f"- {as_text(line)}" for line in summary_lines(stats, coverage, bases))
     for standing, heading in _HEADINGS.items():
