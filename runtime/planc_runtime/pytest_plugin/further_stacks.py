@@ -40,7 +40,7 @@ class _Stack:
 
 
 def may_divide(declaration: ScenarioDeclaration, options: Options) -> bool:
-    """A further stack would repeat a load, and would keep its coverage and its defects' effects."""
+    """A further stack would repeat a load, and its coverage and its defects would be lost."""
     facts = declaration.facts
     if Feature.OVERLAPS not in facts.features or facts.workloads or not _numbers():
         return False
@@ -49,9 +49,13 @@ def may_divide(declaration: ScenarioDeclaration, options: Options) -> bool:
 
 
 def _numbers() -> range:
-    """Trials keep a core busy. The host looks idle only while a stack waits for late work."""
+    """Most trials keep a core busy, however idle the host looks while the stacks prepare.
+
+    One more stack uses the time in which the others wait for a lock or sit out an incident.
+    """
     required = required_stacks()
-    return range(2, min(len(usable_cpus()), _MOST_STACKS) + 1) if required is None else required
+    most = min(len(usable_cpus()) + 1, _MOST_STACKS)
+    return range(2, most + 1) if required is None else required
 
 
 class FurtherStacks:

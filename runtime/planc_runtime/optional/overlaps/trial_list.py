@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
+from planc_vocabulary.overlaps import Incident
+
 if TYPE_CHECKING:
     from planc_runtime.optional.overlaps.trials import Alarm, Subject, Trial
 
@@ -28,8 +30,9 @@ def result_of(alarms: Sequence[Alarm]) -> str:
 
 def _schedule(trial: Trial, names: Sequence[str]) -> str:
     if trial.incident is not None:
-        start = ", and a start of the service" if trial.is_thorough else ""
-        return f"{trial.incident.describe()}{start}"
+        is_outage = trial.incident.kind == Incident.RESTART
+        more = "while the service starts" if is_outage else "even if the write seems safe"
+        return trial.incident.describe() + (f", {more}" if trial.is_thorough else "")
     if trial.point is None:
         return f"{trial.method.value}, {names[trial.first]} first"
     statement, occurrence = trial.point.statement, trial.point.occurrence
