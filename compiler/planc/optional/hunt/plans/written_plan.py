@@ -22,13 +22,15 @@ from planc.syntax.traversal import fields, walk, written_name
 from planc.syntax.variables import definitions
 from planc.tools.format import format_source
 from planc_vocabulary.failure_rates import UNCONFIRMED, rate_in
-from planc_vocabulary.faults import HEALING_FAULTS
+from planc_vocabulary.faults import DOWN_KINDS, FREEZING, HEALING_FAULTS
 
 _PATH = "<written>"
 _MAX_UNROLLED = 20
 """A longer loop stays whole, because each of its passes would cost runs."""
 _CALM_LOAD = "wait 5s"
 """It replaces the faults of a load that lasts as long as they do."""
+_ENDED_BY = {"start": DOWN_KINDS, "resume": FREEZING}
+"""These statements make a run inconclusive if they find nothing to end."""
 _REPLACED_SETTINGS = ("seed", "simulator", "covers", "catches", "tags")
 _Edit = tuple[int, int, str]
 """The start and end offsets of a range of text, and its replacement."""
@@ -84,6 +86,7 @@ class WrittenPlan:
         scenario, header = self._scenario, self._file.header
         assert header is not None
         removed = {e.statements[0].span for e in self.schedule if e not in kept}
+        removed |= {each.span for each in self._idle_ends(removed)}
         removed |= {e.span for e in scenario.body if getattr(e, "word", "") in _REPLACED_SETTINGS}
         opening = self.text.index("{", scenario.title.span.end) + 1
         lines = "".join(f"\n  {each}" for each in settings)
@@ -105,10 +108,24 @@ class WrittenPlan:
         return scenario
 
     def _is_fault(self, node: n.Node) -> bool:
-        """Whatever ends a fault always stays, so that no smaller scenario is a harsher one."""
+        """What ends a fault cannot go by itself, because the scenario would become harsher."""
         if isinstance(node, n.FaultCall):
             return _unqualified(written_name(node.name)) in self.fault_blocks
         return isinstance(node, n.Fault) and node.kind not in HEALING_FAULTS
+
+    def _idle_ends(self, removed: Collection[object]) -> Iterator[n.Fault]:
+        """Yield each `start` and `resume` all of whose faults have been removed."""
+        for block in self._file.declarations:
+            steps = (e for e in walk(block) if isinstance(e, n.Fault) or self._is_fault(e))
+            earlier: list[n.Node] = []
+            for step in sorted(steps, key=lambda each: each.span.start):
+                if isinstance(step, n.Fault) and step.kind in _ENDED_BY:
+                    ended = _ended_by(step, earlier)
+                    earlier = [each for each in earlier if all(each is not e for e in ended)]
+                    if ended and all(each.span in removed for each in ended):
+                        yield step
+                else:
+                    earlier.append(step)
 
     def _faults_in(self, block: n.Node, seen: set[str]) -> Iterator[n.Node]:
         """The faults in a block of the plan precede its first call, which would be idle alone."""
@@ -154,6 +171,15 @@ class WrittenPlan:
             bodies += [loop.body] * int(times if times <= _MAX_UNROLLED else 0)
         printer = SyntaxPrinter(self.sources)
         yield from (printer.text(each) for body in bodies for each in body)
+
+
+def _ended_by(end: n.Fault, earlier: Sequence[n.Node]) -> Sequence[n.Node]:
+    """Return the faults with the same target, or else those without an end, or else the blocks."""
+    faults = [e for e in earlier if isinstance(e, n.Fault) and e.kind in _ENDED_BY[end.kind]]
+    same = [each for each in faults if each.targets == end.targets]
+    lasting = [each for each in faults if each.duration is None]
+    blocks = [each for each in earlier if isinstance(each, n.FaultCall)]
+    return [each for each in same if each in lasting] or lasting or same or blocks
 
 
 def _removals(node: n.Node, removed: Collection[object]) -> Iterator[_Edit]:
