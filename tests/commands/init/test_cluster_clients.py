@@ -79,7 +79,13 @@ SYSTEMS = {
             "postgres -D pg -h {node.ip} -p {port.sql} -c unix_socket_directories= "
             "-c hba_file={node.data}/hba.conf -c synchronous_commit=SYNCS -c wal_writer_delay=10s",
         ),
-        {r"\{TODO\}": "1", "user TODO": 'user "postgres"'},
+        {
+            r"\{TODO\}": "1",
+            "user TODO": 'user "postgres"',
+            "  setup ": "  setup once ",
+            # The lossy server must lose rows, and not the table.
+            '("create table.*")': r'["set local synchronous_commit = on", \1]',
+        },
         """user "postgres"
         file "hba.conf" = "host all all all trust"
         needs binary postgres from path "/usr/lib/postgresql/*/bin" or package "postgresql"
