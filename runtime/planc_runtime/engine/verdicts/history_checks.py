@@ -36,10 +36,7 @@ from planc_runtime.engine.verdicts.fault_evidence_checks import (
     locked_across,
 )
 from planc_runtime.engine.verdicts.history_checker_runner import run_checker
-from planc_runtime.engine.verdicts.lock_lease_annotation import (
-    Leases,
-    as_doubt_about_sessions,
-)
+from planc_runtime.engine.verdicts.lock_lease_annotation import Leases, as_doubt_about_sessions
 from planc_runtime.engine.verdicts.workload_timeline_and_history import no_mark, shared_history
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.history import History

@@ -13,7 +13,7 @@ from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.history.history import History
 from planc_runtime.history.normalize import normalize_history, normalize_operation
-from planc_runtime.history.operation import Operation
+from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.plan.entities import Client
 from planc_runtime.plan.library_loader import declared
@@ -57,9 +57,9 @@ class Leases:
             client = self._client_of(operation)
             if client is None or client.lease is None:
                 return operation
-            # A grant with an unknown outcome proves nothing about its session.
-            length = lifetimes.get(operation.index, 0.0) if client.has_sessions else client.lease
-            return _with_lease(operation, client, length)
+            if client.has_sessions and operation.outcome is Outcome.UNKNOWN:
+                return _with_lease(operation, client, 0.0)  # It proves nothing about its session.
+            return _with_lease(operation, client, lifetimes.get(operation.index, client.lease))
 
         return History([leased(operation) for operation in history])
 

@@ -122,6 +122,7 @@ CRASH = "at 2s crash n1 for 300ms"
 CASES = {
     "undeclared": ("", "Session", "", LONG_STALL, "failed", "per session`"),
     "expiry": ("", "Session", PER_SESSION, LONG_STALL, "passed", "may have expired"),
+    "calm": ("", "Session", PER_SESSION, 'at 1s mark "m"', "passed", "second owners"),
     "restart": ("", "Session", PER_SESSION, CRASH, "passed", ""),
     "forgotten": ("forgets", "Session", PER_SESSION, CRASH, "failed", "which c"),
     "early": ("ignores heartbeats", "Session", PER_SESSION, 'at 1s mark "m"', "failed", "which c"),
