@@ -83,6 +83,8 @@ SYSTEMS = {
             r"\{TODO\}": "1",
             "user TODO": 'user "postgres"',
             "  setup ": "  setup once ",
+            # PostgreSQL opens its port before its recovery has ended.
+            "tcp on sql": 'log "is ready to accept connections"',
             # The lossy server must lose rows, and not the table.
             '("create table.*")': r'["set local synchronous_commit = on", \1]',
         },

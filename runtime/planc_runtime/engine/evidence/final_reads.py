@@ -30,6 +30,7 @@ from planc_runtime.engine.loads.key_reservation_policy import (
     ReservedKeys,
     is_reserved,
     operation_of,
+    sends,
 )
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
@@ -182,7 +183,7 @@ class FinalReads:
         yield from self._call_readers()
 
     def _reading_client(self, workload: Workload) -> Client | None:
-        own = workload.client if operation_of(workload.client, "txn") else None
+        own = workload.client if sends(workload, "txn") else None
         return self.reserved_keys.reader_of(workload) or own
 
     def _reader(self, workload: Workload) -> KeyReader | None:

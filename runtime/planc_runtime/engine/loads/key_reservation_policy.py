@@ -49,7 +49,7 @@ class ReservedKeys:
         durable, spec = RESERVED_KEYS in self.rules, replace(spec, rules=self.rules)
         loads = (workload, *declared(body.__globals__, Workload))
         sharing = [each for each in loads if each.key_name == workload.key_name]
-        if _sends_tokens(spec) and any(_sends(each, "acquire") for each in sharing):
+        if _sends_tokens(spec) and any(sends(each, "acquire") for each in sharing):
             spec = replace(spec, grants=self.oplog.grants.setdefault(workload.key_name, {}))
         if not (durable or FIRST_WRITE in self.rules) or self.reader_of(workload) is None:
             return spec
@@ -67,7 +67,7 @@ class ReservedKeys:
 
     def deletes_reserved_keys(self, workload: Workload) -> bool:
         """Return whether a load deletes some reserved keys, which a restart could bring back."""
-        return KEPT_DELETES in self.rules and _sends(workload, "delete")
+        return KEPT_DELETES in self.rules and sends(workload, "delete")
 
     def key_prefix(self, workload: Workload) -> str:
         """Return the name of a workload's keys in this run.
@@ -140,7 +140,8 @@ def _sends_tokens(spec: LoadSpec) -> bool:
     return any(each.verb == "acquire" or "token" in each.roles for each in meanings)
 
 
-def _sends(workload: Workload, verb: str) -> bool:
+def sends(workload: Workload, verb: str) -> bool:
+    """Return whether a workload sends an operation with a verb."""
     names = workload.mix or workload.client.operations
     operations = workload.client.operations
     return any(name in operations and operations[name].meaning.verb == verb for name in names)
