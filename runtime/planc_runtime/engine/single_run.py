@@ -19,6 +19,7 @@ from planc_host.system_calls.resources import allow_many_descriptors
 from planc_runtime.backend_support.seat import Seat
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.error_samples import ErrorSamples
+from planc_runtime.engine.loads.broken_loads import refuse_broken_load, remember_broken_load
 from planc_runtime.engine.options import Options
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import (
@@ -31,7 +32,6 @@ from planc_runtime.engine.scenario_folder import (
 from planc_runtime.engine.startup.backend_registry import find_backend
 from planc_runtime.engine.startup.launch_settings import build_programs
 from planc_runtime.engine.startup.private_env_files import private_values
-from planc_runtime.engine.state.broken_loads import refuse_broken_load, remember_broken_load
 from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.engine.summary.early_endings import Excluded, is_scenario_error, record_error

@@ -6,7 +6,7 @@ The simulator cannot run an SQL driver, so this law is tested on the classes of 
 import pytest
 
 from planc_runtime.clients.status_classes import class_of_sql_error
-from planc_runtime.engine.recovery.answers import Answer, answer_of
+from planc_runtime.engine.clients.answers import Answer, answer_of
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.plan.entities import Client, Operation
 

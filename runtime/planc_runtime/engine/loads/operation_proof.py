@@ -11,10 +11,10 @@ import asyncio
 from collections.abc import Iterator, Sequence
 from math import inf
 
+from planc_runtime.engine.clients.answers import may_block
 from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.engine.loads.unproven_operations import OperationSearch, Unproven
 from planc_runtime.engine.monitor.unexpected_exits import UnexpectedExits
-from planc_runtime.engine.recovery.answers import may_block
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_notes import RunNotes
@@ -142,7 +142,7 @@ class OperationProof:
     def _described(self, broken: Sequence[Unproven]) -> Iterator[str]:
         if broken:
             # Imported late, because a healthy run does not need it.
-            from planc_runtime.engine.summary.broken_operations import in_one_line
+            from planc_runtime.engine.loads.broken_operations import in_one_line
 
             yield in_one_line(broken, self._config, self._clients)
 
@@ -196,7 +196,7 @@ class OperationProof:
 
     def _end_if_any(self, broken: Sequence[Unproven]) -> None:
         if broken:
-            from planc_runtime.engine.summary.broken_operations import as_error
+            from planc_runtime.engine.loads.broken_operations import as_error
 
             error = as_error(broken, self._config, self._clients)
             self._notes.never_worked = broken[0].workload.name, error.summary

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 
 from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.engine.recovery.answers import is_groundless_refusal, may_block
+from planc_runtime.engine.clients.answers import is_groundless_refusal, may_block
 from planc_runtime.history.normalize import normalize_operation
 from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.reply_class import REFUSED, SERVED, ReplyClass

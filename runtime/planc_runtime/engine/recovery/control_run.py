@@ -14,7 +14,7 @@ from itertools import islice
 from typing import Any
 
 from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.engine.recovery.answers import Answer, answer_of
+from planc_runtime.engine.clients.answers import Answer, answer_of
 from planc_runtime.engine.recovery.probes import Probes
 from planc_runtime.engine.recovery.suspects import Suspect, is_served, requests_by_operation
 from planc_runtime.engine.recovery.tolerance import MOST, ONE_SUCCESS

@@ -8,8 +8,8 @@ from dataclasses import replace
 from math import inf
 
 from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.engine.clients.answers import Answer, answer_of
 from planc_runtime.engine.evidence.key_reader import keyed_read
-from planc_runtime.engine.recovery.answers import Answer, answer_of
 from planc_runtime.engine.recovery.suspects import LoadEnding, Suspect, is_served
 from planc_runtime.engine.recovery.tolerance import FEWEST, Tolerance
 from planc_runtime.history.history import History

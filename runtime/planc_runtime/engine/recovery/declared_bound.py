@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from itertools import takewhile
 
-from planc_runtime.engine.recovery.answers import Answer
+from planc_runtime.engine.clients.answers import Answer
 from planc_runtime.engine.recovery.probes import Outage, Probes
 from planc_runtime.engine.recovery.retries import Schedule
 from planc_runtime.engine.recovery.suspects import LoadEnding, Suspect, is_served

@@ -10,8 +10,8 @@ from dataclasses import dataclass
 from math import inf
 from typing import TYPE_CHECKING
 
+from planc_runtime.engine.clients.answers import depends_on_state
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.recovery.answers import depends_on_state
 from planc_runtime.engine.recovery.healing import Healings, has_exited
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.failed_steps import StepEnding

@@ -10,10 +10,10 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from itertools import islice
 
+from planc_runtime.engine.clients.answers import Answer, depends_on_state, is_read_only, may_block
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.overload.patience import Patience
 from planc_runtime.engine.recovery import messages
-from planc_runtime.engine.recovery.answers import Answer, depends_on_state, is_read_only, may_block
 from planc_runtime.engine.recovery.damaged_keys import damaged_keys
 from planc_runtime.engine.recovery.exemptions import Excuse, Exemptions, caused_by
 from planc_runtime.engine.recovery.later_restarts import unfinished_outages

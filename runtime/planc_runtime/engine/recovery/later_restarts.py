@@ -6,7 +6,7 @@ from bisect import bisect_left
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from planc_runtime.engine.recovery.answers import Answer
+from planc_runtime.engine.clients.answers import Answer
 from planc_runtime.engine.recovery.healing import Healing
 from planc_runtime.engine.recovery.suspects import Suspect, answers_to
 from planc_runtime.engine.recovery.tolerance import FEWEST, MOST

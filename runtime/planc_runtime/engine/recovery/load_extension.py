@@ -12,10 +12,10 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 
 from planc_runtime.engine.calls.source_reader import SourceReader
+from planc_runtime.engine.clients.answers import Answer
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.overload.patience import Patience, recovery_bound
 from planc_runtime.engine.recovery import messages
-from planc_runtime.engine.recovery.answers import Answer
 from planc_runtime.engine.recovery.exemptions import Exemptions
 from planc_runtime.engine.recovery.healing import Healing
 from planc_runtime.engine.recovery.lasting_errors import LastingErrors

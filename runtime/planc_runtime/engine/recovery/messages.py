@@ -6,9 +6,9 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
 from planc_runtime.checkers.operation_formatting import plural, value_text
+from planc_runtime.engine.clients.answers import Answer
 from planc_runtime.engine.nodes.log_tail import excerpt
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.recovery.answers import Answer
 from planc_runtime.engine.recovery.probes import Outage
 from planc_runtime.engine.recovery.suspects import Suspect, answers_to, is_served
 from planc_runtime.engine.state.run_notes import RecoveryBound

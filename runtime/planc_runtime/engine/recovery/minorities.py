@@ -14,8 +14,8 @@ from contextlib import asynccontextmanager
 from dataclasses import dataclass, replace
 
 from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.engine.clients.answers import Answer
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.recovery.answers import Answer
 from planc_runtime.engine.recovery.exemptions import Minority, is_program
 from planc_runtime.engine.recovery.healing import has_exited
 from planc_runtime.engine.recovery.lasting_errors import LastingErrors

@@ -8,9 +8,9 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from planc_runtime.clients.routing import MISDIRECTED
+from planc_runtime.engine.clients.answers import Answer, answer_of, may_block
 from planc_runtime.engine.clients.sent_operations import is_unauthorized
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.recovery.answers import Answer, answer_of, may_block
 from planc_runtime.engine.recovery.retries import Retries, Schedule
 from planc_runtime.engine.recovery.sender import Sender
 from planc_runtime.engine.recovery.suspects import Suspect

@@ -8,9 +8,9 @@ from dataclasses import dataclass, field
 from math import inf
 
 from planc_runtime.checkers.operation_formatting import plural
+from planc_runtime.engine.clients.answers import is_read_only, may_block
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
-from planc_runtime.engine.recovery.answers import is_read_only, may_block
 from planc_runtime.engine.recovery.probes import Probes
 from planc_runtime.engine.recovery.readiness import WaitReady
 from planc_runtime.engine.recovery.retries import Schedule

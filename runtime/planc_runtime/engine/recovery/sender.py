@@ -13,11 +13,11 @@ from typing import Any
 
 from planc_runtime.clients.connect import connect
 from planc_runtime.clients.spec import ClientSpec
+from planc_runtime.engine.clients.answers import is_read_only
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
 from planc_runtime.engine.loads.runner import LoadRunner
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
-from planc_runtime.engine.recovery.answers import is_read_only
 from planc_runtime.engine.recovery.healing import has_exited
 from planc_runtime.engine.recovery.suspects import Suspect, is_served
 from planc_runtime.engine.recovery.tolerance import MOST

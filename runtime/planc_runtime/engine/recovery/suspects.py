@@ -11,8 +11,8 @@ from dataclasses import dataclass, field, replace
 from itertools import groupby
 
 from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.engine.clients.answers import Answer, answer_of, is_read_only, may_block
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.engine.recovery.answers import Answer, answer_of, is_read_only, may_block
 from planc_runtime.engine.recovery.healing import Healing
 from planc_runtime.engine.recovery.tolerance import (
     BASELINE,

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from itertools import takewhile
 from math import ceil
 
-from planc_runtime.engine.recovery.answers import Answer
+from planc_runtime.engine.clients.answers import Answer
 
 FEWEST, MOST = 3, 10
 """The requests by which an ending is judged. One success is not a recovery."""
