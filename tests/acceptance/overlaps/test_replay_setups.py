@@ -34,9 +34,11 @@ client api over http on port 8000 {{
   vote(show)      POST "/vote/{{show}}"
 }}
 scenario "overlaps" {{
-  let show = call api.create(unique_number()) on web
   expect exec "cat migrated" on web has output == "yes\\n"
-  explore together {{ call api.vote(show) }}
+  explore together {{
+    let show = call api.create(unique_number()) on web
+    call api.vote(show)
+  }}
 }}
 """
 
@@ -60,6 +62,8 @@ def test_a_replay_copies_the_setup_until_a_migration_is_added(folder):
         [scenario] = project.glob("reports/*/scenarios/*")
         assert "xfail duplicate by api.vote" in done.stdout, done.stdout + done.stderr
         summary, log = ScenarioSummary.find(scenario), (scenario / "setups.log").read_text()
+        unawaited = "no job was awaited, because the last run showed none: api.create"
+        assert (unawaited in summary.remarks) == bool(options)
         return "in an earlier run" in log, [e for e in summary.remarks if "this replay" in e]
 
     assert run() == (False, [])

@@ -297,6 +297,8 @@ class Conclusion:
         if reads := [each.entry.call.name for each in tally.writing_reads if not each.is_write]:
             yield f"taken for reads, but they change a table: {_listed(reads)}; {DECLARE_WRITE}"
         yield from observer.databases.unread
+        if prompt := sorted(session.study.unfollowed):
+            yield f"no job was awaited, because the last run showed none: {_listed(prompt)}"
         if spared := " and ".join(sorted(set(tally.spared))):
             yield f"only some writes met {spared}; `planc hunt` tries the others"
         if tally.void:

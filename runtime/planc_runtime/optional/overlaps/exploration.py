@@ -15,6 +15,7 @@ from planc_runtime.optional.databases.contents import DatabaseError
 from planc_runtime.optional.overlaps.conclusion import TEXT, Conclusion
 from planc_runtime.optional.overlaps.further_stacks import FirstStack, serve
 from planc_runtime.optional.overlaps.missed_jobs import MissedJobs
+from planc_runtime.optional.overlaps.prompt_calls import PromptCalls
 from planc_runtime.optional.overlaps.runs import Runner
 from planc_runtime.optional.overlaps.search import Search
 from planc_runtime.optional.overlaps.trials import Subject, Trial
@@ -45,10 +46,15 @@ async def explore(
         await _explore_on_further_stack(conclusion, pool)
         return
     first_stack = FirstStack(search, conclusion, pool)
+    prompt_calls = PromptCalls(config, len(recorder.notes.explorations))
+    if search.selection:
+        session.study.unfollowed = prompt_calls.read() - set(search.selection)
     try:
         if seconds is None:
             await first_stack.invite()
         await session.run()
+        if session.study.is_sought:
+            prompt_calls.write(session)
         if conclusion.record_broken_calls() and not block.is_whole_session:
             return
         # An invariant may need the result of any call.

@@ -53,6 +53,8 @@ class Study:
     declared: Sequence[DeclaredJob] = ()
     is_sought: bool = True
     """A run without trials needs no scripts."""
+    unfollowed: Collection[str] = ()
+    """The calls of which a replay knows that they have no job."""
     seconds: float = 0.0
     """The time spent on the study, which a block's `for` does not count."""
     ticks: Ticks = field(default_factory=Ticks)
@@ -75,6 +77,8 @@ class Study:
 
     async def follow(self, write: Entry, recording: Recording) -> None:
         """Go on recording until the end of a write's window."""
+        if write.call.name in self.unfollowed:
+            return
         left = recording.answered + self.window_of(write) - self.ledger.observer.now()
         await recording.follow(left)
         self.seconds += max(0.0, left)

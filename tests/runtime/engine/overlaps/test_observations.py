@@ -155,12 +155,13 @@ def test_the_search_after_a_failed_restore_gets_all_its_further_trials(monkeypat
 
 def test_an_interrupt_keeps_the_findings_so_far(monkeypatch):
     monkeypatch.setattr(exploration, "Conclusion", conclusion := Mock())
+    monkeypatch.setattr(exploration, "PromptCalls", Mock())
     search = new_search()
     search.services = Mock(workers=set())
     search.runner.session.run = AsyncMock(side_effect=asyncio.CancelledError)
 
     with pytest.raises(asyncio.CancelledError):
-        asyncio.run(exploration.explore(Mock(options=Options()), Mock(), search.block, search))
+        asyncio.run(exploration.explore(Mock(options=Options()), MagicMock(), search.block, search))
 
     conclusion().record_findings.assert_called_once()
 

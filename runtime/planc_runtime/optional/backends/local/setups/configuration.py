@@ -16,7 +16,9 @@ from planc_runtime.interfaces.setups import Reuse, SetupStep
 _FORMAT = 2
 _OF_THE_CALLER = frozenset({"_", "OLDPWD", "SHLVL"})
 """Variables in which a shell notes how it has started planc."""
-_OF_THE_RUN = frozenset({"PLANC_FILES", "PLANC_NODE_TMPDIR", "PLANC_TERMINAL", "PLANC_BUDGET"})
+_OF_THE_RUN = frozenset(
+    {"PLANC_FILES", "PLANC_NODE_TMPDIR", "PLANC_TERMINAL", "PLANC_BUDGET", "PLANC_STACKS"}
+)
 _NODE = "PLANC_NODE"
 
 
