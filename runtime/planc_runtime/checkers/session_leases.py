@@ -1,4 +1,4 @@
-"""The lifetime of locks that belong to a session, as in ZooKeeper and etcd.
+"""The lifetime of locks that belong to a session, as in etcd.
 
 A client's library keeps its session alive with heartbeats, which the history does not show. planc
 takes them to arrive until the first fault begins or the client ends. After that, only a grant shows

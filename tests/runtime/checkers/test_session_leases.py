@@ -26,7 +26,7 @@ def refusal(at: float) -> Operation:
     [
         pytest.param([refusal(60)], inf, False, 65, id="heartbeats arrive without a fault"),
         pytest.param([refusal(60)], 20, False, 25, id="a fault may stop them"),
-        pytest.param([refusal(24), refusal(60)], 20, False, 25, id="a refusal proves nothing"),
+        pytest.param([refusal(24), refusal(60)], 20, False, 25, id="a refusal is no sign of life"),
         pytest.param([grant(24), grant(28)], 20, False, 33, id="each grant extends the session"),
         pytest.param([grant(24), grant(30)], 20, False, 29, id="a late grant may be in a new one"),
         pytest.param([grant(24, "n2")], 20, False, 25, id="each node has its own session"),

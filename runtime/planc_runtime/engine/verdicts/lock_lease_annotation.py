@@ -58,7 +58,7 @@ class Leases:
             if client is None or client.lease is None:
                 return operation
             if client.has_sessions and operation.outcome is Outcome.UNKNOWN:
-                return _with_lease(operation, client, 0.0)  # It proves nothing about its session.
+                return _with_lease(operation, client, 0.0)  # Its session may be over.
             return _with_lease(operation, client, lifetimes.get(operation.index, client.lease))
 
         return History([leased(operation) for operation in history])
