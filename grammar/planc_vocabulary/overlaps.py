@@ -1,4 +1,4 @@
-"""The kinds of harm for which `explore together` fails, by the names that `xfail` accepts."""
+"""The kinds of harm that `explore together` reports, by the names that `xfail` accepts."""
 
 from __future__ import annotations
 
@@ -45,12 +45,23 @@ class Harm(StrEnum):
     DOUBLE_WRITE = "double-write"
     """A write meets a fault and is acknowledged, but it is stored twice."""
     BOTH_SUCCEED = "both-succeed"
-    """Two calls that exclude each other in series both succeed, and the tables show it."""
+    """Two calls that exclude each other in series both succeed."""
     NOT_SERIAL = "not-serial"
-    """Two calls succeed, and the tables and a structured read match neither serial order."""
+    """Two calls overlap, and end as neither serial order does in some other way."""
     DOUBLE_EFFECT = "double-effect"
-    """Two calls overlap, and a mock gets more requests than in either serial order."""
+    """Two calls overlap, and a mock gets more requests than in series."""
     LOST_AMOUNT = "lost-amount"
     """A write stops half-way and destroys an amount, or its retry takes the amount again."""
     NO_RECOVERY = "no-recovery"
     """A write keeps failing after an incident has ended."""
+    UNFINISHED_WRITE = "unfinished-write"
+    """A write stops half-way, and does not end as the whole write does, also after a retry."""
+    REPEATED_EFFECT = "repeated-effect"
+    """A write stops half-way, and its retry sends a request to a mock again."""
+    STALE_READ = "stale-read"
+    """A cached read keeps its old answer after an overlap."""
+
+    @property
+    def needs_decision(self) -> bool:
+        """Whether only the plan can say if it matters, so that it is inconclusive by itself."""
+        return self in (Harm.UNFINISHED_WRITE, Harm.REPEATED_EFFECT, Harm.STALE_READ)

@@ -64,6 +64,19 @@ def donate(sql):
 
 def announce(sql):
     change_state(sql, "announced")
+    mail()
+
+
+def remind(sql):
+    """The state is a lock, which two calls can get. The later one mostly has nothing to do."""
+    change_state(sql, "reminding")
+    if sql("select 1 from reading_sessions where expired = 0"):
+        mail()
+        sql("update reading_sessions set expired = 1")
+    sql("update books set state = 'new'")
+
+
+def mail():
     headers = {"Idempotency-Key": "book-1"} if "keyed" in MODE else {}
     request = urllib.request.Request(
         os.environ["MAIL"] + "/mails", json.dumps({}).encode(), headers
@@ -132,7 +145,7 @@ def connect_with_function(connect=theatre.connect):
 
 
 if __name__ == "__main__":
-    writes = (lend, reserve, buy, sell, donate, announce, draw, give, prolong, wish, scan)
+    writes = (lend, reserve, buy, sell, donate, announce, draw, give, prolong, wish, scan, remind)
     theatre.ROUTES = (theatre.login, *writes, tickets, total, copies)
     if "index" in MODE:
         theatre.connect = connect_with_function

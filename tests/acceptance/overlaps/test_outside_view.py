@@ -36,6 +36,7 @@ client api over http on port 8000 {
   sell()      POST "/sell"
   donate()    POST "/donate"
   announce()  POST "/announce"
+  remind()    POST "/remind"
   draw()      POST "/draw"
   give()      POST "/give"
   prolong()   POST "/prolong"
@@ -73,6 +74,7 @@ def failed_lines(summary):
 
 
 EVERYTHING = calls("lend", "sell", "donate", "draw", "give", "prolong", "tickets")
+REMINDERS = "api.remind,api.remind"
 ONE_MAIL = "expect count(mail.requests) <= 1"
 
 
@@ -181,17 +183,12 @@ def test_an_invariant_can_use_a_query(tmp_path):
     assert not any("tables.poorest" in each for each in summary.remarks)
 
 
-def test_an_advisory_has_its_evidence_and_the_line_that_makes_it_fail(tmp_path):
-    summary = explore(tmp_path, "buggy", calls("draw"))
-    [advisory] = (each for each in summary.remarks if each.startswith("advisory"))
-    line = advisory.rpartition(": ")[2]
+def test_a_lock_that_two_calls_get_shows_while_one_waits_for_a_mock(tmp_path):
+    summary = explore(tmp_path, "buggy", calls("remind"), arguments=("run", "--calls", REMINDERS))
 
-    [race] = races(explore(tmp_path, "buggy", [*calls("draw"), line]))
-
-    assert summary.verdict == "passed"
-    assert "\n" not in advisory
-    [reported] = summary.expectations[-1].data["advisories"]
-    assert reported["evidence"] == race.evidence
+    [race] = races(summary)
+    assert race.symptom == "double-effect"
+    assert any("waits for a mock's answer" in each for each in race.evidence)
 
 
 def test_a_write_outside_the_tables_needs_a_line(tmp_path):
@@ -225,7 +222,8 @@ def test_a_write_through_a_function_is_stopped_half_way(tmp_path):
     assert findings(summary) == ['lost-amount by api.give in "cards"']
 
 
-def test_a_read_that_fills_a_cache_is_held(tmp_path):
+def test_a_read_that_stays_stale_is_inconclusive_until_a_line_decides(tmp_path):
     summary = explore(tmp_path, "", calls("lend", "copies"), "postgres")
 
-    assert any("keeps returning the old data" in each for each in summary.remarks)
+    assert summary.verdict == "inconclusive"
+    assert 'allow stale-read by api.copies "REASON"' in summary.because

@@ -10,7 +10,7 @@ import asyncio
 import contextlib
 import json
 import socket
-from collections.abc import Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 from random import Random
@@ -73,6 +73,8 @@ class MockServer:
         self.address = ""
         self.port = 0
         self.requests: list[dict[str, Any]] = []
+        self.before_answer: Callable[[Mapping[str, Any]], Awaitable[None]] | None = None
+        """It is awaited after each request has been recorded, so that it can delay the answer."""
         self._refused: dict[int, Mapping[str, Any]] = {}
 
     def field(self, name: str) -> Any:
@@ -173,6 +175,8 @@ class MockServer:
         self.requests.append(request)
         if connection.body_problem:
             self._remark(f"has not decoded a request: {connection.body_problem}")
+        if self.before_answer is not None:
+            await self.before_answer(request)
         try:
             if (response := await self._answer(request)) is None:
                 writer.transport.abort()

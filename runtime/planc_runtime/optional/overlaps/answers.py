@@ -12,10 +12,11 @@ from urllib.parse import urlsplit
 from planc_runtime.clients.exchange_text import exchange_of
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.reply_class import THROTTLED_STATUSES, UNANSWERED, ReplyClass
-from planc_runtime.optional.overlaps.cell_values import masked
+from planc_runtime.optional.overlaps.cell_values import text_of
 from planc_runtime.plan.expr import CallResult, Expr
 
 Path = tuple[str, ...]
+Leaves = dict[Path, list[str]]
 _LENGTH = "<length>"
 _MAX_DEPTH = 16
 _STRUCTURED = (Mapping, list, tuple, int, float)
@@ -99,11 +100,11 @@ def result_of(reply: Reply, name: str | None = None) -> Expr:
     return CallResult(reply.value, name, None, fields, quotes=(partial(exchange_of, reply),))
 
 
-def leaves_of(reply: Reply) -> dict[Path, list[str]]:
+def leaves_of(reply: Reply) -> Leaves:
     """Return the values of a structured response by their paths, without the order of lists."""
     leaves = defaultdict(list)
     for path, value in _leaves(_document(reply), ()) if is_served(reply) else ():
-        leaves[path].append(masked(value))
+        leaves[path].append(text_of(value))
     return {path: sorted(values) for path, values in leaves.items()}
 
 
@@ -124,7 +125,7 @@ def _leaves(value: Any, path: Path) -> Iterator[tuple[Path, Any]]:
         yield path, value
     elif isinstance(value, Mapping):
         for key, item in value.items():
-            yield from _leaves(item, (*path, masked(key)))
+            yield from _leaves(item, (*path, str(key)))
     else:
         yield (*path, _LENGTH), len(value)
         for item in value:

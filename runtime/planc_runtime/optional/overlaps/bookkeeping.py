@@ -5,7 +5,10 @@
 - A table of traffic is changed by reads too, or only has its times renewed, as a cache does.
 - A stamp is a cell that a read or a login changes.
 
-A service may drop or overwrite these. They still fail a trial if a read shows the difference.
+A service may drop or overwrite these. They still count if an answer or a read shows the difference.
+
+These rules are frozen, because existing plans rely on them. Do not add one: a table that they miss
+gets an `allow` line in its plan.
 """
 
 from __future__ import annotations
@@ -110,8 +113,12 @@ class Bookkeeping:
             for table, rows in change.added.items()
             if all(_may_be_note(row) and not _has_amount(row) for row in rows)
         }
-        notes = self._copy_edits | (descriptions - records)
-        return {table for table in notes if self._appenders[table] > 1}
+        return (self._copy_edits | (descriptions - records)) & self.histories
+
+    @property
+    def histories(self) -> set[str]:
+        """The tables to which several operations add rows."""
+        return {table for table, count in self._appenders.items() if count > 1}
 
     def is_stamp(self, place: Place) -> bool:
         return place in self._changed_by_reads or (place.table, place.column) in self._stamps

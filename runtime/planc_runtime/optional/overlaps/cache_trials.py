@@ -1,4 +1,8 @@
-"""The trials of a read that fills a cache: a write overtakes it while it has the old row."""
+"""The trials of a write and a read that fills a cache. Either can leave the old row in it.
+
+The write may overtake the read after its query. Or the read may come after the write has emptied
+the cache, and before its commit.
+"""
 
 from __future__ import annotations
 
@@ -6,12 +10,12 @@ import asyncio
 from dataclasses import replace
 
 from planc_runtime.optional.overlaps.observer import LATE_WAIT
-from planc_runtime.optional.overlaps.points import points_of, tables_of
+from planc_runtime.optional.overlaps.points import before_commits, points_of, tables_of
+from planc_runtime.optional.overlaps.relevance import CLOCK_STEP
 from planc_runtime.optional.overlaps.runs import Run, Runner
 from planc_runtime.optional.overlaps.sql_traces import mentions
 from planc_runtime.optional.overlaps.stages import Entry, Stage, Start, Write
 from planc_runtime.optional.overlaps.trials import (
-    Advisory,
     Alarm,
     Method,
     Rank,
@@ -20,10 +24,16 @@ from planc_runtime.optional.overlaps.trials import (
     await_hold,
 )
 from planc_runtime.optional.overlaps.views import Telltale, View, telltale_among
+from planc_vocabulary.overlaps import Harm
+
+_WRITE = 1
+"""The index of the write in a trial. The read comes first."""
+_EVICTION_TIME, _COMMIT_DELAY = 0.15, 0.6
+"""Seconds after its last statement in which a write empties the cache, and its commit waits."""
 
 
 class CacheFill:
-    """A `Subject`. A stale entry is only an advisory, because it may be meant to expire."""
+    """A `Subject`. Only the plan can say whether a stale entry may stay until it expires."""
 
     def __init__(self, runner: Runner, read: Entry, write: Entry) -> None:
         self._runner, self._read, self._write = runner, read, Write(write)
@@ -32,12 +42,18 @@ class CacheFill:
         self.entries = (read, write)
         points = (e for e in points_of(read.statements) if mentions(e.statement, tables_of(write)))
         self.pending = [Trial(Method.HOLD, Rank(Round.SECOND), e) for e in list(points)[-1:]]
+        self.pending += (
+            Trial(Method.HOLD, Rank(Round.SECOND, turn=1), point, _WRITE)
+            for point in list(before_commits(write.trace))[-1:]
+            if not write.late.places or point.statement.sender == write.trace[0].sender
+        )
 
     async def study(self) -> bool:
         runner = self._runner
-        for _ in range(2):
+        for pause in (0.0, CLOCK_STEP):
+            await asyncio.sleep(pause)
             run = await runner.alone(self._start, self._write)
-            self._views.append(await self._view(run.stage))
+            self._views += [await self._view(run.stage) for _ in range(2)]
         return runner.has_worked(run)
 
     async def attempt(self, trial: Trial) -> list[Alarm]:
@@ -48,18 +64,22 @@ class CacheFill:
         stage = await runner.session.stage(self._start)
         writes = (Write(self._read), self._write)
         hold = await watch.hold(trial.point.matcher())
-        calls = [asyncio.create_task(runner.send(stage, writes[0]))]
+        first, second = trial.first, 1 - trial.first
+        calls = {first: asyncio.create_task(runner.send(stage, writes[first], first))}
         try:
-            held = await await_hold(hold, calls[0], 0.0)
-            order = [(0, each) for each in watch.statements]
-            calls.append(asyncio.create_task(runner.send(stage, self._write, 1)))
-            await asyncio.wait(calls[1:], timeout=LATE_WAIT)
-            order += [(1, each) for each in watch.statements[len(order) :]]
+            held = await await_hold(hold, calls[first], 0.0)
+            order = [(first, each) for each in watch.statements]
+            if first == _WRITE and not held.is_embedded:
+                await hold.release(delay=_COMMIT_DELAY)
+                await asyncio.sleep(_EVICTION_TIME)
+            calls[second] = asyncio.create_task(runner.send(stage, writes[second], second))
+            await asyncio.wait([calls[second]], timeout=LATE_WAIT)
+            order += [(second, each) for each in watch.statements[len(order) :]]
         finally:
             await hold.release()
-            replies = await asyncio.gather(*calls)
+            replies = await asyncio.gather(*(calls[each] for each in sorted(calls)))
         run = await runner.conclude(stage, writes, replies)
-        alarm = Alarm(Advisory.STALE_READ, self._read, trial, run, (), {}, order, held)
+        alarm = Alarm(Harm.STALE_READ, self._read, trial, run, (), {}, order, held)
         alarms = alarm.of_violations(await runner.violations(run))
         if not alarms and (telltale := await self._lasting_telltale(run)):
             alarms.append(replace(alarm, telltale=telltale))
@@ -79,6 +99,7 @@ class CacheFill:
             return None
         found = None
         async for _ in self._runner.observer.while_repairable(()):
-            if (found := telltale_among(await self._view(run.stage), self._views)) is None:
+            found = telltale_among(await self._view(run.stage), self._views)
+            if found is None or not self._runner.is_patient:
                 break
         return found

@@ -1,4 +1,8 @@
-"""The cells of a row without what differs in every run: the present time, and random ids."""
+"""The cells of a row, in a form that can be compared between runs.
+
+A time near the present is set aside as `NOW`, and keeps its exact value. Equal runs then show
+whether it follows the clock, as `updated_at` does, or is data, as `paid_until` is.
+"""
 
 from __future__ import annotations
 
@@ -24,17 +28,30 @@ _ID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|[0-9a-f]{24,}", re.
 _DECIMAL = re.compile(r"-?(0|[1-9]\d{0,17})(\.\d{1,18})?")
 
 
+class WithPresentTime(str):
+    """A text in which each time near the present has been replaced with `NOW`."""
+
+    __slots__ = ("exact",)
+    exact: str
+
+
+def exact(cell: Any) -> str:
+    return cell.exact if isinstance(cell, WithPresentTime) else str(cell)
+
+
 def cells_of(row: Row) -> Row:
     """Give each field of a JSON document a cell, as in `data.title`. Numbers become Decimal."""
     return {name: cell for column, value in row.items() for name, cell in _cells(column, value, 0)}
 
 
-def without_ids(value: Any) -> Any:
-    return _ID.sub("<id>", value) if isinstance(value, str) else value
-
-
 def masked(value: Any) -> str:
-    return str(without_ids(_text(value)))
+    """Return a text by which something can be recognised again. No comparison rests on it."""
+    return _ID.sub("<id>", _without_now(text_of(value)))
+
+
+def text_of(value: Any) -> str:
+    # Sums of floating-point numbers depend on their order.
+    return str(round(value, 9) if isinstance(value, float) else value)
 
 
 def is_reference(column: str) -> bool:
@@ -57,24 +74,24 @@ def _cells(name: str, value: Any, depth: int) -> Iterator[tuple[str, Any]]:
             yield from _cells(f"{name}.{key}", item, depth + 1)
     elif isinstance(value, list):
         items = (json.dumps(each, sort_keys=True, ensure_ascii=False) for each in value)
-        yield name, f"[{', '.join(sorted(map(_without_now, items), key=without_ids))}]"
+        yield name, f"[{', '.join(sorted(map(_without_now, items)))}]"
         # The length shows a lost item even if the items differ in each run.
         yield f"{name}.length", Decimal(len(value))
     elif value is None or isinstance(value, bool):
         yield name, value
     else:
-        text = _text(value)
+        text = _without_now(text_of(value))
         yield name, Decimal(text) if _DECIMAL.fullmatch(text) else text
 
 
-def _text(value: Any) -> str:
-    # Sums of floating-point numbers depend on their order.
-    return _without_now(str(round(value, 9) if isinstance(value, float) else value))
-
-
 def _without_now(text: str) -> str:
-    """Mask the times of today in any zone. Another time, such as a due date, is data."""
-    return _TIME.sub(lambda found: NOW if _is_now(found) else found[0], text)
+    """Set aside the times of today in any zone."""
+    replaced = _TIME.sub(lambda found: NOW if _is_now(found) else found[0], text)
+    if replaced == text:
+        return text
+    cell = WithPresentTime(replaced)
+    cell.exact = text
+    return cell
 
 
 def _is_now(found: re.Match[str]) -> bool:

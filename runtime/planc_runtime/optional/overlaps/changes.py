@@ -9,6 +9,7 @@ For example, a call that takes 30 grams from a jar and adds a vote has these fac
 
 from __future__ import annotations
 
+import time
 from collections import Counter, defaultdict
 from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -17,7 +18,13 @@ from enum import IntEnum
 from typing import Any, NamedTuple
 
 from planc_runtime.optional.databases.contents import Contents, Row, TableRows
-from planc_runtime.optional.overlaps.cell_values import NOW, cells_of, is_generated, without_ids
+from planc_runtime.optional.overlaps.cell_values import (
+    NOW,
+    WithPresentTime,
+    cells_of,
+    exact,
+    is_generated,
+)
 
 
 class Aspect(IntEnum):
@@ -59,6 +66,8 @@ class Place(NamedTuple):
 Facts = Mapping[Place, Hashable]
 RowNames = Mapping[tuple[str, str], str]
 """Names for fresh records by table and key, which are the same in each set of such records."""
+CHANGED = "<changed>"
+"""The fact of a cell that gets another value in each run, such as a salted hash."""
 _EMPTY = TableRows((), ())
 
 
@@ -71,6 +80,9 @@ class Change:
     new_ids: dict[str, set[str]] = field(default_factory=dict)
     stamped: set[tuple[str, str]] = field(default_factory=set)
     """The columns of earlier rows that have got the present time, each with its table."""
+    times: dict[Place, Hashable] = field(default_factory=dict)
+    """The exact values of the places that have got a time near the present."""
+    read_at: float = field(default_factory=time.time, compare=False)
     shared: set[Place] = field(default_factory=set)
     """The places outside the fresh records, which begin each run with another value."""
 
@@ -94,7 +106,8 @@ class Change:
         added = {
             table: rows for table, rows in self.added.items() if Place(Aspect.ADDED, table) in facts
         }
-        return replace(self, facts=facts, added=added)
+        times = {place: fact for place, fact in self.times.items() if place.part not in parts}
+        return replace(self, facts=facts, added=added, times=times)
 
     def value_at(self, place: Place) -> Any:
         _, after = self.rows.get((place.table, place.row), (None, None))
@@ -186,16 +199,33 @@ def _compare(
         change.facts |= facts
         if fresh is not None and (table, key) not in fresh:
             change.shared.update(facts)
+        # Fresh records begin with the present time, so a coarse clock may not show a renewal.
+        if fresh is None and now is not None:
+            change.times.update(_new_times(table, name, cells, now))
     if added := list(came.values()):
         change.added[table] = added
         change.facts.update(facts_of_new_rows(table, added))
+        change.times.update(_times_of_new_rows(table, added) if fresh is None else ())
+
+
+def _new_times(table: str, name: str, before: Row, after: Row) -> Iterator[tuple[Place, Hashable]]:
+    for column, cell in after.items():
+        if isinstance(cell, WithPresentTime) and cell.exact != exact(before.get(column)):
+            yield Place(Aspect.CELL, table, name, column), repr(cell.exact)
+
+
+def _times_of_new_rows(table: str, rows: Sequence[Row]) -> Iterator[tuple[Place, Hashable]]:
+    cells = (each for row in rows for each in row.items())
+    for column in {column for column, cell in cells if isinstance(cell, WithPresentTime)}:
+        values = sorted(exact(row.get(column)) for row in rows)
+        yield Place(Aspect.VALUES, table, "", column), tuple(values)
 
 
 def facts_of_new_rows(table: str, rows: Sequence[Row]) -> Iterator[tuple[Place, Hashable]]:
     if rows:
         yield Place(Aspect.ADDED, table), len(rows)
     for column in dict.fromkeys(column for row in rows for column in row):
-        values = sorted(str(without_ids(row.get(column))) for row in rows)
+        values = sorted(str(row.get(column)) for row in rows)
         yield Place(Aspect.VALUES, table, "", column), tuple(values)
 
 
@@ -233,5 +263,5 @@ def _row_facts(
         old, new = before.get(column), after.get(column)
         if old != new:
             are_numbers = isinstance(old, Decimal) and isinstance(new, Decimal)
-            fact = after[column] - before[column] if are_numbers else repr(without_ids(new))
+            fact = after[column] - before[column] if are_numbers else repr(new)
             yield Place(Aspect.CELL, table, name, column), fact

@@ -59,7 +59,8 @@ class Conclusion:
 
     def announce_findings(self, alarms: Sequence[Alarm]) -> None:
         # A later alarm may show that an `xfail` line covers an earlier one.
-        for alarm, _ in () if self.block.known else findings_among(alarms, ()):
+        failures = [each for each in alarms if not each.is_undecided]
+        for alarm, _ in () if self.block.known else findings_among(failures, ()):
             self.recorder.announce(_location_of(alarm), TEXT, finding_text.headline(alarm))
 
     def record_broken_calls(self) -> bool:
@@ -102,11 +103,10 @@ class Conclusion:
         untested += gaps_without_trials(self.search) if is_dry else gaps
         untested += gaps_of_missed_jobs(self.missed_jobs, untested)
         unaccepted = [each for each in untested if not self._is_accepted(each)]
-        advisories = list(self._advisories([alarm for alarm, _ in findings]))
+        advisories = list(self._advisories([*(e for e, _ in findings), *self._undecided()]))
         remarks = [
             *_gap_texts([each for each in untested if each not in unaccepted], with_line=False),
             *map(_advisory_line, advisories),
-            *self._server_errors(),
             *dict.fromkeys(note for each in stacks for note in each.notes),
         ]
         for known in self.block.known:
@@ -129,7 +129,7 @@ class Conclusion:
             "trial_list": [each._asdict() for each in tally.listed],
             "advisories": [
                 {"headline": finding_text.headline(each), "evidence": finding_text.evidence(each)}
-                for each in advisories
+                for each in (*self._undecided(), *advisories)
             ],
         }
         tested = [name for name, state in account.items() if state is _TESTED]
@@ -145,7 +145,12 @@ class Conclusion:
         self.recorder.record_expectation(self.block.location, TEXT, verdict)
 
     def _findings(self) -> list[tuple[Alarm, KnownHarm | None]]:
-        return findings_among(self.search.alarms, self.block.known)
+        findings = findings_among(self.search.alarms, self.block.known)
+        return [(alarm, known) for alarm, known in findings if known or not alarm.is_undecided]
+
+    def _undecided(self) -> list[Alarm]:
+        findings = findings_among(self.search.alarms, self.block.known)
+        return [alarm for alarm, known in findings if alarm.is_undecided and not known]
 
     def _replay(self, alarm: Alarm) -> str:
         options, summary = self.config.options, self.recorder.summary
@@ -194,13 +199,6 @@ class Conclusion:
                 reported.append(alarm)
                 yield alarm
 
-    def _server_errors(self) -> Iterator[str]:
-        if calls := self.search.tally.server_errors:
-            yield (
-                "got a server error or no response only in an overlap, without harm to the "
-                f"tables: {_listed(calls)}"
-            )
-
     def _is_accepted(self, gap: Gap) -> bool:
         if gap.is_idle and self.config.declaration.idle_faults:
             return True
@@ -223,6 +221,7 @@ class Conclusion:
     def _doubts(self) -> Iterator[str]:
         """Yield the reasons why a pass would claim more than the trials have shown."""
         tally, session = self.search.tally, self.search.runner.session
+        yield from map(finding_text.question, self._undecided())
         for alarm, known in findings_among(tally.unconfirmed, self.block.known):
             alike = (each for each in self._harms() if each.kind is alarm.kind)
             if known is None and not any(map(alarm.has_cause_of, alike)):

@@ -11,6 +11,7 @@ from typing import Any
 from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.clients.exchange_text import exchange_of
 from planc_runtime.interfaces.sql_statements import SqlStatement
+from planc_runtime.optional.overlaps.cell_values import WithPresentTime
 from planc_runtime.optional.overlaps.changes import Aspect, Place
 from planc_runtime.optional.overlaps.invariants import Violation
 from planc_runtime.optional.overlaps.lost_jobs import abandoned
@@ -18,7 +19,7 @@ from planc_runtime.optional.overlaps.runs import Run
 from planc_runtime.optional.overlaps.sql_traces import mentions
 from planc_runtime.optional.overlaps.trials import Advisory, Alarm, Method
 from planc_runtime.plan.excerpts import EXAMINED, excerpt
-from planc_vocabulary.overlaps import Harm, Incident
+from planc_vocabulary.overlaps import ADVISORY, Harm, Incident
 
 _WIDTH = 74
 """What a terminal of 80 columns leaves for evidence."""
@@ -42,6 +43,9 @@ _REMEDIES = {
     Harm.NOT_SERIAL: "add a unique index, or read the rows that the write depends on {lock}",
     Harm.DOUBLE_EFFECT: "read the row {lock}, and send an idempotency key",
     Harm.LOST_AMOUNT: "make the whole write one transaction",
+    Harm.UNFINISHED_WRITE: "make the whole write one transaction, with an outbox for its requests",
+    Harm.REPEATED_EFFECT: "send an idempotency key that is the same in the retry",
+    Harm.STALE_READ: "put the row's version into the cache's key, or store only newer versions",
 }
 _INCIDENT_REMEDIES = {
     Harm.PARTIAL_WRITE: "answer only after a commit that is durable",
@@ -63,8 +67,19 @@ def headline(alarm: Alarm) -> str:
     return f"{_occasion(alarm)}, {_consequence(alarm)}"
 
 
+def question(alarm: Alarm) -> str:
+    """Describe a harm that only the plan can weigh, with the line for each answer."""
+    return (
+        f"{headline(alarm)}; if that is harmless, write "
+        f'`allow {alarm.kind} {target(alarm)} "REASON"` in the block, '
+        f"and if it is a bug, `expect no {ADVISORY} {target(alarm)}`"
+    )
+
+
 def _occasion(alarm: Alarm) -> str:
     name = alarm.culprit.call.name
+    if name not in alarm.calls:
+        name = alarm.calls[0]
     if (fault := alarm.trial.incident) is not None:
         if fault.kind in (Incident.CRASH, Incident.UPGRADE):
             return f"when `{fault.describe()}` follows the answer to {name}"
@@ -84,28 +99,37 @@ def _occasion(alarm: Alarm) -> str:
 
 
 def _consequence(alarm: Alarm) -> str:
-    place = _name_of(alarm.places[0]) if alarm.places else "a read"
+    place = _name_of(alarm.places[0]) if alarm.places else "a response"
+    read = alarm.telltale.read.call.name if alarm.telltale else ""
     if isinstance(kind := alarm.kind, Violation):
         return f"the invariant is false: {kind.measured}"
     match kind:
         case Harm.LOST_UPDATE if alarm.places[0].aspect is Aspect.SENT:
             return f"both succeed, but a request to {place} is missing"
         case Harm.DOUBLE_EFFECT:
-            return f"{place} gets more requests than in either serial order"
+            return f"{place} gets more requests than in series"
         case Harm.BOTH_SUCCEED:
             return f"both succeed and change {place}, although in series the second is refused"
-        case Harm.NOT_SERIAL:
-            assert alarm.telltale is not None
-            read = alarm.telltale.read.call.name
+        case Harm.NOT_SERIAL if alarm.telltale and alarm.places:
             return f"{place} and the response of {read} are as after neither serial order"
+        case Harm.NOT_SERIAL if alarm.telltale:
+            return f"the response of {read} is as in neither serial order"
+        case Harm.NOT_SERIAL | Advisory.BOOKKEEPING:
+            return f"{place} is as after neither serial order"
+        case Advisory.MIXED_ANSWERS:
+            return "the tables are right, but the responses come from different serial orders"
+        case Advisory.SERVER_ERROR:
+            return "it gets a server error or no response, without harm to the tables"
         case Harm.LOST_AMOUNT:
             return (
                 f"it changes {place} without the rest of the write, and a retry does not undo that"
             )
-        case Advisory.STALE_READ:
-            return "it keeps returning the old data for 5 s"
-        case Advisory.EFFECT_AGAIN:
+        case Harm.STALE_READ:
+            return f"{read} keeps returning the old data for 5 s"
+        case Harm.REPEATED_EFFECT:
             return f"a retry sends its request to {place} again"
+        case Harm.LOST_UPDATE if alarm.telltale:
+            return f"{read} returns a value that {place} does not keep"
         case Advisory.REPAIRED:
             return f"{place} is incomplete until the service repairs it"
         case Harm.LOST_UPDATE if _outlives_deletion(alarm):
@@ -122,20 +146,29 @@ def _consequence(alarm: Alarm) -> str:
             return f"it is acknowledged, but its change of {place} is missing"
         case Harm.DOUBLE_WRITE:
             return f"it is acknowledged once, and stored twice in {place}"
-        case Advisory.NOT_SERIAL:
-            return f"{place} is as after neither serial order"
         case Advisory.NOT_RECURRING:
             return f"{place} was wrong once, but not when the trial was repeated"
-        case Advisory.UNFINISHED_BY_RETRY:
-            assert alarm.retry is not None
-            response = _cut(exchange_of(alarm.retry).response, _WIDTH)
-            return f"{place} stays incomplete, and a retry cannot finish it: it gets {response}"
+        case Harm.UNFINISHED_WRITE:
+            return _unfinished(alarm, place)
+        case Advisory.MISSING_NOTE:
+            return f"it is stored, but its entry in {place} is missing"
         case Advisory.DOUBTFUL_ACKNOWLEDGEMENT:
             return f"its response looks as usual, but its change of {place} is missing"
         case Advisory.NEEDS_RESTART:
             return "it keeps failing for 3 s, so planc restarted the service"
         case Advisory.REMAINDER:
             return "it leaves a part of its rows, which breaks no read of the block"
+
+
+def _unfinished(alarm: Alarm, place: str) -> str:
+    if alarm.trial.method.is_overlap:
+        return f"one fails, and leaves {place} half done"
+    state = f"{place} does not end as after the whole write"
+    if alarm.places[0].aspect is Aspect.SENT:
+        state = f"its request to {place} is missing"
+    if alarm.retry is None:
+        return f"it is acknowledged, but {state}"
+    return f"{state}, although a retry gets {_cut(exchange_of(alarm.retry).response, _WIDTH)}"
 
 
 def _name_of(place: Place) -> str:
@@ -167,6 +200,8 @@ def side_by_side(alarm: Alarm, *, is_whole: bool) -> list[Line]:
             texts = [f"(on {statement.sender}) {text}" for text in texts]
         if statement is alarm.held:
             texts.append(_EVENTS[alarm.trial.method])
+            if alarm.trial.holds_request:
+                texts.append("(it goes on while the other waits for a mock's answer)")
         lines += [tuple(e if at == index else "" for at in range(len(letters))) for e in texts]
     return [*lines, tuple(f"-> {each.response}" for each in exchanges)]
 
@@ -280,7 +315,13 @@ def _row_after(run: Run, place: Place, names: Sequence[str], alarm: Alarm) -> st
     changes = (each.change for each in (alarm.run, *alarm.references.values()))
     before = next((each.rows[key][0] for each in changes if key in each.rows), {})
     _, after = run.change.rows.get(key, (before, before))
+    if after is not None and place.column in after:
+        after = {**after, place.column: _with_time(after[place.column])}
     return "deleted" if after is None else _cells(after, names or list(after)[:_SHOWN_COLUMNS])
+
+
+def _with_time(cell: Any) -> Any:
+    return cell.exact if isinstance(cell, WithPresentTime) else cell
 
 
 def _cells(row: Any, names: Sequence[str]) -> str:

@@ -19,7 +19,7 @@ from planc_runtime.optional.overlaps.answers import is_broken, is_throttled
 from planc_runtime.optional.overlaps.broken_reads import distinct
 from planc_runtime.optional.overlaps.incidents import Incidents
 from planc_runtime.optional.overlaps.interruption_trials import Interruptions
-from planc_runtime.optional.overlaps.oracle import Difference, Outcome, judge_interruption
+from planc_runtime.optional.overlaps.oracle import Difference, Outcome
 from planc_runtime.optional.overlaps.points import Point, commits_of_records, points_of, tables_of
 from planc_runtime.optional.overlaps.repeatability import repeatable_run
 from planc_runtime.optional.overlaps.runs import Run, Runner
@@ -102,6 +102,7 @@ class IncidentTrials(Interruptions):
         run = await self._read_outcome(stage, reply, fault)
         alarm = Alarm(Advisory.REMAINDER, self._entry, trial, run, (), {"whole": self._whole})
         alarms = await self._judge(alarm)
+        remainder = next((each for each in alarms if self._needs_retry(each)), None)
         if self._incidents.unrecoverable.intersection(nodes):
             # That is reported already, and waiting for it again would cost a minute per write.
             await self._services.restart(self._servers)
@@ -112,6 +113,9 @@ class IncidentTrials(Interruptions):
             await self._services.restart(self._servers)
             await runner.sender.close()
             return [*alarms, replace(alarm, kind=Harm.NO_RECOVERY, broken=failure)]
+        if remainder and (difference := self._difference(remainder.run)):
+            await self._return_to(remainder.run)
+            alarms = await self._judge_retry(remainder, difference)
         if runner.invariants.checks and not stage.start.is_fresh:
             await runner.session.return_to(run.end)
             alarms += alarm.of_violations(await runner.violations(run))
@@ -212,19 +216,15 @@ class IncidentTrials(Interruptions):
             )
         return run
 
-    def _difference(self, run: Run) -> Difference | None:
+    def _outcome(self, run: Run) -> Outcome:
         """A start may clear locks, sessions or caches, which no write of the block is about."""
         records = {table for entry in self._runner.session.writes for table in tables_of(entry)}
-
-        def of_records(outcome: Outcome) -> Outcome:
-            facts = {place: fact for place, fact in outcome.facts.items() if place.table in records}
-            return replace(outcome, facts=facts, all_facts=facts)
-
-        trial, whole = (of_records(self._runner.outcome(each)) for each in (run, self._whole))
-        return judge_interruption(trial, whole)
+        outcome = super()._outcome(run)
+        facts = {place: fact for place, fact in outcome.facts.items() if place.table in records}
+        return replace(outcome, facts=facts, all_facts=facts)
 
     async def _judge(self, alarm: Alarm) -> list[Alarm]:
-        """Only the tables count, because the service may not have recovered yet."""
+        """Reads and the retry have to wait, because the service may not have recovered yet."""
         run, observer = alarm.run, self._runner.observer
         if (first := self._difference(run)) is None:
             return []
@@ -234,22 +234,28 @@ class IncidentTrials(Interruptions):
             self._is_polled = bool(named_in(observer.statements, run.change.tables))
         if (difference := self._difference(run)) is None:
             return [replace(alarm, kind=Advisory.REPAIRED, places=first.places)]
-        kind: Harm | Advisory = difference.harm or Advisory.REMAINDER
-        if self._is_doubtful(run, difference):
-            kind = Advisory.DOUBTFUL_ACKNOWLEDGEMENT
-        elif kind is Advisory.REMAINDER and self._runner.outcome(run).acknowledged[0]:
-            return []  # Nothing is missing, and a value may depend on the time or on the process.
-        return [replace(alarm, kind=kind, run=run, places=difference.places)]
+        alarm = replace(alarm, run=run, places=difference.places)
+        has_failed = not self._outcome(run).acknowledged[0]
+        if difference.harm.needs_decision and (has_failed or difference.needs_read):
+            return [alarm]
+        return [replace(alarm, kind=self._kind_of(run, difference))]
 
-    def _is_doubtful(self, run: Run, difference: Difference) -> bool:
-        if difference.harm is not Harm.PARTIAL_WRITE:
-            return False
+    def _needs_retry(self, alarm: Alarm) -> bool:
+        """Fresh records cannot be brought back once the service has recovered."""
+        has_failed = not self._outcome(alarm.run).acknowledged[0]
+        return alarm.kind is Advisory.REMAINDER and has_failed and not self._start.is_fresh
+
+    def _kind_of(self, run: Run, difference: Difference) -> Harm | Advisory:
         is_late = self._entry.late.tables.issuperset(place.table for place in difference.places)
-        if is_late and (self._is_polled or self._services.workers):
-            return True  # The job may be delivered again once its lease has ended.
-        if not (self._runner.outcome(run).facts or self._was_disturbed):
-            return False  # The page came before the fault, so it cannot have reported an error.
-        return super()._is_doubtful(run, difference)
+        is_unfinished = difference.harm in (Harm.PARTIAL_WRITE, Harm.UNFINISHED_WRITE)
+        if is_unfinished and is_late and (self._is_polled or self._services.workers):
+            # The job may be delivered again once its lease has ended.
+            return Advisory.DOUBTFUL_ACKNOWLEDGEMENT
+        return super()._kind_of(run, difference)
+
+    def _may_tell(self, run: Run) -> bool:
+        """A page that came before the fault cannot have reported an error."""
+        return self._was_disturbed and super()._may_tell(run)
 
     async def _working_reads(self) -> list[Entry]:
         stage = (await self._runner.alone(self._start, self._write)).stage

@@ -3,16 +3,28 @@
 from __future__ import annotations
 
 import asyncio
+from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
 
 from planc_runtime.engine.nodes.node import ClusterNode
-from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.optional.overlaps.amounts import is_unbalanced, taken_again, taken_amounts
 from planc_runtime.optional.overlaps.answers import is_broken, is_page
 from planc_runtime.optional.overlaps.broken_reads import BrokenReads
-from planc_runtime.optional.overlaps.changes import Aspect, Change, Facts, change_between, is_amount
-from planc_runtime.optional.overlaps.oracle import Difference, differing, judge_interruption
+from planc_runtime.optional.overlaps.changes import (
+    Aspect,
+    Change,
+    Facts,
+    change_between,
+    is_amount,
+    tables_at,
+)
+from planc_runtime.optional.overlaps.oracle import (
+    Difference,
+    Outcome,
+    judge_interruption,
+    judge_retry,
+)
 from planc_runtime.optional.overlaps.points import (
     Tier,
     commits_of_records,
@@ -35,7 +47,7 @@ from planc_runtime.optional.overlaps.trials import (
     Void,
     await_hold,
 )
-from planc_runtime.optional.overlaps.views import Views
+from planc_runtime.optional.overlaps.views import View, Views
 from planc_vocabulary.overlaps import Harm
 
 _RECONNECTION_PAUSES = (0.0, 0.02, 0.1, 0.4, 1.0, 1.5)
@@ -53,6 +65,8 @@ class Interruptions:
         self._views = Views(runner)
         self._tally = tally
         self._whole = whole
+        self._twice: list[Run] = []
+        """Equal runs of the write and its repetition, which are made on demand."""
         self._remainders: list[Facts] = []
         self._crashes = 0
         self._starts = services.starts
@@ -91,7 +105,9 @@ class Interruptions:
         if (whole := await repeatable_run(self._runner, self._entry)) is None:
             self._tally.unrepeatable.append(self._entry)
             return False
-        self._whole, self._starts = whole, self._services.starts
+        if whole.stage.start == self._whole.stage.start:
+            self._runner.observer.relevance.learn_repetition(self._whole.change, whole.change)
+        self._whole, self._starts, self._twice = whole, self._services.starts, []
         await self._reads.prepare(self._start, self._orders)
         return True
 
@@ -144,8 +160,9 @@ class Interruptions:
         """Return whether a crash is worth its restart. Many commits change nothing that matters."""
         relevance, whole = self._runner.observer.relevance, self._runner.outcome(self._whole)
         facts, of_whole = relevance.of(part), whole.facts
-        # What looks like a log may be the purchase that an amount pays for.
-        if self._runner.invariants.checks or any(is_amount(place, facts) for place in facts):
+        # What looks like a log may be a purchase that an amount pays for, or show in a read.
+        may_show = facts and any(read.is_view for read in self._runner.session.reads)
+        if self._runner.invariants.checks or may_show or any(is_amount(e, facts) for e in facts):
             facts, of_whole = relevance.with_bookkeeping(part), whole.all_facts
         known = [{}, of_whole, *self._remainders]
         self._remainders.append(facts)
@@ -168,8 +185,19 @@ class Interruptions:
                 return True
         return False
 
+    def _outcome(self, run: Run) -> Outcome:
+        """A service that starts again may send requests of its own to other routes."""
+        outcome, routes = self._runner.outcome(run), self._whole.sent
+        return replace(
+            outcome, sent=Counter({e: n for e, n in outcome.sent.items() if e in routes})
+        )
+
     def _difference(self, run: Run) -> Difference | None:
-        return judge_interruption(self._runner.outcome(run), self._runner.outcome(self._whole))
+        outcome = self._outcome(run)
+        difference = judge_interruption(outcome, self._outcome(self._whole))
+        if difference and difference.needs_read and not outcome.facts:
+            return difference if _may_block_retry(outcome) else None
+        return difference
 
     async def _judge(self, alarm: Alarm) -> list[Alarm]:
         runner, run = self._runner, alarm.run
@@ -177,61 +205,72 @@ class Interruptions:
             run = await self._after_repairs(run, first)
             if self._difference(run) is None:
                 return [replace(alarm, kind=Advisory.REPAIRED, places=first.places)]
-        alarm = replace(alarm, run=run)
         if (difference := self._difference(run)) is None:
-            return await self._effects_again(alarm)
-        alarm = replace(alarm, places=difference.places)
+            return []
+        alarm = replace(alarm, run=run, places=difference.places)
         view, stages = await self._views.read(run.stage), runner.session.stages
         broken, is_in_memory = await self._reads.after(run.stage, self._start, self._orders)
+        is_proven = not difference.harm.needs_decision
         if broken and not is_in_memory:
-            return [replace(alarm, kind=difference.harm or Harm.BROKEN_REMAINDER, broken=broken)]
-        if difference.harm is not None:
-            is_doubtful = self._is_doubtful(run, difference)
-            kind = Advisory.DOUBTFUL_ACKNOWLEDGEMENT if is_doubtful else difference.harm
-            return [replace(alarm, kind=kind)]
+            kind = difference.harm if is_proven else Harm.BROKEN_REMAINDER
+            return [replace(alarm, kind=kind, broken=broken)]
+        if is_proven or self._outcome(run).acknowledged[0]:
+            return await self._judge_as_it_is(alarm, difference, view)
         # The check of the reads may have replaced the remainder.
-        if runner.session.stages == stages and not runner.outcome(run).acknowledged[0]:
-            alarm = await self._judge_retry(alarm)
-        if not difference.is_bookkeeping:
-            return [alarm]
-        if alarm.kind is not Harm.LOST_AMOUNT:
-            return []
-        if telltale := await self._views.telltale(view, self._start, self._orders):
-            return [replace(alarm, telltale=telltale)]
-        rows = [each for each in difference.places if each.aspect is Aspect.ADDED]
-        return [replace(alarm, kind=Advisory.REMAINDER, places=rows, missing=())] if rows else []
+        if runner.session.stages != stages and not await self._return_to(run):
+            return [] if difference.needs_read else [alarm]
+        return await self._judge_retry(alarm, difference)
+
+    async def _judge_as_it_is(self, alarm: Alarm, found: Difference, view: View) -> list[Alarm]:
+        """Judge a write that nobody retries, or whose harm is beyond doubt."""
+        run = alarm.run
+        if not found.needs_read:
+            return [replace(alarm, kind=self._kind_of(run, found))]
+        if not (telltale := await self._views.telltale(view, self._start, self._orders[1:])):
+            return [] if self._is_bookkeeping(found, run) else [alarm]
+        now, whole = (self._outcome(each).with_bookkeeping() for each in (run, self._whole))
+        found = judge_interruption(now, whole) or found
+        return [replace(alarm, kind=found.harm, telltale=telltale)]
+
+    async def _return_to(self, run: Run) -> bool:
+        if not run.stage.start.is_fresh:
+            await self._runner.session.return_to(run.end)
+        return not run.stage.start.is_fresh
 
     async def _after_repairs(self, run: Run, difference: Difference) -> Run:
         runner = self._runner
         takes_amount = taken_amounts(runner.outcome(run), runner.outcome(self._whole))
-        if difference.harm is Harm.PARTIAL_WRITE or takes_amount:
+        is_final = self._outcome(run).acknowledged[0] and not difference.needs_read
+        if (is_final and difference.harm is not Harm.DOUBLE_WRITE) or takes_amount:
             async for _ in runner.observer.while_repairable(run.change.tables):
                 if self._difference(await runner.reread(run)) is None:
                     break
         return await runner.later(run)
 
-    async def _effects_again(self, alarm: Alarm) -> list[Alarm]:
-        """Return an advisory if one stored write has reached a mock twice."""
-        run = alarm.run
-        outcome = self._runner.outcome(run)
-        if run.sent and not (outcome.acknowledged[0] or outcome.facts):
-            run = await self._retried(run)
-        if not (extra := sorted(run.sent - self._whole.sent)):
-            return []
-        run = replace(alarm.run, sent=run.sent)
-        return [replace(alarm, kind=Advisory.EFFECT_AGAIN, places=extra, run=run)]
-
-    def _is_doubtful(self, run: Run, difference: Difference) -> bool:
+    def _kind_of(self, run: Run, difference: Difference) -> Harm | Advisory:
         if difference.harm is not Harm.PARTIAL_WRITE:
-            return False
-        if not self._runner.outcome(run).facts:
-            return is_page(run.replies[0])
+            return difference.harm
+        if not self._outcome(run).facts:
+            return Advisory.DOUBTFUL_ACKNOWLEDGEMENT if self._may_tell(run) else difference.harm
         # A service may keep statistics as best it can, in a table that none of its requests reads.
-        session, tables = self._runner.session, {each.table for each in difference.places}
-        statements: list[SqlStatement] = [s for e in session.entries.values() for s in e.statements]
+        session, tables = self._runner.session, tables_at(difference.places)
+        statements = (each for entry in session.entries.values() for each in entry.statements)
         is_read = any(mentions(each, tables) for each in statements if not each.changes)
         is_log = self._runner.observer.relevance.bookkeeping.logs.issuperset(tables)
-        return (is_log or bool(session.reads)) and not is_read
+        is_unread = (is_log or bool(session.reads)) and not is_read
+        return Harm.UNFINISHED_WRITE if is_unread else difference.harm
+
+    def _may_tell(self, run: Run) -> bool:
+        """Return whether the words of the response may report an error that its status does not."""
+        return is_page(run.replies[0])
+
+    def _are_notes(self, difference: Difference) -> bool:
+        notes = self._runner.observer.relevance.bookkeeping.notes_in(self._whole.change)
+        return all(not place.row and place.table in notes for place in difference.places)
+
+    def _is_bookkeeping(self, difference: Difference, run: Run) -> bool:
+        records = {*self._outcome(run).facts, *self._outcome(self._whole).facts}
+        return records.isdisjoint(difference.places)
 
     async def _retried(self, run: Run) -> Run:
         """Send the write again, as its user would."""
@@ -241,25 +280,88 @@ class Interruptions:
                 break
         return run
 
-    async def _judge_retry(self, alarm: Alarm) -> Alarm:
-        retried = await self._retried(alarm.run)
-        part, outcome, whole = map(self._runner.outcome, (alarm.run, retried, self._whole))
-        if not differing(outcome.facts, whole.facts):
-            return alarm
-        is_destroyed = is_unbalanced(part, whole)
-        if (
-            lost := taken_amounts(part, whole)
-            if is_destroyed
-            else taken_again(part, outcome, whole)
-        ):
-            references = {**alarm.references, "retried": retried}
-            return replace(
-                alarm,
-                kind=Harm.LOST_AMOUNT,
-                places=lost,
-                missing=alarm.places,
-                references=references,
+    async def _judge_retry(self, alarm: Alarm, before: Difference) -> list[Alarm]:
+        """Retry the write in the state that it has left, and compare it with the whole write."""
+        runner, part = self._runner, self._outcome(alarm.run)
+        if before.needs_read and part.facts and not self._may_matter(part):
+            return []
+        retried = at_once = await self._retried(alarm.run)
+        if runner.is_patient:
+            retried = await self._after_repairs_of_retry(retried)
+        view = await self._views.read(retried.stage)
+        is_locked_out = await self._is_locked_out(alarm, retried)
+        if (found := await self._difference_of_retry(retried)) is None:
+            was_wrong = retried is not at_once and await self._difference_of_retry(at_once)
+            return [replace(alarm, kind=Advisory.REPAIRED)] if was_wrong else []
+        if is_locked_out:
+            return [] if before.needs_read else [alarm]
+        alarm = replace(alarm, references={**alarm.references, "retried": retried})
+        outcome, whole = self._outcome(retried), self._outcome(self._whole)
+        lost = taken_again(part, outcome, whole)
+        if is_unbalanced(part, whole):
+            lost = taken_amounts(part, whole)
+        if found.needs_read:
+            orders = [(self._write,), (self._write, self._write)]
+            if not (telltale := await self._views.telltale(view, self._start, orders)):
+                is_routine = self._is_bookkeeping(found, retried) and not lost
+                return [] if is_routine else [replace(alarm, places=found.places)]
+            alarm = replace(alarm, telltale=telltale)
+            runs = (retried, self._whole, self._twice[-1])
+            found = judge_retry(*(self._outcome(e).with_bookkeeping() for e in runs)) or found
+        if lost:
+            return [replace(alarm, kind=Harm.LOST_AMOUNT, places=lost, missing=before.places)]
+        alarm = replace(alarm, kind=found.harm, places=found.places, retry=retried.replies[-1])
+        if outcome.acknowledged[-1] and self._are_notes(found) and not found.needs_read:
+            return [replace(alarm, kind=Advisory.MISSING_NOTE)]
+        return [alarm]
+
+    def _may_matter(self, part: Outcome) -> bool:
+        """Return whether a retry or a read can show that some wrong bookkeeping does harm."""
+        has_view = any(read.is_view for read in self._runner.session.reads)
+        return has_view or any(is_amount(place, part.facts) for place in part.facts)
+
+    async def _after_repairs_of_retry(self, retried: Run) -> Run:
+        """A sweeper may finish the first attempt, which leaves the write stored twice."""
+        runner = self._runner
+        async for _ in runner.observer.while_repairable(retried.change.tables):
+            if self._outcome(retried).has_effect_of(self._outcome(self._whole)):
+                break
+            retried = await runner.reread(retried)
+        return retried
+
+    async def _is_locked_out(self, alarm: Alarm, retried: Run) -> bool:
+        """Return whether the retry is refused without the remainder too, as if logged out."""
+        runner, session = self._runner, self._runner.session
+        has_restarted = alarm.trial.method is not Method.LOST_ANSWER
+        if self._outcome(retried).acknowledged[-1] or not (has_restarted and session.may_restore):
+            return False
+        await session.return_to(retried.end._replace(contents=retried.stage.contents))
+        return not self._entry.acknowledgement.matches(
+            await runner.send(retried.stage, self._write)
+        )
+
+    async def _difference_of_retry(self, retried: Run) -> Difference | None:
+        """This may replace the state of the tables."""
+        runner, outcome = self._runner, self._outcome
+
+        def difference() -> Difference | None:
+            twice = self._twice[-1] if self._twice else self._whole
+            return judge_retry(outcome(retried), outcome(self._whole), outcome(twice))
+
+        if difference() and self._starts != self._services.starts and not await self.study():
+            raise Void
+        while difference() and len(self._twice) < 2:
+            self._twice.append(await runner.in_order(self._start, (self._write, self._write)))
+            runner.observer.relevance.learn_repetition(
+                self._twice[0].change, self._twice[-1].change
             )
-        if outcome.acknowledged[-1] and whole.facts.keys() <= outcome.facts.keys():
-            return alarm
-        return replace(alarm, kind=Advisory.UNFINISHED_BY_RETRY, retry=retried.replies[-1])
+        return difference()
+
+
+def _may_block_retry(part: Outcome) -> bool:
+    """Return whether a write has added bookkeeping, which may be its idempotency key.
+
+    One that has removed some may have used up the token of its form, which a user fetches again.
+    """
+    aspects = {place.aspect for place in part.all_facts}
+    return Aspect.ADDED in aspects and Aspect.REMOVED not in aspects

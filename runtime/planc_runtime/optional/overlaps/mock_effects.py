@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections import Counter
-from collections.abc import Callable, Hashable, Mapping, Sequence
+from collections.abc import Callable, Hashable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from typing import Any
 
 from planc_runtime.engine.startup.mock_server import MockServer
@@ -40,6 +42,25 @@ class MockEffects:
                 mock.requests[:] = requests
 
         return restore
+
+    @contextmanager
+    def holding_next(self) -> Iterator[asyncio.Event]:
+        """Delay the answer to the next effect until the end. The event is set when it comes."""
+        reached, released = asyncio.Event(), asyncio.Event()
+
+        async def hold(request: Mapping[str, Any]) -> None:
+            if request["method"] not in _SAFE_METHODS and not reached.is_set():
+                reached.set()
+                await released.wait()
+
+        for mock in self._before_block:
+            mock.before_answer = hold
+        try:
+            yield reached
+        finally:
+            released.set()
+            for mock in self._before_block:
+                mock.before_answer = None
 
     def count(self) -> Counter[Place]:
         """Count the effects by route. A request that its receiver may repeat safely counts once."""

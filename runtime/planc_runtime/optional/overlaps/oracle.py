@@ -1,14 +1,21 @@
-"""The rules that compare a trial with the same calls in series. They need no specification."""
+"""The comparison of a trial with the same calls in series. It needs no specification.
+
+Each function first decides whether the outcomes differ. A harm only names that difference.
+"""
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field, replace
+from functools import reduce
+from operator import and_, or_
 from typing import NamedTuple
 
-from planc_runtime.optional.overlaps.cell_values import NOW
+from planc_runtime.optional.databases.contents import Row
+from planc_runtime.optional.overlaps.cell_values import exact
 from planc_runtime.optional.overlaps.changes import (
+    CHANGED,
     Aspect,
     Change,
     Facts,
@@ -17,9 +24,6 @@ from planc_runtime.optional.overlaps.changes import (
     is_amount,
 )
 from planc_vocabulary.overlaps import Harm
-
-_MIN_TEXT = 8
-"""A shorter text may be a status or a type, which does not identify a row."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -31,6 +35,8 @@ class Outcome:
     all_facts: Facts
     """`facts` and the bookkeeping."""
     sent: Counter[Place] = field(default_factory=Counter)
+    renewed: frozenset[Place] = frozenset()
+    """The cells that have got another time."""
 
     def is_like(self, other: Outcome) -> bool:
         return (self.all_facts, self.sent) == (other.all_facts, other.sent)
@@ -38,6 +44,12 @@ class Outcome:
     def has_effect_of(self, other: Outcome) -> bool:
         """Like `is_like`, but without the bookkeeping."""
         return (self.facts, self.sent) == (other.facts, other.sent)
+
+    def with_bookkeeping(self) -> Outcome:
+        return replace(self, facts=self.all_facts)
+
+
+_NOTHING = Outcome({}, (), Change(), {})
 
 
 class Serial(NamedTuple):
@@ -54,44 +66,82 @@ class Serial(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Difference:
-    harm: Harm | None
-    """None for a difference that proves no harm."""
+    harm: Harm
     places: Sequence[Place]
     culprit: int | None = None
     """The call that has overwritten the other's effect, if the tables show that."""
-    is_bookkeeping: bool = False
+    needs_read: bool = False
+    """Whether it counts only if a read shows it: bookkeeping, or spare rows of a failed call."""
 
 
-def judge_overlap(trial: Outcome, serial: Serial, notes: Collection[str] = ()) -> Difference | None:
-    """Return how two overlapping calls differ from both serial orders, if they do.
+def judge_overlap(
+    trial: Outcome, serial: Serial, notes: Collection[str] = (), histories: Collection[str] = ()
+) -> Difference | None:
+    """Return how the answers and the tables of two overlapping calls differ from each order.
 
     `notes` are the tables whose new rows only describe something: they have no input or amount.
+    `histories` also include those with amounts, such as the versions of a bill.
     """
     of_records = _judge_facts(trial, serial)
-    whole_trial, *whole_serial = (replace(e, facts=e.all_facts) for e in (trial, *serial))
+    whole_trial, *whole_serial = (each.with_bookkeeping() for each in (trial, *serial))
     if (found := of_records or _judge_facts(whole_trial, Serial(*whole_serial))) is None:
-        return None
-    harmless = Difference(None, found.places, is_bookkeeping=of_records is None)
-    if _only_repeats_notes(trial, serial, notes):
-        return harmless
-    is_orphan_note = all(_is_orphan(each, serial) and each.table in notes for each in found.places)
-    if of_records is not None and of_records.harm is not None and not is_orphan_note:
-        return of_records
-    if all(trial.acknowledged) and serial.is_exclusive:
+        return _lost_renewal(trial, serial)
+    is_noted_twice = found.harm is Harm.NOT_SERIAL and _only_repeats_notes(trial, serial, histories)
+    if of_records and not (is_noted_twice or _is_about_notes(found, trial, serial, notes)):
+        return found
+    if not (possible_orders(trial, serial) or _only_repeats_notes(trial, serial, notes)):
+        # The answers overrule the bookkeeping.
         harm = Harm.DUPLICATE if found.harm is Harm.DUPLICATE else Harm.BOTH_SUCCEED
         return Difference(harm, found.places)
-    return harmless
+    if overwritten := _overwritten_at_random(trial, serial):
+        return Difference(Harm.BOTH_SUCCEED, overwritten)
+    minor = Difference(Harm.NOT_SERIAL, found.places, needs_read=True)
+    return _lost_renewal(trial, serial) or minor
+
+
+def possible_orders(trial: Outcome, serial: Serial) -> list[Outcome]:
+    """Return the serial runs that acknowledge each call which a trial has acknowledged.
+
+    A call that has failed may also have left nothing, as after a deadlock.
+    """
+    first, second = trial.acknowledged
+    orders = [
+        order
+        for order in (serial.ab, serial.ba)
+        if (order.acknowledged[0] or not first) and (order.acknowledged[1] or not second)
+    ]
+    orders += (alone for alone, ok in ((serial.b, first), (serial.a, second)) if not ok)
+    return orders if first or second else [*orders, _NOTHING]
 
 
 def judge_effects(trial: Outcome, serial: Serial, *, were_apart: bool) -> Difference | None:
-    """Compare what the mocks have got. Unless the calls `were_apart`, one batch may serve both."""
-    a, b, ab, ba = (each.sent for each in serial)
-    if extra := trial.sent - (ab | ba):
+    """Compare what the mocks have got with the orders that leave the same tables, if any does."""
+    orders = [each for each in possible_orders(trial, serial) if each.facts == trial.facts]
+    sent = [each.sent for each in orders or (serial.ab, serial.ba)]
+    if extra := trial.sent - reduce(or_, sent):
         return Difference(Harm.DOUBLE_EFFECT, sorted(extra))
-    missing = [each for each in (ab & ba) - trial.sent if ab[each] == a[each] + b[each]]
-    if missing and were_apart and all(trial.acknowledged):
+    least, of_each = reduce(and_, sent), serial.a.sent + serial.b.sent
+    # One batch may serve two calls that have run at the same time.
+    missing = [each for each in least - trial.sent if were_apart or least[each] != of_each[each]]
+    if missing and all(trial.acknowledged):
         return Difference(Harm.LOST_UPDATE, sorted(missing))
     return None
+
+
+def _lost_renewal(trial: Outcome, serial: Serial) -> Difference | None:
+    renewed = (serial.a.renewed | serial.b.renewed) & serial.ab.renewed & serial.ba.renewed
+    lost = sorted(renewed - trial.renewed)
+    return Difference(Harm.LOST_UPDATE, lost) if lost and all(trial.acknowledged) else None
+
+
+def _is_about_notes(
+    found: Difference, trial: Outcome, serial: Serial, notes: Collection[str]
+) -> bool:
+    """Return whether notes differ in their texts, outlive their record, or repeat one edit."""
+    return _only_repeats_notes(trial, serial, notes) or all(
+        each.table in notes and (each.aspect is Aspect.VALUES or _is_orphan(each, serial))
+        for each in found.places
+    )
 
 
 def _is_orphan(place: Place, serial: Serial) -> bool:
@@ -120,44 +170,112 @@ def _only_repeats_notes(trial: Outcome, serial: Serial, notes: Collection[str]) 
 def _judge_facts(trial: Outcome, serial: Serial) -> Difference | None:
     trial, serial = _comparable(trial, serial)
     now, (a, b, ab, ba) = trial.facts, (each.facts for each in serial)
-    stores_one = all(trial.acknowledged) and ab == a and ba == b
-    is_refused = stores_one and serial.is_exclusive
-    if is_refused and (contested := _contested(a, b)) and now in (a, b):
+    if orders := [each.facts for each in possible_orders(trial, serial)]:
+        places = min((differing(now, each) for each in orders), key=len)
+        return _named(places, trial, serial) if places else None
+    # Both calls have succeeded, although each order refuses the second.
+    if now not in (ab, ba):
+        return _named(min(differing(now, ab), differing(now, ba), key=len), trial, serial)
+    if a != b:
         # Two users have claimed one seat, and both claims were acknowledged.
-        return Difference(Harm.LOST_UPDATE, contested, (a, b).index(now))
-    # A call that has failed may leave nothing, as after a deadlock.
-    allowed = [ab, ba, *(e for e, ok in zip((b, a), trial.acknowledged, strict=True) if not ok)]
-    if not any(trial.acknowledged):
-        allowed.append({})
-    if not (places := min((differing(now, each) for each in allowed), key=len)):
-        return None
+        return Difference(Harm.LOST_UPDATE, _contested(a, b) or differing(a, b), int(now != ab))
+    # A double click that stores the same values twice is as one call.
+    overwritten = _overwritten_at_random(trial, serial)
+    return Difference(Harm.BOTH_SUCCEED, overwritten) if overwritten else None
+
+
+def _overwritten_at_random(trial: Outcome, serial: Serial) -> list[Place]:
+    """Return where two calls that exclude each other have each stored a value of its own."""
+    if possible_orders(trial, serial):
+        return []
+    return sorted(place for place, fact in trial.facts.items() if fact == CHANGED)
+
+
+def _named(places: Sequence[Place], trial: Outcome, serial: Serial) -> Difference:
+    now, (a, b, ab, ba) = trial.facts, (each.facts for each in serial)
+    both_succeed = all(trial.acknowledged)
     unexplained = [e for e in differing(now, ab) if now.get(e) != ba.get(e)]
+    is_refused = serial.is_exclusive
+    stores_one = both_succeed and ab == a and ba == b
     if stores_one and (twice := _repeated(unexplained, now, a, b, is_refused=is_refused)):
         return Difference(Harm.DUPLICATE, twice)
     if lost := [each for each in unexplained if _is_lost(each, trial, serial)]:
         winners = [at for at, own in enumerate((a, b)) if own.get(lost[0]) == now.get(lost[0])]
         return Difference(Harm.LOST_UPDATE, lost, winners[0] if len(winners) == 1 else None)
-    return Difference(None, sorted(places, key=lambda each: each not in unexplained))
+    places = sorted(places, key=lambda each: each not in unexplained)
+    if not both_succeed:
+        is_spare = any(_has_spare_rows(trial, each) for each in possible_orders(trial, serial))
+        return Difference(Harm.UNFINISHED_WRITE, places, needs_read=is_spare)
+    if now in (ab, ba):
+        # This is the order in which one of the calls is refused.
+        return Difference(Harm.LOST_UPDATE, places, int(now != ab))
+    return Difference(Harm.BOTH_SUCCEED if is_refused else Harm.NOT_SERIAL, places)
 
 
 def judge_interruption(trial: Outcome, whole: Outcome) -> Difference | None:
-    """Return how a write that was interrupted differs from none of it and from all of it."""
-    now, wanted = trial.facts, whole.facts
-    shared = trial.change.shared | whole.change.shared
-    places = [each for each in differing(now, wanted) if each not in shared]
-    if not (now or trial.acknowledged[0]):
-        return None
-    if not places:
-        places = [e for e in differing(trial.all_facts, whole.all_facts) if e not in shared]
-        return Difference(None, places, is_bookkeeping=True) if places else None
+    """Return how a write that has met a fault differs from all of it, and from none if it failed.
+
+    The caller retries a failed write whose harm is `UNFINISHED_WRITE` or `REPEATED_EFFECT`.
+    """
+    now, wanted, (is_acknowledged,) = trial.facts, whole.facts, trial.acknowledged
+    places = _unlike(trial, whole)
+    if not (places and (now or trial.sent or is_acknowledged)):
+        minor = _unlike(trial.with_bookkeeping(), whole.with_bookkeeping())
+        if not (minor and (trial.all_facts or is_acknowledged)):
+            return None
+        return Difference(Harm.UNFINISHED_WRITE, minor, needs_read=True)
     if gone := [each for each in sorted(now) if _is_gone(each, trial, whole)]:
         return Difference(Harm.LOST_DATA, gone)
-    if trial.acknowledged[0]:
+    if is_acknowledged:
         if twice := [each for each in places if each in wanted and exceeds(each, now, wanted)]:
             return Difference(Harm.DOUBLE_WRITE, twice)
-        if missing := [each for each in places if is_missing(each, now, wanted)]:
+        in_tables = (each for each in places if each.aspect is not Aspect.SENT)
+        missing = [each for each in in_tables if is_missing(each, now, wanted)]
+        if missing := missing + sorted(whole.sent - trial.sent):
             return Difference(Harm.PARTIAL_WRITE, missing)
-    return Difference(None, places)
+    return _undecided(places, trial, whole)
+
+
+def judge_retry(trial: Outcome, once: Outcome, twice: Outcome) -> Difference | None:
+    """Return how a failed write and its retry differ from the whole write.
+
+    The failed call may count, so the write sent twice in series is a right outcome too.
+    """
+    # A counter of requests stays bookkeeping, although two calls change it as an amount changes.
+    counters = once.all_facts.keys() - once.facts.keys()
+    trial, twice = (
+        replace(each, facts={at: fact for at, fact in each.facts.items() if at not in counters})
+        for each in (trial, twice)
+    )
+    if not (_unlike(trial, once) and _unlike(trial, twice)):
+        runs = (each.with_bookkeeping() for each in (once, twice))
+        minor = min((_unlike(trial.with_bookkeeping(), each) for each in runs), key=len)
+        return Difference(Harm.UNFINISHED_WRITE, minor, needs_read=True) if minor else None
+    if gone := [each for each in sorted(trial.facts) if _was_to_move(each, trial, once)]:
+        return Difference(Harm.LOST_DATA, gone)
+    return _undecided(_unlike(trial, once), trial, once)
+
+
+def _undecided(places: Sequence[Place], trial: Outcome, whole: Outcome) -> Difference:
+    if trial.sent - whole.sent and not whole.sent - trial.sent:
+        return Difference(Harm.REPEATED_EFFECT, sorted(trial.sent - whole.sent))
+    is_spare = trial.sent == whole.sent and _has_spare_rows(trial, whole)
+    return Difference(Harm.UNFINISHED_WRITE, places, needs_read=is_spare)
+
+
+def _unlike(trial: Outcome, other: Outcome) -> list[Place]:
+    """Return the places in tables and mocks that differ, except those outside fresh records."""
+    shared = trial.change.shared | other.change.shared
+    places = [each for each in differing(trial.facts, other.facts) if each not in shared]
+    return places + differing(trial.sent, other.sent)
+
+
+def _has_spare_rows(trial: Outcome, other: Outcome) -> bool:
+    """Return whether a trial has all changes of another run, and some new rows besides."""
+    places = [each for each in _unlike(trial, other) if each.aspect is not Aspect.SENT]
+    counts = (each for each in places if each.aspect is Aspect.ADDED)
+    has_more = [amount_at(each, trial.facts) > amount_at(each, other.facts) for each in counts]
+    return bool(has_more) and all(has_more) and not any(each.row for each in places)
 
 
 def differing(first: Facts, second: Facts) -> list[Place]:
@@ -240,21 +358,22 @@ def _is_gone(place: Place, trial: Outcome, whole: Outcome) -> bool:
         is_kept = {place, Place(Aspect.REMOVED, place.table, place.row)}.isdisjoint(whole.facts)
         is_cell = place in trial.change.facts  # Otherwise it counts the entries of an object.
         return is_kept and is_cell and trial.change.value_at(place) in (None, "", "[]")
+    is_removed = place.aspect is Aspect.REMOVED and place not in trial.change.shared
+    return is_removed and place not in whole.facts
+
+
+def _was_to_move(place: Place, trial: Outcome, whole: Outcome) -> bool:
+    """Return whether the whole write inserts a removed row's cells in a row that a trial lacks."""
     if place.aspect is not Aspect.REMOVED or place in trial.change.shared:
         return False
-    row, _ = trial.change.rows[place.table, place.row]
-    # The whole write may move the row to another table, or insert it again with a change.
-    is_moved = bool(_texts(row.values()) & (_added_texts(whole) - _added_texts(trial)))
-    return place not in whole.facts or is_moved
+    cells = _values(trial.change.rows[place.table, place.row][0])
+    return any(
+        2 * len(cells & _values(row)) >= len(cells) > 0
+        for table, rows in whole.change.added.items()
+        if is_missing(Place(Aspect.ADDED, table), trial.facts, whole.facts)
+        for row in rows
+    )
 
 
-def _added_texts(outcome: Outcome) -> set[str]:
-    added = outcome.change.added
-    tables = (each for each in added if Place(Aspect.ADDED, each) in outcome.facts)
-    return _texts(cell for table in tables for row in added[table] for cell in row.values())
-
-
-def _texts(cells: Iterable[object]) -> set[str]:
-    """Return the cells that a person may have typed. An id or a type has no space."""
-    texts = (each for each in cells if isinstance(each, str) and NOW not in each)
-    return {each for each in texts if len(each) >= _MIN_TEXT and " " in each}
+def _values(row: Row) -> set[str]:
+    return {exact(cell) for cell in row.values() if cell not in (None, "")}

@@ -5,32 +5,34 @@ from __future__ import annotations
 import asyncio
 from collections import Counter
 from collections.abc import Iterator, Sequence
+from contextlib import ExitStack
 from dataclasses import replace
 
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.sql_statements import SqlStatement
-from planc_runtime.optional.overlaps.answers import is_broken, is_throttled
+from planc_runtime.optional.overlaps.answers import is_throttled
 from planc_runtime.optional.overlaps.broken_reads import BrokenReads
 from planc_runtime.optional.overlaps.changes import tables_at
 from planc_runtime.optional.overlaps.invariants import Violation, violation_in
 from planc_runtime.optional.overlaps.limits import is_stored_refusal
-from planc_runtime.optional.overlaps.lost_jobs import lost_jobs
 from planc_runtime.optional.overlaps.observer import TICK
-from planc_runtime.optional.overlaps.oracle import (
-    Difference,
-    Serial,
-    differing,
-    judge_effects,
-    judge_overlap,
-)
+from planc_runtime.optional.overlaps.oracle import differing
+from planc_runtime.optional.overlaps.pair_judgement import PairJudge, orders_of
 from planc_runtime.optional.overlaps.pending_jobs import ignores_repetition
-from planc_runtime.optional.overlaps.points import Distance, Tier, holds, tables_of
+from planc_runtime.optional.overlaps.points import (
+    Distance,
+    Tier,
+    cached_reads,
+    holds,
+    last_commit,
+    tables_of,
+)
+from planc_runtime.optional.overlaps.relevance import CLOCK_STEP
 from planc_runtime.optional.overlaps.runs import Run, Runner
 from planc_runtime.optional.overlaps.services import Services
 from planc_runtime.optional.overlaps.sql_traces import queried_in
 from planc_runtime.optional.overlaps.stages import Entry, Stage, Start, Write
 from planc_runtime.optional.overlaps.trials import (
-    Advisory,
     Alarm,
     Method,
     Rank,
@@ -75,7 +77,7 @@ class Pair:
         self._observer = runner.observer
         self._services = services
         self._reads = BrokenReads(runner, services)
-        self._views = Views(runner)
+        self._judge = PairJudge(runner, self._reads, Views(runner), [], self.study)
         self._tally = tally
         self._choices = choices
         self._distance = distance
@@ -99,15 +101,26 @@ class Pair:
                 for old, new in zip(earlier, serial, strict=False):
                     self._observer.relevance.learn_repetition(old.change, new.change)
                 self._observer.relevance.learn_counters([run.change for run in serial])
+                self._judge.studies = [*self._judge.studies, serial] if earlier else [serial]
                 if not earlier:
+                    await self._learn_times()
                     self.pending = self._plan([each.trace for each in serial[:2]])
-                await self._reads.prepare(start, self._orders(has_refusal=True))
+                await self._reads.prepare(start, orders_of((a, b), has_refusal=True))
                 return True
         one, other = (each.entry for each in self._writes)
         # A call that needs the other's result is not expected to work beside it.
         if not earlier and one.home >= other.earliest and not self._start.repeated:
             self._tally.apart.append(f"{one.call.name} with {other.call.name}")
         return False
+
+    async def _learn_times(self) -> None:
+        """Repeat a call a second later, unless it is known which of its times follow the clock."""
+        relevance = self._observer.relevance
+        for write, run in zip(self._writes, self._serial, strict=False):
+            if not self._start.is_fresh and relevance.has_unknown_time(run.change):
+                await asyncio.sleep(CLOCK_STEP)
+                again = await self._runner.alone(self._start, write)
+                relevance.learn_repetition(run.change, again.change)
 
     async def _in_series(self, start: Start, a: Write, b: Write) -> Sequence[Run]:
         runner = self._runner
@@ -152,6 +165,10 @@ class Pair:
                 trials.append(trial._replace(is_late=is_late, is_of_worker=is_of_worker))
                 turns[tier] += 1
                 by_group[group] += 1
+            if cached_reads(self._runner.session.reads, own):
+                # Two calls may store in a cache in another order than they have committed.
+                rank = Rank(Round.SECOND, Tier.OTHER, self._distance)
+                trials += (Trial(Method.HOLD, rank, e, first) for e in last_commit(traces[first]))
         trials.sort(key=lambda each: each.rank)
         if not all(traces):
             trials += self._without_hold(self._rounds)
@@ -203,7 +220,7 @@ class Pair:
         run = await runner.conclude(
             stage, self._writes, replies, has_held_worker=trial.is_of_worker
         )
-        alarms = await self._judge(trial, run, has_waited=has_waited)
+        alarms = await self._alarms(trial, run, has_waited=has_waited)
         has_loss = any(each.kind is Harm.LOST_UPDATE for each in alarms)
         if has_loss and await self._is_ignored_repetition(trial, run):
             alarms = [each for each in alarms if each.kind is not Harm.LOST_UPDATE]
@@ -227,11 +244,6 @@ class Pair:
             self._tally.one_job_at_a_time.append(a.entry)
         return True
 
-    def differs(self, run: Run) -> bool:
-        """Return whether an earlier trial matches no serial run, by all that is known now."""
-        outcome = self._runner.outcome
-        return judge_overlap(outcome(run), Serial(*map(outcome, self._serial))) is not None
-
     def _send(self, stage: Stage, index: int) -> asyncio.Task[Reply]:
         self._runner.keep_anonymous(stage, self._writes[index])
         return asyncio.create_task(self._runner.send(stage, self._writes[index], index))
@@ -254,11 +266,20 @@ class Pair:
             return not calls[second].done() and held.sender not in senders
 
         parked, hold = None, await watch.hold(trial.point.matcher())
+        second_hold, effects = ExitStack(), self._observer.effects
         try:
             calls[first] = self._send(stage, first)
             held = await await_hold(hold, calls[first], grace)
             order += [(first, each) for each in watch.statements]
+            sent = effects.count()
             calls[second] = self._send(stage, second)
+            if trial.holds_request:
+                await self._await_request(second_hold.enter_context(effects.holding_next()), second)
+                order += [(second, each) for each in watch.statements[len(order) :]]
+                await hold.release()
+                await self._await_end_or_lock(calls[first], first)
+                await self._await_workers()
+                return held, False
             waits_for_lock = await self._await_end_or_lock(calls[second], second)
             is_stalled = not waits_for_lock and is_unheard()
             if is_stalled and not await self._services.has_free_worker(call) and is_unheard():
@@ -275,6 +296,9 @@ class Pair:
                 await self._await_workers()
             order += [(second, each) for each in watch.statements[len(order) :]]
             has_waited = not calls[second].done()
+            if effects.count() - sent and not self._runner.is_patient:
+                rank = trial.rank._replace(round=Round.SECOND)
+                self.pending.append(trial._replace(rank=rank, holds_request=True))
             if waits_for_lock and not held.is_embedded:
                 # Only one call runs at a time, or the two would race again after the commit.
                 parked = await watch.hold(lambda each: each.connection != held.connection)
@@ -282,9 +306,19 @@ class Pair:
                 await self._await_end_or_lock(calls[first], first, parked_on=held.connection)
             return held, has_waited
         finally:
+            second_hold.close()
             await hold.release()
             if parked is not None:
                 await parked.release()
+
+    async def _await_request(self, reached: asyncio.Event, index: int) -> None:
+        """Raises Void if a call does not reach a mock this time."""
+        limit = self.entries[index].late.limit + 3 * self._duration(index)
+        try:
+            async with asyncio.timeout(limit):
+                await reached.wait()
+        except TimeoutError:
+            raise Void from None
 
     async def _await_workers(self) -> None:
         """Keep the hold until a worker has had time to act on what is not committed yet."""
@@ -314,31 +348,18 @@ class Pair:
                 return True
         return False
 
-    async def _judge(self, trial: Trial, run: Run, *, has_waited: bool) -> list[Alarm]:
+    async def _alarms(self, trial: Trial, run: Run, *, has_waited: bool) -> list[Alarm]:
         runner = self._runner
-        outcome, serial = runner.outcome(run), Serial(*map(runner.outcome, self._serial))
+        outcome, serial = runner.outcome(run), self._judge.serial
         if runner.is_patient and not any(map(outcome.is_like, (serial.ab, serial.ba))):
             run = await self._after_delayed_jobs(await runner.later(run))
-            outcome, serial = runner.outcome(run), Serial(*map(runner.outcome, self._serial))
-        notes = self._observer.relevance.bookkeeping.notes_in(run.change)
-        difference = judge_overlap(outcome, serial, notes)
-        if (
-            difference
-            and not difference.harm
-            and (lost := lost_jobs(self.entries, outcome, serial))
-        ):
-            difference = Difference(Harm.LOST_UPDATE, lost)
         # A call that has waited for the held one writes last.
         suspect = self._writes[1 - trial.first if has_waited else trial.first].entry
         references = {"A, then B": self._serial[2], "B, then A": self._serial[3]}
-        places = difference.places if difference else ()
-        alarm = Alarm(Advisory.NOT_SERIAL, suspect, trial, run, places, references)
+        alarm = Alarm(Harm.NOT_SERIAL, suspect, trial, run, (), references)
         alarms = alarm.of_violations([*await runner.violations(run), *self._stopped_flows(run)])
-        were_apart = trial.method is Method.HOLD and not has_waited
-        if (effects := judge_effects(outcome, serial, were_apart=were_apart)) and effects.harm:
-            alarms.append(replace(alarm, kind=effects.harm, places=effects.places))
-        if difference is not None or any(map(is_broken, run.replies)):
-            return alarms + await self._judge_tables(alarm, difference)
+        were_apart = trial.method is Method.HOLD and not (has_waited or trial.holds_request)
+        alarms += await self._judge.alarms(alarm, were_apart=were_apart)
         has_met_limiter = _was_throttled(run) and not any(map(_was_throttled, self._serial))
         if not alarms and (has_met_limiter or not any(outcome.acknowledged)):
             raise Void
@@ -357,48 +378,11 @@ class Pair:
         now, *orders = (self._runner.outcome(each).facts for each in (run, *self._serial[2:]))
         return all(late & tables_at(differing(now, facts)) for facts in orders)
 
-    async def _judge_tables(self, alarm: Alarm, difference: Difference | None) -> list[Alarm]:
-        run = alarm.run
-        both_succeed = all(self._runner.outcome(run).acknowledged)
-        is_open = both_succeed and difference is not None and difference.harm is None
-        view = await self._views.read(run.stage) if is_open else {}
-        orders = self._orders(has_refusal=not both_succeed)
-        broken: dict[Entry, Reply] = {}
-        # If the tables prove the harm, the reads only add to the evidence of its confirmation.
-        is_proven = both_succeed and not is_open and self._runner.session.may_restore
-        if self._runner.is_patient or not is_proven:
-            broken, _ = await self._reads.after(run.stage, self._start, orders)
-        if difference is not None and difference.culprit is not None:
-            alarm = replace(alarm, culprit=self._writes[difference.culprit].entry)
-        if difference is not None and difference.harm is not None:
-            return [replace(alarm, kind=difference.harm, broken=broken)]
-        if broken:
-            return [replace(alarm, kind=Harm.BROKEN_READ, broken=broken)]
-        if telltale := await self._views.telltale(view, self._start, orders):
-            return [replace(alarm, kind=Harm.NOT_SERIAL, telltale=telltale)]
-        if difference is None or (difference.is_bookkeeping and not both_succeed):
-            self._count_server_errors(run)
-            return []
-        return [alarm]
-
     def _stopped_flows(self, run: Run) -> list[Violation]:
         """Return the false expectations in the writes. In series, such a flow is a refusal."""
         usual = {each.location for serial in self._serial for each in _violations_in(serial)}
         usual |= self._runner.invariants.broken
         return [each for each in _violations_in(run) if each.location not in usual][:1]
-
-    def _count_server_errors(self, run: Run) -> None:
-        """A failed call that leaves the tables intact is no harm, but its caller still sees it."""
-        if any(is_broken(reply) for each in self._serial for reply in each.replies):
-            return
-        names = [each.entry.call.name for each in self._writes]
-        for name, other, reply in zip(names, names[::-1], run.replies, strict=True):
-            if is_broken(reply):
-                self._tally.server_errors.append(f"{name} beside {other}")
-
-    def _orders(self, *, has_refusal: bool) -> list[tuple[Write, ...]]:
-        a, b = self._writes
-        return [(a, b), (b, a), (), (a,), (b,)] if has_refusal else [(a, b), (b, a)]
 
 
 def _was_throttled(run: Run) -> bool:

@@ -112,6 +112,22 @@ def commits_of_records(points: Sequence[Point], entry: Entry) -> Iterator[Point]
             yield point
 
 
+def last_commit(statements: Sequence[SqlStatement]) -> list[Point]:
+    """Return the last commit, if there is one whose answer can be held."""
+    commits = (each for each in points_of(statements) if each.statement.commits)
+    return [each for each in commits if not each.statement.is_embedded][-1:]
+
+
+def before_commits(statements: Sequence[SqlStatement]) -> Iterator[Point]:
+    """Yield the statement that precedes each commit on its connection."""
+    latest: dict[str, Point] = {}
+    for point in points_of(statements):
+        connection = point.statement.connection
+        if point.statement.commits and connection in latest:
+            yield latest[connection]
+        latest[connection] = point
+
+
 def gaps_between_commits(points: Sequence[Point]) -> list[Point]:
     """Return a point after each commit but the last. A change without a text may be one."""
     statements = [each.statement for each in points]

@@ -10,11 +10,18 @@ from typing import NamedTuple
 from planc_runtime.optional.databases.contents import Row
 from planc_runtime.optional.overlaps.bookkeeping import Bookkeeping
 from planc_runtime.optional.overlaps.cell_values import masked
-from planc_runtime.optional.overlaps.changes import Aspect, Change, Facts, Place, facts_of_new_rows
+from planc_runtime.optional.overlaps.changes import (
+    CHANGED,
+    Aspect,
+    Change,
+    Facts,
+    Place,
+    facts_of_new_rows,
+)
 from planc_runtime.optional.overlaps.oracle import is_counter
 
-CHANGED = "<changed>"
-"""The fact of a cell that gets another value in each run, such as a salted hash."""
+CLOCK_STEP = 1.05
+"""The seconds between two equal runs that show whether a value follows a clock of whole seconds."""
 
 
 class _Field(NamedTuple):
@@ -36,6 +43,9 @@ class Relevance:
     def __init__(self) -> None:
         self.bookkeeping = Bookkeeping()
         self._random: set[Place] = set()
+        self._clocks: set[Place] = set()
+        """The times that differ between equal runs. They only count as renewed or not."""
+        self._steady_times: set[Place] = set()
         self._random_keys: set[_Field] = set()
         """The objects in documents that get another key in each run, such as the id of a user."""
         self._repeated: set[_Field] = set()
@@ -57,7 +67,9 @@ class Relevance:
         """Return the facts about records."""
         facts = {}
         for place, fact in self.with_bookkeeping(change).items():
-            if not self.bookkeeping.covers(place, change):
+            # A time that is the same in each run is data, such as the end of what has been paid.
+            is_data = place.aspect is Aspect.CELL and self._is_steady_time(place)
+            if is_data or not self.bookkeeping.covers(place, change):
                 facts[place] = fact
             elif place.aspect is Aspect.CELL:
                 self.omitted.add(f"{place.table}.{place.column.removesuffix('.length')}")
@@ -68,7 +80,8 @@ class Relevance:
     def with_bookkeeping(self, change: Change) -> Facts:
         facts: dict[Place, Hashable] = {}
         counts = Counter[Place]()
-        for place, fact in self._without_timer_rows(change).items():
+        steady = {at: fact for at, fact in change.times.items() if self._is_steady_time(at)}
+        for place, fact in {**self._without_timer_rows(change), **steady}.items():
             if self.timed and place.is_within(self.timed):
                 continue
             if name := self._object_with_random_key(place):
@@ -79,6 +92,18 @@ class Relevance:
             elif place.aspect is Aspect.CELL:
                 facts[place] = CHANGED
         return {**facts, **counts}
+
+    def renewals(self, change: Change) -> frozenset[Place]:
+        """Return the cells of records that have got another time."""
+        cells = (each for each in change.times if each.row and not each.is_within(self.timed))
+        return frozenset(each for each in cells if not self.bookkeeping.covers(each, change))
+
+    def has_unknown_time(self, change: Change) -> bool:
+        """Return whether no equal runs have shown yet if some time follows the clock."""
+        return bool(change.times.keys() - self._clocks - self._steady_times)
+
+    def _is_steady_time(self, place: Place) -> bool:
+        return place in self._steady_times and place.table not in self.timer_rows
 
     def _without_timer_rows(self, change: Change) -> Facts:
         facts = change.facts
@@ -97,8 +122,16 @@ class Relevance:
             is_value = place.aspect is Aspect.CELL or has_same_rows
             if is_value and first.facts[place] != second.facts[place]:
                 self._random.add(place)
+        self._learn_times(first, second)
         self._repeated |= _fields(first) & _fields(second)
         self._random_keys |= _objects_with_more(first, second) & _objects_with_more(second, first)
+
+    def _learn_times(self, first: Change, second: Change) -> None:
+        places = first.times.keys() | second.times.keys()
+        self._clocks |= {each for each in places if first.times.get(each) != second.times.get(each)}
+        if abs(second.read_at - first.read_at) >= CLOCK_STEP:
+            self._steady_times |= places
+        self._steady_times -= self._clocks
 
     def learn_counters(self, serial: Sequence[Change]) -> None:
         """A number that adds up is not random. Late work of another run had only disturbed it."""

@@ -11,7 +11,6 @@ from planc_runtime.optional.overlaps import trial_list
 from planc_runtime.optional.overlaps.changes import Aspect
 from planc_runtime.optional.overlaps.incidents import Incidents
 from planc_runtime.optional.overlaps.invariants import Violation
-from planc_runtime.optional.overlaps.pair_trials import Pair
 from planc_runtime.optional.overlaps.repeatability import turns_to_fresh_records
 from planc_runtime.optional.overlaps.runs import Runner
 from planc_runtime.optional.overlaps.services import Services
@@ -205,7 +204,8 @@ class Search:
         )
 
     def has_new_finding(self) -> bool:
-        return any(line is None for _, line in findings_among(self.alarms, self.block.known))
+        findings = findings_among(self.alarms, self.block.known)
+        return any(line is None and not alarm.is_undecided for alarm, line in findings)
 
     def _has_replayed(self) -> bool:
         return bool(self.selection) and self.has_new_finding()
@@ -236,13 +236,6 @@ class Search:
         self.tally.done[trial.method] += 1
         if trial.method.is_overlap and len(set(subject.entries)) == 1:
             self.tally.overlapped.update(subject.entries)
-        is_doubtful = [each.kind for each in alarms] == [Advisory.NOT_SERIAL]
-        if is_doubtful and isinstance(subject, Pair) and await subject.study():
-            # The second serial runs show which values are random. Only that refutes the first
-            # attempt, because the second may miss the race.
-            alarms = [each for each in alarms if subject.differs(each.run)]
-            with suppress(Void):
-                alarms = await self._attempt(subject, trial) or alarms
         # Ticks would use up the repetitions, and the confirmation may show those of another timer.
         alarms = await self._without_ticks(subject, alarms)
         if failures := [alarm for alarm in alarms if alarm.fails]:
@@ -259,7 +252,7 @@ class Search:
     async def _without_ticks(self, subject: Subject, alarms: list[Alarm]) -> list[Alarm]:
         """Drop the alarms of a trial that has met an unknown timer, and repeat that trial."""
         session = self.runner.session
-        doubtful = [each for each in alarms if each.fails or each.kind is Advisory.NOT_SERIAL]
+        doubtful = [each for each in alarms if each.fails or each.kind is Advisory.BOOKKEEPING]
         if not doubtful:
             return alarms
         places = [place for alarm in doubtful for place in alarm.places]

@@ -44,6 +44,8 @@ class SlowCommits:
 
     async def study(self) -> bool:
         whole = await repeatable_run(self._runner, self._entry)
+        if whole and whole.stage.start == self._whole.stage.start:
+            self._runner.observer.relevance.learn_repetition(self._whole.change, whole.change)
         self._whole = whole or self._whole
         return whole is not None
 

@@ -90,20 +90,22 @@ class Trial(NamedTuple):
     """Whether the point comes after the response, in the work of a queue."""
     is_of_worker: bool = False
     """Whether another node does that work."""
+    holds_request: bool = False
+    """Whether the other call is then held at its request to a mock, while the first goes on."""
 
 
 class Advisory(Enum):
     """A difference that fails only under `expect no advisory`."""
 
-    NOT_SERIAL = auto()
+    BOOKKEEPING = auto()
+    MIXED_ANSWERS = auto()
+    SERVER_ERROR = auto()
     NOT_RECURRING = auto()
-    UNFINISHED_BY_RETRY = auto()
     DOUBTFUL_ACKNOWLEDGEMENT = auto()
     NEEDS_RESTART = auto()
     REMAINDER = auto()
+    MISSING_NOTE = auto()
     REPAIRED = auto()
-    STALE_READ = auto()
-    EFFECT_AGAIN = auto()
 
 
 @dataclass(frozen=True, slots=True)
@@ -124,11 +126,16 @@ class Alarm:
     missing: Sequence[Place] = ()
     """What a lost amount should have gone to."""
     is_forbidden: bool = False
-    """Whether a line of the plan makes this advisory a failure."""
+    """Whether a line of the plan makes an advisory or an undecided harm a failure."""
 
     @property
     def fails(self) -> bool:
+        """Whether the scenario cannot pass with it."""
         return self.is_forbidden or not isinstance(self.kind, Advisory)
+
+    @property
+    def is_undecided(self) -> bool:
+        return isinstance(self.kind, Harm) and self.kind.needs_decision and not self.is_forbidden
 
     @property
     def symptom(self) -> str:
@@ -161,8 +168,10 @@ class Alarm:
         return None if is_allowed else replace(self, places=places)
 
     def is_forbidden_by(self, rules: Sequence[CallRule]) -> bool:
-        own = (e for e in rules if e.subject == ADVISORY and e.call in self.calls)
-        return isinstance(self.kind, Advisory) and any(e.table in (None, *self.tables) for e in own)
+        calls = (*self.calls, self.culprit.call.name)
+        own = (e for e in rules if e.subject == ADVISORY and e.call in calls)
+        may_pass = isinstance(self.kind, Advisory) or self.is_undecided
+        return may_pass and any(e.table in (None, *self.tables) for e in own)
 
     def has_cause_of(self, other: Alarm) -> bool:
         """Return whether one call has harmed the same table, in the same kind of trial."""
@@ -178,12 +187,13 @@ def findings_among(
 ) -> list[tuple[Alarm, KnownHarm | None]]:
     """Return one new harm for each cause, and then the known ones with their `xfail` lines."""
     harms = [each for each in alarms if each.fails and not isinstance(each.kind, Violation)]
-    # That a read matches no order says the least, so any other harm with its cause stands for it.
-    harms.sort(key=lambda each: each.kind is Harm.NOT_SERIAL)
+    # These say the least, so any other harm with their cause stands for them.
+    harms.sort(key=lambda each: (each.is_undecided, each.kind is Harm.NOT_SERIAL))
     accepted = [(each, line) for each in harms if (line := each.acceptance(known))]
     new: list[Alarm] = []
     for alarm in harms:
-        excuses = (each for each, _ in accepted if alarm.kind in (each.kind, Harm.NOT_SERIAL))
+        is_vague = alarm.is_undecided or alarm.kind is Harm.NOT_SERIAL
+        excuses = (each for each, _ in accepted if is_vague or alarm.kind is each.kind)
         if not any(map(alarm.has_cause_of, (*excuses, *new))):
             new.append(alarm)
     new += [each for each in alarms if isinstance(each.kind, Violation)]
@@ -239,8 +249,6 @@ class Tally:
     """The harms whose trials could not be repeated."""
     apart: list[str] = field(default_factory=list)
     """The pairs that work in no common state."""
-    server_errors: list[str] = field(default_factory=list)
-    """The calls that got a server error only in an overlap, each with the other call."""
 
     def add(self, other: Tally) -> None:
         """Add the tally of another stack."""

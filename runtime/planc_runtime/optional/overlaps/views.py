@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import asyncio
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from planc_runtime.interfaces.client import Reply
-from planc_runtime.optional.overlaps.answers import Path, leaves_of
+from planc_runtime.optional.overlaps.answers import Leaves, Path, leaves_of
+from planc_runtime.optional.overlaps.cell_values import masked
 from planc_runtime.optional.overlaps.changes import tables_at
+from planc_runtime.optional.overlaps.relevance import CLOCK_STEP
 from planc_runtime.optional.overlaps.runs import Runner
 from planc_runtime.optional.overlaps.sql_traces import mentions
 from planc_runtime.optional.overlaps.stages import Entry, Stage, Start, Write
@@ -25,7 +27,7 @@ _REPETITIONS = 3
 
 
 class Telltale(NamedTuple):
-    """A read whose response matches no serial run."""
+    """A value in the response to a call that matches no serial run."""
 
     read: Entry
     reply: Reply
@@ -40,11 +42,14 @@ class Views:
     def __init__(self, runner: Runner) -> None:
         self._runner = runner
         self._seen: dict[tuple[Start, Order], list[View]] = defaultdict(list)
+        self._repeated_later: set[tuple[Start, Order]] = set()
         self._outlasted: set[tuple[Start, Order]] = set()
 
-    async def read(self, stage: Stage, *, only_declared: bool = False) -> View:
+    async def read(
+        self, stage: Stage, *, only_declared: bool = False, among: Collection[Entry] | None = None
+    ) -> View:
         runner = self._runner
-        reads = [each for each in runner.session.reads if each.is_view]
+        reads = [e for e in runner.session.reads if e.is_view and (among is None or e in among)]
         if only_declared:
             reads = [each for each in reads if not each.call.may_write]
         return {each: await runner.sender.send(stage.call_of(each)) for each in reads}
@@ -64,7 +69,19 @@ class Views:
                 await self._read_during_ticks(view, start, order)
             if (found := telltale_among(view, seen)) is None:
                 return None
+        if unrepeated := [e for e in orders if (start, e) not in self._repeated_later]:
+            await asyncio.sleep(CLOCK_STEP)
+        for order in dict.fromkeys(unrepeated):
+            await self._repeat(start, order)
+            if (found := telltale_among(view, self._seen[start, order])) is None:
+                return None
         return found
+
+    async def _repeat(self, start: Start, order: Order) -> None:
+        """A later run shows what follows the clock, and a second read what reads change."""
+        self._repeated_later.add((start, order))
+        stage = (await self._runner.in_order(start, order)).stage
+        self._seen[start, order] += [await self.read(stage) for _ in range(2)]
 
     async def show_effect_of(self, entry: Entry, stage: Stage) -> bool:
         """Send a call again, and return whether a value changes that is steady without it."""
@@ -126,7 +143,12 @@ def telltale_among(view: View, equal_runs: Sequence[View]) -> Telltale | None:
 
 
 def _values_unlike(view: View, equal_runs: Sequence[View]) -> set[_Value]:
-    return {(each.read, each.path) for each in _telltales(view, equal_runs)}
+    """These runs are too close together to show which values follow the clock."""
+    return {
+        (each.read, each.path)
+        for each in _telltales(view, equal_runs)
+        if sorted(map(masked, each.now)) != sorted(map(masked, each.in_series))
+    }
 
 
 def _telltales(view: View, equal_runs: Sequence[View]) -> Iterator[Telltale]:
@@ -137,13 +159,13 @@ def _telltales(view: View, equal_runs: Sequence[View]) -> Iterator[Telltale]:
                 yield Telltale(read, reply, path, leaves.get(path, []), values)
 
 
-def _shown_by(reply: Reply) -> dict[Path, list[str]]:
+def _shown_by(reply: Reply) -> Leaves:
     """That a record is gone is an answer too. Any other refusal says nothing about the data."""
     leaves, status = leaves_of(reply), (reply.last_step or reply).fields.get("status")
     return {_STATUS: [str(status)], **leaves} if leaves or status in _GONE else {}
 
 
-def _stable_leaves(replies: Iterable[Reply]) -> dict[Path, list[str]]:
+def _stable_leaves(replies: Iterable[Reply]) -> Leaves:
     first, *others = map(_shown_by, replies)
     return {
         path: values

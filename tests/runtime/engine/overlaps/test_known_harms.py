@@ -1,6 +1,7 @@
 """An `xfail` line of `explore together` accepts one kind of harm."""
 
 from collections import Counter
+from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
@@ -10,7 +11,8 @@ from planc_runtime.optional.overlaps.changes import Aspect, Place
 from planc_runtime.optional.overlaps.conclusion import Conclusion
 from planc_runtime.optional.overlaps.study import Study
 from planc_runtime.optional.overlaps.trials import Alarm, Method, Tally, Trial, findings_among
-from planc_vocabulary.overlaps import UNTESTED, Harm
+from planc_runtime.plan.overlaps import CallRule
+from planc_vocabulary.overlaps import ADVISORY, UNTESTED, Harm
 
 VOTE = SimpleNamespace(call=SimpleNamespace(name="api.vote"), statements=[])
 TWICE, LOST = (
@@ -27,6 +29,17 @@ def test_a_known_harm_hides_no_other_kind_in_its_table():
     line = SimpleNamespace(harm=Harm.DUPLICATE, call="api.vote", table="votes")
 
     assert findings_among([TWICE, LOST], [line]) == [(LOST, None), (TWICE, line)]
+
+
+def test_a_harm_of_unknown_weight_is_undecided_until_a_line_names_it():
+    run = SimpleNamespace(writes=[SimpleNamespace(entry=VOTE)])
+    alarm = replace(LOST, kind=Harm.UNFINISHED_WRITE, run=run)
+    allows, forbids = (CallRule(each, "api.vote", "votes") for each in (alarm.kind, ADVISORY))
+
+    assert alarm.is_undecided
+    assert alarm.without_allowed([allows]) is None
+    assert not replace(alarm, is_forbidden=alarm.is_forbidden_by([forbids])).is_undecided
+    assert findings_among([alarm, LOST], []) == [(LOST, None)]
 
 
 def test_a_known_harm_excuses_no_unconfirmed_one_of_another_kind(monkeypatch):

@@ -1,15 +1,13 @@
 """A job that leaves its row as the request has stored it is a lost update."""
 
-import asyncio
 from collections import Counter
-from unittest.mock import AsyncMock, Mock
+from unittest.mock import Mock
 
 import pytest
 
 from planc_runtime.optional.overlaps.changes import Aspect, Change, Place, facts_of_new_rows
 from planc_runtime.optional.overlaps.oracle import Outcome
-from planc_runtime.optional.overlaps.pair_trials import Pair
-from planc_runtime.optional.overlaps.points import Distance
+from planc_runtime.optional.overlaps.pair_judgement import PairJudge
 from planc_runtime.optional.overlaps.scripts import Script
 from planc_runtime.optional.overlaps.stages import Entry, Write
 from planc_vocabulary.overlaps import Harm
@@ -36,11 +34,13 @@ def run_with(states, acknowledged=(True, True)):
 def test_only_an_acknowledged_row_that_no_job_has_touched_is_lost(alone, in_series, trial, harm):
     late = Script(frozenset([Place(Aspect.CELL, "tasks", "id = 1", "state")]))
     write = Write(Entry(0, None, Mock(), None, 0, 0, prompt=run_with("new").change, late=late))
-    runner = Mock(is_patient=False, outcome=lambda run: run.outcome)
-    runner.violations, runner.invariants.broken = AsyncMock(return_value=[]), set()
+    runner = Mock(outcome=lambda run: run.outcome)
     runner.observer.relevance.bookkeeping.notes_in.return_value = ()
-    pair = Pair(runner, None, None, [(write, write, None)], Distance.SAME_ROWS, 1)
-    pair._serial = [run_with(states) for states in (alone, alone, in_series, in_series)]
-    pair._judge_tables = AsyncMock(side_effect=lambda _, difference: [difference.harm])
+    runner.observer.relevance.bookkeeping.histories = ()
+    runner.observer.relevance.renewals.return_value = frozenset()
+    serial = [run_with(states) for states in (alone, alone, in_series, in_series)]
+    trial.writes = (write, write)
 
-    assert asyncio.run(pair._judge(Mock(first=0), trial, has_waited=False)) == [harm]
+    difference = PairJudge(runner, None, None, [serial], None)._difference(trial)
+
+    assert (difference.harm is Harm.LOST_UPDATE) == (harm is Harm.LOST_UPDATE)

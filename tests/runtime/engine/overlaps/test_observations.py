@@ -20,8 +20,6 @@ from planc_runtime.optional.overlaps.sender import Call
 from planc_runtime.optional.overlaps.session import RestoreFailed
 from planc_runtime.optional.overlaps.stages import Write
 from planc_runtime.optional.overlaps.trials import (
-    Advisory,
-    Alarm,
     Method,
     Rank,
     Round,
@@ -93,7 +91,7 @@ def test_a_hold_after_a_change_outlasts_the_worker(monkeypatch, late_tables, has
         [],
     )
     watch = Mock(hold=AsyncMock(return_value=hold), statements=[Mock(changes=has_written)])
-    runner = Mock(observer=Mock(watch=watch, statements=[], now=lambda: 0.0))
+    runner = MagicMock(observer=MagicMock(watch=watch, statements=[], now=lambda: 0.0))
     write = Write(Mock(trace=(), statements=(), late=late))
     pair = Pair(runner, None, Tally(), [(write, write, None)], Distance.SAME_ROWS, 1)
     pair._serial = [SimpleNamespace(began=0.0, answered=1.0)] * 2
@@ -125,17 +123,6 @@ def new_search():
         Mock(rules=(), known=(), incidents=()),
         None,
     )
-
-
-@pytest.mark.parametrize("still_differs", [True, False])
-def test_only_random_values_refute_an_advisory(still_differs):
-    search, pair = new_search(), Mock(Pair, entries=(), differs=lambda _: still_differs)
-    advisory = Alarm(Advisory.NOT_SERIAL, Mock(), TRIAL, Mock(statements=()), [], {})
-    pair.attempt.side_effect = [[advisory], []]
-
-    asyncio.run(search._try(pair, TRIAL))
-
-    assert search.alarms == [advisory] * still_differs
 
 
 def test_the_search_after_a_failed_restore_gets_all_its_further_trials(monkeypatch):

@@ -5,24 +5,30 @@ import itertools
 import json
 import time
 import uuid
+from collections import Counter
+from dataclasses import replace
 from functools import partial
 
 import pytest
 
 from planc_runtime.optional.databases.contents import TableRows
 from planc_runtime.optional.overlaps.bookkeeping import Sighting
-from planc_runtime.optional.overlaps.changes import change_between
+from planc_runtime.optional.overlaps.changes import Aspect, Place, change_between
 from planc_runtime.optional.overlaps.oracle import (
     Outcome,
     Serial,
+    judge_effects,
     judge_interruption,
     judge_overlap,
+    judge_retry,
 )
 from planc_runtime.optional.overlaps.relevance import Relevance
 from planc_vocabulary.overlaps import Harm
 
 START = {
     "accounts": [{"id": 1, "balance": 100, "name": "old", "doc": '{"tags": []}', "at": 0}],
+    "meters": [{"id": 1, "paid_until": int(time.time()) + 600, "seen": time.time(), "plate": ""}],
+    "archive": [],
     "items": [{"id": 1, "word": "kept"}],
     "audit_log": [],
 }
@@ -145,7 +151,16 @@ def outcome(programs, schedule, acknowledged=None, relevance=None):
     change = change_between(before, after)
     answers = acknowledged or tuple(results.get(each, False) for each in range(len(programs)))
     relevance = relevance or Relevance()
-    return Outcome(relevance.of(change), answers, change, relevance.with_bookkeeping(change))
+    facts, all_facts = relevance.of(change), relevance.with_bookkeeping(change)
+    return Outcome(facts, answers, change, all_facts, renewed=relevance.renewals(change))
+
+
+def having_repeated(*programs, seconds_later=2.0):
+    relevance = having_seen(*programs)
+    for program in programs:
+        first, second = (outcome([program], (0, 0)).change for _ in range(2))
+        relevance.learn_repetition(first, replace(second, read_at=first.read_at + seconds_later))
+    return relevance
 
 
 def having_seen(*programs):
@@ -164,9 +179,9 @@ def serial_runs(a, b, relevance=None):
 def harms(a, b, relevance=None):
     schedules = set(itertools.permutations((0, 0, 1, 1)))
     trials = (outcome([a, b], each, relevance=relevance) for each in schedules)
-    serial, notes_in = serial_runs(a, b, relevance), (relevance or Relevance()).bookkeeping.notes_in
-    found = (judge_overlap(each, serial, notes_in(each.change)) for each in trials)
-    return {each.harm for each in found if each is not None and not each.is_bookkeeping}
+    serial, kept = serial_runs(a, b, relevance), (relevance or Relevance()).bookkeeping
+    found = (judge_overlap(e, serial, kept.notes_in(e.change), kept.histories) for e in trials)
+    return {each.harm for each in found if each is not None and not each.needs_read}
 
 
 @pytest.mark.parametrize(
@@ -182,7 +197,7 @@ def harms(a, b, relevance=None):
     ],
 )
 def test_a_race_has_one_harm_in_all_interleavings(a, b, harm):
-    assert harms(a, b) == {harm}
+    assert harms(a, b, having_repeated(a, b) if a is tag else None) == {harm}
 
 
 def test_correct_programs_differ_in_no_interleaving():
@@ -237,11 +252,24 @@ def test_the_content_of_a_table_tells_a_log_from_a_record(row, expected):
     assert harms(program, program, having_seen(program)) == {Harm.DUPLICATE}
 
 
+def test_a_deletion_may_enter_the_history_of_several_writes_twice():
+    def delete(db):
+        exists = bool(db["items"])
+        yield
+        db["items"].clear()
+        db["audit_log"] += [{"id": next(IDS), "cents": 100}] * exists
+        return True
+
+    assert not harms(delete, delete, having_seen(delete, rename))
+    assert harms(delete, delete, having_seen(delete)) == {Harm.NOT_SERIAL}
+
+
 def test_no_serial_order_is_an_alarm():
     programs = [deposit, withdraw, save, rename, tag, add_once, optimistic, rewrite]
     for a, b in itertools.product(programs, repeat=2):
-        for trial in serial_runs(a, b)[2:]:
-            assert judge_overlap(trial, serial_runs(a, b)) is None, (a, b)
+        relevance = having_repeated(a, b)
+        for trial in serial_runs(a, b, relevance)[2:]:
+            assert judge_overlap(trial, serial_runs(a, b, relevance)) is None, (a, b)
 
 
 def test_the_culprit_is_the_call_that_overwrites():
@@ -266,3 +294,142 @@ def test_an_interrupted_write(programs, schedule, is_acknowledged, harm):
     difference = judge_interruption(trial, outcome(programs[:1], (0, 0)))
 
     assert (difference and difference.harm) is harm
+
+
+def pay(db):
+    until = db["meters"][0]["paid_until"]
+    yield
+    db["meters"][0]["paid_until"] = until + 1800
+    return True
+
+
+def check_in(db):
+    yield
+    db["meters"][0].update(seen=time.time(), plate="parked")
+    return True
+
+
+def register(db):
+    row = dict(db["meters"][0])
+    yield
+    db["meters"][0].update(row, plate="parked")
+    return True
+
+
+def test_a_time_is_compared_once_equal_runs_a_second_apart_agree_on_it():
+    assert harms(pay, pay, having_repeated(pay)) == {Harm.LOST_UPDATE}
+    assert not harms(pay, pay, having_repeated(pay, seconds_later=0.1))
+
+
+def test_a_time_that_follows_the_clock_counts_as_renewed_or_not():
+    relevance = having_repeated(check_in, register)
+
+    assert not harms(check_in, check_in, relevance)
+    assert harms(check_in, register, relevance) == {Harm.LOST_UPDATE}
+
+
+def rename_once(db, name):
+    if db["accounts"][0]["name"] != "old":
+        return False
+    yield
+    db["accounts"][0]["name"] = name()
+    return True
+
+
+@pytest.mark.parametrize(
+    ("name", "expected"), [(lambda: "closed", set()), (short_id, {Harm.BOTH_SUCCEED})]
+)
+def test_a_double_click_is_one_call_unless_each_stores_a_value_of_its_own(name, expected):
+    program = partial(rename_once, name=name)
+
+    assert harms(program, program, having_repeated(program)) == expected
+
+
+def test_ids_that_do_not_differ_between_runs_are_compared():
+    ann, bob = (partial(rename_once, name=partial(str, uuid.uuid4())) for _ in range(2))
+
+    assert harms(ann, bob, having_repeated(ann, bob)) == {Harm.LOST_UPDATE}
+
+
+def test_the_answers_and_the_tables_must_be_those_of_one_order():
+    def add_if_open(db):
+        is_open = db["accounts"][0]["name"] == "old"
+        yield
+        if db["accounts"][0]["name"] == "old":
+            db["items"].append({"id": next(IDS), "word": "late"})
+        return is_open
+
+    closes = partial(rename_once, name=lambda: "closed")
+
+    assert harms(add_if_open, closes) == {Harm.LOST_UPDATE}
+
+
+def test_a_difference_without_a_name_of_its_own_counts():
+    def number(db):
+        count = len(db["items"])
+        yield
+        db["items"].append({"id": next(IDS), "word": count})
+        return True
+
+    assert harms(number, number) == {Harm.NOT_SERIAL}
+
+
+MAIL = Place(Aspect.SENT, "mail", column="POST /mails")
+
+
+def with_mails(run, count):
+    return replace(run, sent=+Counter({MAIL: count}))
+
+
+def test_a_refused_call_must_not_have_reached_a_mock():
+    serial = Serial(*map(with_mails, serial_runs(optimistic, optimistic), (1, 1, 2, 2)))
+    trial = outcome([optimistic] * 2, (0, 1, 0, 1))
+
+    assert judge_effects(with_mails(trial, 1), serial, were_apart=True) is None
+    assert judge_effects(with_mails(trial, 2), serial, were_apart=True).harm is Harm.DOUBLE_EFFECT
+
+
+def archive(db):
+    if not db["items"]:
+        return False
+    word = db["items"].pop()["word"]
+    yield
+    db["archive"].append({"id": next(IDS), "word": word})
+    return True
+
+
+def order(db):
+    db["items"].append({"id": next(IDS), "word": "order"})
+    yield
+    db["archive"].append({"id": next(IDS), "word": "line"})
+    return True
+
+
+def approve(db):
+    if db["accounts"][0]["name"] != "old":
+        return False
+    db["accounts"][0]["name"] = "approved"
+    yield
+    db["items"].append({"id": next(IDS), "word": "badge"})
+    return True
+
+
+@pytest.mark.parametrize(
+    ("program", "stopped", "mails", "expected"),
+    [
+        (archive, (0,), (0, 0, 0), (Harm.LOST_DATA, False)),
+        (approve, (0,), (0, 0, 0), (Harm.UNFINISHED_WRITE, False)),
+        pytest.param(order, (0,), (0, 0, 0), (Harm.UNFINISHED_WRITE, True), id="spare rows"),
+        pytest.param(order, (0, 0), (2, 1, 2), None, id="the failed call counts"),
+        pytest.param(approve, (0, 0), (0, 1, 1), (Harm.UNFINISHED_WRITE, False), id="no mail"),
+        pytest.param(approve, (), (2, 1, 1), (Harm.REPEATED_EFFECT, False), id="two mails"),
+        (approve, (), (1, 1, 1), None),
+    ],
+)
+def test_a_stopped_and_retried_write_ends_as_the_whole_write(program, stopped, mails, expected):
+    schedules = ((*stopped, 1, 1), (0, 0), (0, 0, 1, 1))
+    runs = (outcome([program] * 2, each) for each in schedules)
+
+    difference = judge_retry(*map(with_mails, runs, mails))
+
+    assert (difference and (difference.harm, difference.needs_read)) == expected

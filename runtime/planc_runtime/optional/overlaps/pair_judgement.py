@@ -1,0 +1,178 @@
+"""The judgement of one overlap: its answers, tables, reads and requests to mocks.
+
+Each is compared with the serial runs of the pair. Reads come last, because their serial runs
+replace the state that the trial has left.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import dataclass, replace
+
+from planc_runtime.optional.overlaps import answer_values
+from planc_runtime.optional.overlaps.answer_values import Orders
+from planc_runtime.optional.overlaps.answers import is_broken
+from planc_runtime.optional.overlaps.broken_reads import BrokenReads
+from planc_runtime.optional.overlaps.lost_jobs import lost_jobs
+from planc_runtime.optional.overlaps.oracle import (
+    Difference,
+    Outcome,
+    Serial,
+    judge_effects,
+    judge_overlap,
+)
+from planc_runtime.optional.overlaps.points import cached_reads
+from planc_runtime.optional.overlaps.relevance import CLOCK_STEP
+from planc_runtime.optional.overlaps.runs import Run, Runner
+from planc_runtime.optional.overlaps.stages import Write
+from planc_runtime.optional.overlaps.trials import Advisory, Alarm
+from planc_runtime.optional.overlaps.views import Order, Telltale, View, Views
+from planc_vocabulary.overlaps import Harm
+
+_MAY_BE_RANDOM = (Harm.NOT_SERIAL, Harm.UNFINISHED_WRITE, Harm.BOTH_SUCCEED)
+"""A value that no equal run has shown to be random yet makes a difference with these names."""
+
+
+@dataclass(slots=True)
+class PairJudge:
+    runner: Runner
+    reads: BrokenReads
+    views: Views
+    studies: list[Sequence[Run]]
+    """Each has the runs A, B, AB and BA. The last one is the reference."""
+    study_again: Callable[[], Awaitable[bool]]
+
+    def outcome(self, run: Run) -> Outcome:
+        renewed = self.runner.observer.relevance.renewals(run.change)
+        return replace(self.runner.outcome(run), renewed=renewed)
+
+    @property
+    def serial(self) -> Serial:
+        return Serial(*map(self.outcome, self.studies[-1]))
+
+    @property
+    def _equal_runs(self) -> list[Orders]:
+        return [Orders(*each[2:]) for each in self.studies]
+
+    async def alarms(self, alarm: Alarm, *, were_apart: bool) -> list[Alarm]:
+        """Judge the latest run. `alarm` has its evidence, and any kind."""
+        run = alarm.run
+        if self._is_one_call(run):
+            return []
+        effects = judge_effects(self.outcome(run), self.serial, were_apart=were_apart)
+        found = [replace(alarm, kind=effects.harm, places=effects.places)] if effects else []
+        if of_state := await self._judge_state(alarm):
+            found.append(of_state)
+        return found or self._server_error(alarm)
+
+    async def _judge_state(self, alarm: Alarm) -> Alarm | None:
+        runner, run = self.runner, alarm.run
+        difference = self._difference(run)
+        is_open = difference is None or difference.needs_read or difference.harm in _MAY_BE_RANDOM
+        view = await self._view(run, has_right_tables=difference is None) if is_open else {}
+        # If the tables prove the harm, the reads only add to the evidence of its confirmation.
+        is_proven = not is_open and runner.session.may_restore and not runner.is_patient
+        if not is_proven and (difference or any(map(is_broken, run.replies))):
+            broken, _ = await self.reads.after(run.stage, run.stage.start, self._orders(run))
+            alarm = replace(alarm, broken=broken)
+        is_doubtful = is_open and (difference or self._has_unusual_answer(run))
+        if is_doubtful and len(self.studies) == 1:
+            await asyncio.sleep(self.studies[0][-1].answered + CLOCK_STEP - runner.observer.now())
+            await self.study_again()
+            difference = self._difference(run)
+        if difference is not None:
+            alarm = replace(alarm, kind=difference.harm, places=difference.places)
+            if difference.culprit is not None:
+                alarm = replace(alarm, culprit=run.writes[difference.culprit].entry)
+        if alarm.broken and is_open:
+            return replace(alarm, kind=Harm.BROKEN_READ)
+        if difference is None:
+            return self._wrong_answer(alarm) or await self._stale_read(alarm, view)
+        if not difference.needs_read:
+            return alarm
+        if telltale := await self.views.telltale(view, run.stage.start, self._orders(run)):
+            return replace(alarm, telltale=telltale)
+        if difference.harm is Harm.UNFINISHED_WRITE:
+            return replace(alarm, kind=Advisory.REMAINDER)
+        if not all(self.outcome(run).acknowledged):
+            return None
+        wrong = self._wrong_answer(alarm)
+        return wrong if wrong and wrong.fails else replace(alarm, kind=Advisory.BOOKKEEPING)
+
+    def _difference(self, run: Run) -> Difference | None:
+        outcome, serial = self.outcome(run), self.serial
+        bookkeeping = self.runner.observer.relevance.bookkeeping
+        notes = bookkeeping.notes_in(run.change)
+        difference = judge_overlap(outcome, serial, notes, bookkeeping.histories)
+        entries = [write.entry for write in run.writes]
+        is_unnamed = difference and difference.harm is Harm.NOT_SERIAL
+        if is_unnamed and (lost := lost_jobs(entries, outcome, serial)):
+            return Difference(Harm.LOST_UPDATE, lost)
+        return difference
+
+    def _is_one_call(self, run: Run) -> bool:
+        """Return whether a double click is stored once, and both of its answers say so."""
+        (a, b), (alone, _, in_series, _) = run.writes, self.studies[-1]
+        is_as_one = a == b and self.outcome(run).has_effect_of(self.outcome(alone))
+        return is_as_one and answer_values.name_one_new_row(run, in_series)
+
+    async def _view(self, run: Run, *, has_right_tables: bool) -> View:
+        """If the tables are right, only a cache can make a read differ."""
+        if not has_right_tables:
+            return await self.views.read(run.stage)
+        reads = self.runner.session.reads
+        cached = {read for each in run.writes for read in cached_reads(reads, each.entry)}
+        if cached and self.runner.is_patient:
+            async for _ in self.runner.observer.while_repairable(()):
+                pass
+        return await self.views.read(run.stage, among=cached)
+
+    async def _stale_read(self, alarm: Alarm, view: View) -> Alarm | None:
+        run = alarm.run
+        (a, b), now = run.writes, self.outcome(run).facts
+        runs = zip(((a,), (b,), (a, b), (b, a)), self.serial, strict=True)
+        view = {read: reply for read, reply in view.items() if read.is_cached}
+        orders = [order for order, outcome in runs if outcome.facts == now] or self._orders(run)
+        if telltale := await self.views.telltale(view, run.stage.start, orders):
+            return replace(alarm, kind=Harm.STALE_READ, culprit=telltale.read, telltale=telltale)
+        return None
+
+    def _wrong_answer(self, alarm: Alarm) -> Alarm | None:
+        run, studies = alarm.run, self._equal_runs
+        if not all(self.outcome(run).acknowledged):
+            return None
+        if dead := answer_values.dead_value(run, studies[-1]):
+            culprit = run.writes[1 - dead.call].entry
+            lost = replace(alarm, kind=Harm.LOST_UPDATE, culprit=culprit)
+            return replace(lost, places=[dead.place], telltale=dead.answer)
+        if len(studies) == 1 or not (unusual := self._unusual_answer(run)):
+            return None
+        if wrong := answer_values.answer_of_no_order(run, studies):
+            return replace(alarm, kind=Harm.NOT_SERIAL, telltale=wrong)
+        return replace(alarm, kind=Advisory.MIXED_ANSWERS, telltale=unusual)
+
+    def _has_unusual_answer(self, run: Run) -> bool:
+        return all(self.outcome(run).acknowledged) and self._unusual_answer(run) is not None
+
+    def _unusual_answer(self, run: Run) -> Telltale | None:
+        """Serial runs await each job, so they do not show what a call answers beside one."""
+        if any(write.entry.late.places for write in run.writes):
+            return None
+        return answer_values.unlike_answer(run, self._equal_runs)
+
+    def _server_error(self, alarm: Alarm) -> list[Alarm]:
+        """A failed call that leaves the tables intact is no harm, but its caller still sees it."""
+        if any(is_broken(reply) for each in self.studies[-1] for reply in each.replies):
+            return []
+        calls = zip(alarm.run.writes, alarm.run.replies, strict=True)
+        failed = [write.entry for write, reply in calls if is_broken(reply)]
+        return [replace(alarm, kind=Advisory.SERVER_ERROR, culprit=each) for each in failed[:1]]
+
+    def _orders(self, run: Run) -> list[Order]:
+        return orders_of(run.writes, has_refusal=not all(self.outcome(run).acknowledged))
+
+
+def orders_of(writes: Sequence[Write], *, has_refusal: bool) -> list[Order]:
+    a, b = writes
+    return [(a, b), (b, a), (), (a,), (b,)] if has_refusal else [(a, b), (b, a)]
