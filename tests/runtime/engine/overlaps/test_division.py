@@ -1,15 +1,20 @@
 """The fixed set of trials gives the same results on any number of stacks, even if some are lost."""
 
 import asyncio
+from contextlib import closing
+from pathlib import Path
 from random import Random
+from tempfile import TemporaryDirectory
 from types import SimpleNamespace
 from unittest.mock import AsyncMock, MagicMock, Mock
 
 import pytest
 
+from planc_runtime.engine.stack_pool import StackPool
 from planc_runtime.optional.overlaps.changes import Aspect, Place
 from planc_runtime.optional.overlaps.division import Division, StackLost
 from planc_runtime.optional.overlaps.fixed_set import FixedSet, OwnStack
+from planc_runtime.optional.overlaps.further_stacks import FirstStack
 from planc_runtime.optional.overlaps.search import Search
 from planc_runtime.optional.overlaps.trials import Alarm, Method, Rank, Round, Tally, Trial
 from planc_vocabulary.overlaps import Harm
@@ -98,3 +103,24 @@ def test_the_tallies_of_two_stacks_add_up():
 
     assert (tally.void, tally.overlapped, tally.apart) == (3, {"a", "b"}, ["c"])
     assert (tally.done.total(), other) == (3, Tally())
+
+
+@pytest.mark.parametrize(
+    ("databases", "is_invited"),
+    [
+        ({"nodes": ["db"], "is_disposable": True, "restore_obstacle": "a table is large"}, True),
+        ({"nodes": [], "is_disposable": True, "restore_obstacle": None}, True),
+        ({"nodes": ["db"], "is_disposable": False, "restore_obstacle": "it has rows"}, False),
+        ({"nodes": [], "is_disposable": True, "restore_obstacle": "no database was read"}, False),
+    ],
+)
+def test_only_data_that_planc_has_created_gets_further_stacks(databases, is_invited):
+    runner = Mock(**{"observer.databases": SimpleNamespace(**databases)})
+
+    async def invite(pool):
+        with closing(FirstStack(Search(runner, None, (), None, None), Mock(), pool)) as first:
+            await first.invite()
+            return pool.is_wanted
+
+    with TemporaryDirectory() as folder:  # A socket needs a short path.
+        assert asyncio.run(invite(StackPool(Path(folder)))) == is_invited
