@@ -74,7 +74,7 @@ SYSTEMS = {
     ),
     "sql": System(
         (
-            *("--setup", "initdb -D pg -U postgres -A trust --no-locale -N"),
+            *("--setup", "initdb -D pg -U postgres -A trust -E UTF8 --no-locale -N"),
             "--command",
             "postgres -D pg -h {node.ip} -p {port.sql} -c unix_socket_directories= "
             "-c hba_file={node.data}/hba.conf -c synchronous_commit=SYNCS -c wal_writer_delay=10s",
