@@ -124,6 +124,8 @@ class ScenarioResult:
     """The locations of the checks that have failed."""
     parts: Sequence[tuple[str, str, float]] = ()
     """The verdict, title and seconds of each titled part."""
+    failures: int = 0
+    """The number of distinct failures, which an interrupted run may have too."""
 
     @classmethod
     def of(cls, node_id: str, summary: ScenarioSummary, folder: str) -> ScenarioResult:
@@ -157,6 +159,7 @@ class ScenarioResult:
                 (each.verdict, each.summary.title, each.summary.wall)
                 for each in part_results(summary)
             ),
+            failures=summary.failure_count,
         )
 
     @property

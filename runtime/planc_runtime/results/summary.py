@@ -440,6 +440,12 @@ class ScenarioSummary(Record):
         return any(each.kind in kinds for each in self.reasons)
 
     @property
+    def failure_count(self) -> int:
+        """One call may cause several races. The rounds of any other line count once."""
+        failed = (each for each in self.expectations if each.result is Result.FAILED)
+        return len({(e.line, e.measured if e.kind is ResultKind.RACE else "") for e in failed})
+
+    @property
     def build_failed(self) -> bool:
         return any(each.kind is ResultKind.BUILD_FAILED for each in self.reasons)
 

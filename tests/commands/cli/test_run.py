@@ -256,6 +256,15 @@ def test_a_run_that_is_stopped(project: Path, planc: Planc, who: str, name: str)
 
 
 @pytest.mark.process
+def test_a_stopped_run_counts_the_failures_that_it_has_found(project: Path) -> None:
+    add(project, STOPPED.replace("  python", "  expect count([1]) == 2\n  python"))
+    (project / "plans/stopping.py").write_text(STOPPING.format(who="getpid", signal="SIGINT"))
+    done = launch.planc("run", "-k", "stops", cwd=project)
+    assert "after it had found 1 failure" in done.stdout
+    assert "1 interrupted (after 1 failure)" in done.stdout
+
+
+@pytest.mark.process
 @pytest.mark.realtime
 def test_when_planc_is_killed_its_run_ends(project: Path) -> None:
     add(project, STOPPED.replace("wait 10ms", 'python "stopping:wait"()'))

@@ -192,4 +192,6 @@ def totals(outcomes: Sequence[ScenarioResult]) -> str:
     counts = Counter(outcome.verdict for outcome in outcomes)
     unavailable = sum(outcome.unavailable for outcome in outcomes)
     notes = {"skipped": f" ({unavailable} unavailable)"} if unavailable else {}
+    if found := sum(each.failures for each in outcomes if each.verdict == "interrupted"):
+        notes["interrupted"] = f" (after {found} failure{'s' * (found > 1)})"
     return ", ".join(f"{n} {each}{notes.get(each, '')}" for each, n in sorted(counts.items()))

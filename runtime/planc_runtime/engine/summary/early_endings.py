@@ -167,7 +167,9 @@ def _record(
             return Ending.ERROR, f"planc itself failed: {message}"
         case _:
             cause = KeyboardInterrupt if isinstance(error, RunawayInterrupt) else type(error)
-            return Ending.INTERRUPTED, f"the run was interrupted ({cause.__name__})"
+            count = summary.failure_count
+            found = f" after it had found {count} failure{'s' * (count > 1)}" if count else ""
+            return Ending.INTERRUPTED, f"the run was interrupted ({cause.__name__}){found}"
 
 
 def _is_check(
