@@ -189,6 +189,8 @@ def test_a_refused_write_is_named_and_the_others_are_tested(on_postgres, tmp_pat
     account = summary.expectations[-1].data["writes"]
     assert (summary.verdict, account["visitor.sign_up"]) == ("inconclusive", "tested")
     assert re.search(r"service.plan:\d+, where it gets 404", account["web_client.create_entry"])
+    assert "allow untested" not in summary.expectations[-1].measured
+    assert summary.expectations[-1].data["refused_call"]
 
 
 def test_a_constant_id_works_again_after_a_crash_has_ended_the_session(on_postgres, tmp_path):

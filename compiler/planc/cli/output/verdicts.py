@@ -17,7 +17,7 @@ from planc_runtime.results.run_remarks import once_each
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.results.verdict_rule import Result
 from planc_vocabulary.failure_rates import FailureRate, rate_in
-from planc_vocabulary.result_kinds import UNREADABLE, ResultKind
+from planc_vocabulary.result_kinds import REFUSED_CALL, UNREADABLE, ResultKind
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -168,12 +168,14 @@ def suggest_recording(
 
 
 def _may_be_outdated(summary: ScenarioSummary, root: Path) -> bool:
-    """Such a plan cannot read a query, or fails before its first fault."""
+    """Such a plan cannot read a query, has a refused call, or fails before its first fault."""
     from planc.project.init_command import LEARNED_TITLE
 
     has_checksums = (root / f"{summary.source}.sum").exists()
     if summary.exits or not (has_checksums or summary.plan_title == LEARNED_TITLE):
         return False
+    if any(REFUSED_CALL in each.data for each in summary.expectations):
+        return True
     if failed := {each.kind for each in summary.expectations if each.result is Result.FAILED}:
         return not summary.faults and bool(failed & {ResultKind.STEP, ResultKind.MISSED_DEADLINE})
     return any(UNREADABLE in each.data for each in summary.expectations)

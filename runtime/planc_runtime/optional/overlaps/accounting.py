@@ -6,6 +6,8 @@ from collections.abc import Callable, Collection, Iterable, Iterator
 from typing import NamedTuple
 
 from planc_runtime.clients.exchange_text import exchange_of
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.optional.overlaps.answers import is_page
 from planc_runtime.optional.overlaps.finding_text import target_text
 from planc_runtime.optional.overlaps.missed_jobs import MissedJobs
 from planc_runtime.optional.overlaps.search import Search
@@ -31,6 +33,8 @@ class Gap(NamedTuple):
     """An `allow untested` line for one of these accepts it, as does one without a table."""
     job_of: Collection[str] = ()
     """For a job, the calls that may have started it. The next run may blame another one."""
+    is_refused: bool = False
+    """Whether the call did not work even in order, as after a change of the application."""
 
     @property
     def target(self) -> str:
@@ -47,14 +51,23 @@ class Gap(NamedTuple):
 
 def calls_without_a_run(search: Search, line_of: Callable[[SourceLocation], str]) -> Iterator[Gap]:
     session = search.runner.session
-    for entry in session.refused:
-        response = excerpt(exchange_of(entry.reply).response)
-        line = line_of(entry.location)
+    for entry in sorted(session.refused, key=lambda each: each.position):
+        line, response = line_of(entry.location), _refusal(entry.reply.last_step or entry.reply)
         reason = f"it does not work at {line}, where it gets {response}: correct the request"
-        yield Gap(entry.call.name, reason)
+        yield Gap(entry.call.name, reason, is_refused=True)
     for position, cause in session.unsent.items():
         if call := session.steps[position].call:
             yield Gap(call, f"it needs the result of {cause.call.name}")
+
+
+def _refusal(reply: Reply) -> str:
+    """The start of a page is the same for each response, so its markup would say nothing."""
+    if not is_page(reply):
+        return excerpt(exchange_of(reply).response)
+    status, location = str(reply.fields["status"]), reply.fields["headers"].get("location")
+    if location:
+        return excerpt(f"{status} to {location}")
+    return excerpt(f"{status} ({reply.error})") if status == "200" and reply.error else status
 
 
 def gaps_without_trials(search: Search) -> Iterator[Gap]:

@@ -31,7 +31,7 @@ from planc_runtime.optional.overlaps.worker_start import LONGEST_START, WorkerSt
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.overlaps import ExploreTogether, KnownHarm
 from planc_vocabulary.overlaps import ADVISORY, UNTESTED, Harm
-from planc_vocabulary.result_kinds import ResultKind, Routine
+from planc_vocabulary.result_kinds import REFUSED_CALL, ResultKind, Routine
 
 TEXT = "explore together"
 _LISTED = 6
@@ -133,6 +133,8 @@ class Conclusion:
             ],
         }
         tested = [name for name, state in account.items() if state is _TESTED]
+        if any(each.is_refused for each in unaccepted):
+            data[REFUSED_CALL] = True
         if tested and tally.done and not self.search.selection:
             remarks.insert(0, Routine(f"tested: {', '.join(tested)}"))
         reasons = [*_gap_texts(unaccepted, with_line=True), *doubts]
@@ -359,6 +361,12 @@ def _timed_text(place: Place) -> str:
 
 
 def _gap_texts(gaps: Sequence[Gap], *, with_line: bool) -> Iterator[str]:
+    if with_line and (first := next((each for each in gaps if each.is_refused), None)):
+        # The other gaps may follow from this one, and an `allow` line would only hide its cause.
+        yield f"not tested: {first.call}, because {first.reason}"
+        if others := {each.call for each in gaps} - {first.call}:
+            yield f"{plural(len(others), 'other call')} went untested too, perhaps as a result"
+        return
     for reason in dict.fromkeys(each.reason for each in gaps):
         names = list(dict.fromkeys(e.call for e in gaps if e.reason == reason))
         text = f"not tested: {', '.join(names)}, because {reason}"

@@ -142,6 +142,7 @@ def test_repetitions_do_not_repeat_a_remark_with_other_figures():
     ("found", "is_suggested"),
     [
         ({"result": "inconclusive", "data": {"unreadable": True}}, True),
+        ({"result": "inconclusive", "data": {"refused_call": True}}, True),
         ({"result": "failed", "kind": "step"}, True),
         ({"result": "inconclusive"}, False),
         ({"result": "inconclusive", "kind": "step"}, False),
