@@ -60,8 +60,10 @@ from planc_runtime.plan.builtin_functions import files as files
 from planc_runtime.plan.builtin_functions import first as first
 from planc_runtime.plan.builtin_functions import float_ as float_
 from planc_runtime.plan.builtin_functions import form_field as form_field
+from planc_runtime.plan.builtin_functions import hidden_fields as hidden_fields
 from planc_runtime.plan.builtin_functions import int_ as int_
 from planc_runtime.plan.builtin_functions import is_ready as is_ready
+from planc_runtime.plan.builtin_functions import items_with as items_with
 from planc_runtime.plan.builtin_functions import json_ as json_
 from planc_runtime.plan.builtin_functions import last as last
 from planc_runtime.plan.builtin_functions import len_ as len_
@@ -73,6 +75,7 @@ from planc_runtime.plan.builtin_functions import memory as memory
 from planc_runtime.plan.builtin_functions import metric as metric
 from planc_runtime.plan.builtin_functions import min_ as min_
 from planc_runtime.plan.builtin_functions import open_files as open_files
+from planc_runtime.plan.builtin_functions import page_values as page_values
 from planc_runtime.plan.builtin_functions import peers as peers
 from planc_runtime.plan.builtin_functions import role as role
 from planc_runtime.plan.builtin_functions import same as same

@@ -395,6 +395,24 @@ def _captures(value: Any, pattern: str) -> list[str]:
     return [each for each in found if each is not None]
 
 
+def items_with(items: Any, text: Any) -> Expr:
+    """Return the items of a list that have a text in one of their strings, at any depth."""
+    return Call("items_with", items_with_text, (items, text))
+
+
+def items_with_text(items: Any, text: Any) -> list[Any]:
+    if not isinstance(items, list | tuple):
+        raise TypeError("`items_with` needs a list")
+    return [each for each in items if _has_text(each, as_text(text))]
+
+
+def _has_text(value: Any, text: str) -> bool:
+    if isinstance(value, str):
+        return text in value
+    parts = value.values() if isinstance(value, Mapping) else value
+    return isinstance(value, Mapping | list | tuple) and any(_has_text(e, text) for e in parts)
+
+
 def form_field(page: Any, name: Any) -> Expr:
     """Return the value of the first field with a name in an HTML page."""
     return Call("form_field", _form_field, (page, name))
@@ -407,6 +425,33 @@ def _form_field(page: Any, name: Any) -> str:
     if value is None:
         raise Missing(f"the page has no field {as_text(name)!r}")
     return value
+
+
+def hidden_fields(page: Any, selector: Any) -> Expr:
+    """Return the hidden fields of the first form at a CSS selector, as a record."""
+    return Call("hidden_fields", _hidden_fields, (page, selector))
+
+
+def _hidden_fields(page: Any, selector: Any) -> Mapping[str, Any]:
+    from planc_runtime.plan.html_elements import parse_page
+    from planc_runtime.plan.html_selectors import hidden_fields_at
+
+    fields = hidden_fields_at(parse_page(as_text(page)), as_text(selector))
+    if fields is None:
+        raise Missing(f"the page has no form at `{as_text(selector)}`")
+    return fields
+
+
+def page_values(page: Any, selector: Any) -> Expr:
+    """Return the texts or the attributes of the elements at a CSS selector."""
+    return Call("page_values", _page_values, (page, selector))
+
+
+def _page_values(page: Any, selector: Any) -> list[str]:
+    from planc_runtime.plan.html_elements import parse_page
+    from planc_runtime.plan.html_selectors import values_at
+
+    return values_at(parse_page(as_text(page)), as_text(selector))
 
 
 def unescape(x: Any) -> Expr:

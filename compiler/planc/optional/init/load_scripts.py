@@ -43,7 +43,7 @@ def script_of_guesses(guesses: Recording) -> Script:
 
 
 def script_of_story(story: Story) -> Script:
-    story = deepcopy(story)
+    story = deepcopy(replace(story, actions=None))
     script, steps = story.script, [request.step for request in story.requests]
     script.is_recorded = True
     script.omitted = {step.index for step in script.steps if step not in steps}

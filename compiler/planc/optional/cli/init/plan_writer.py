@@ -24,7 +24,7 @@ from planc.optional.init.service.service_project import ServiceProject
 from planc.optional.init.starting.stack_session import NotObserved, StackSessions
 from planc.optional.init.story.story_plan import StoryPlan
 from planc.optional.init.story.story_session import StorySession
-from planc.optional.init.story_files import StoryFiles, load_path
+from planc.optional.init.story_files import StoryFiles, fitting_plan, load_path
 from planc.syntax.printer.generated_nodes import Unprintable
 
 announce = partial(print, flush=True)
@@ -98,15 +98,17 @@ class PlanWriter:
         if session.story is None or session.recording is None:
             return None
         assert project.plan is not None
+        plan_of = partial(
+            StoryPlan,
+            session.story,
+            project.plan.stack,
+            project.plan.facts.jobs,
+            session.jobs,
+            self._missing,
+            is_guessed=session.recording.is_guessed,
+        )
         try:
-            return StoryPlan(
-                session.story,
-                project.plan.stack,
-                project.plan.facts.jobs,
-                session.jobs,
-                self._missing,
-                is_guessed=session.recording.is_guessed,
-            )
+            return fitting_plan(self._root, self._main, project.use, plan_of)
         except Unprintable as error:
             raise NotObserved(f"a plan cannot express a request: {error}") from error
 

@@ -137,6 +137,7 @@ class _Binder:
         step = Step(
             index, door, request.method, segments, [], {}, body.encoding, None, answer, name
         )
+        step.recorded_path = path
         step.body = self._proposals.values(body.values, "body", is_body=True)
         if step.operation:
             # Only the body has shown what its ids are about.

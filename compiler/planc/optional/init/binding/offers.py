@@ -20,16 +20,22 @@ from planc.optional.init.binding.shapes import is_opaque
 from planc.optional.init.binding.steps import (
     FormField,
     HeaderPart,
+    HiddenFields,
     InPath,
     JarCookie,
     JsonField,
+    JsonValue,
+    PageValue,
     Source,
     TextPart,
 )
 from planc.optional.init.recording.exchanges import Answer, header
 from planc.optional.init.recording.survey.request_templates import NUMBER, Place, leaves, part_at
 from planc_runtime.clients.http_cookies import CookieJar
+from planc_runtime.plan.builtin_functions import items_with_text
+from planc_runtime.plan.html_elements import Element, parse_page
 from planc_runtime.plan.html_forms import field_value, unescaped, with_crlf
+from planc_runtime.plan.html_selectors import hidden_fields_at, values_at
 
 SCHEMES = ("Bearer ", "Token ", "")
 """What may precede a token in the header `Authorization`."""
@@ -94,6 +100,20 @@ class Page:
     def _unescaped(self) -> bytes:
         return unescaped(self.text).encode(errors="replace")
 
+    @cached_property
+    def root(self) -> Element:
+        return parse_page(self.text)
+
+    def __deepcopy__(self, _: object) -> Page:
+        """A page never changes, and its elements may be too deep for a copy."""
+        return self
+
+    def values_at(self, place: PageValue) -> list[str]:
+        values = values_at(self.root, place.selector)
+        if not place.pattern:
+            return values
+        return [found for each in values for found in re.findall(place.pattern, each)]
+
     def _may_have(self, value: str) -> bool:
         """Most pages lack most values, which this shows without parsing them."""
         word = max(re.findall("[A-Za-z0-9 _-]*", unescaped(value)), key=len)
@@ -151,6 +171,12 @@ class Page:
                 return part_at(self.json, place)
             case FormField():
                 return self._field(source)
+            case PageValue(is_last=is_last):
+                return values[-is_last] if (values := self.values_at(source)) else None
+            case JsonValue():
+                return self._json_value(source)
+            case HiddenFields(selector):
+                return hidden_fields_at(self.root, selector)
             case HeaderPart(name, ""):
                 return header(self.headers, name) or None
             case HeaderPart(name, pattern):
@@ -161,6 +187,17 @@ class Page:
                 matches = re.findall(pattern.replace(NUMBER, number), text)
                 return matches[-is_last] if matches else None
         return None
+
+    def _json_value(self, source: JsonValue) -> Any:
+        record = self.json
+        if source.label:
+            rows = part_at(record, source.rows)
+            rows = items_with_text(rows, source.label) if isinstance(rows, list) else []
+            record = rows[-source.is_last] if rows else None
+        value = part_at(record, source.place)
+        if value is None or not source.pattern:
+            return value
+        return next(iter(re.findall(source.pattern, str(value))), None)
 
     def ids(self, names: Collection[str] = ()) -> dict[Source, Any]:
         """Return what may identify the record that a write has created, with the likeliest first.

@@ -24,6 +24,7 @@ from planc.optional.init.binding.steps import (
     Encoding,
     Fixed,
     Given,
+    HiddenFields,
     JarCookie,
     RelativeDate,
     Script,
@@ -227,7 +228,7 @@ class Replayer:
         else:
             url = "".join(map(str, pieces)) + query
         headers = {name: self._text(visit, each) for name, each in step.headers.items()}
-        body = self._filled(visit, step.body)
+        body = self._filled(visit, step.sent_body)
         if step.encoding is Encoding.JSON:
             return HttpRequest(step.method, url, headers, body, has_json=True)
         if encode := _FORM_ENCODERS.get(step.encoding):
@@ -251,6 +252,8 @@ class Replayer:
                 return [self._filled(visit, each) for each in body]
             case Document():
                 return self._text(visit, body.pieces)
+            case Slot(origin=Given(source=HiddenFields())):
+                return self._value(visit, body)
             case Slot(is_binary=True):
                 return b64decode(self._value(visit, body)).decode(errors="surrogateescape")
             case Slot(recorded=float()):
@@ -284,6 +287,7 @@ class Replayer:
                 value = visit.cookies.value_of(name)
             case Given() if origin.step in visit.pages:
                 value = visit.pages[origin.step].read(origin.source, visit.numbers)
-        if type(value) not in (str, int, type(slot.recorded)):
+        is_record = isinstance(origin, Given) and isinstance(origin.source, HiddenFields)
+        if type(value) not in ((dict,) if is_record else (str, int, type(slot.recorded))):
             raise MissingValueError(slot)
         return value

@@ -56,6 +56,34 @@ class TextPart:
 
 
 @dataclass(frozen=True)
+class PageValue:
+    """The first or the last value at a selector, or the group of a pattern in those values."""
+
+    selector: str
+    pattern: str = ""
+    is_last: bool = False
+
+
+@dataclass(frozen=True)
+class JsonValue:
+    """A field, or the group of a pattern in it. With a `label`, it is in a row with that text."""
+
+    place: Place
+    pattern: str = ""
+    rows: Place = ()
+    """The list of rows, in one of which `place` begins."""
+    label: str = ""
+    is_last: bool = False
+
+
+@dataclass(frozen=True)
+class HiddenFields:
+    """A record with the hidden fields of the first form at a selector."""
+
+    selector: str
+
+
+@dataclass(frozen=True)
 class JarCookie:
     name: str
 
@@ -69,7 +97,8 @@ class InPath:
     after: str
 
 
-Source = JsonField | FormField | HeaderPart | TextPart | JarCookie | InPath
+_Selected = PageValue | JsonValue | HiddenFields
+Source = JsonField | FormField | HeaderPart | TextPart | JarCookie | InPath | _Selected
 
 
 @dataclass(frozen=True)
@@ -238,6 +267,23 @@ class Step:
     """Whether it is a `GET` that was seen to change data."""
     table: str = ""
     """Where its record was found."""
+    recorded_path: str = field(default="", repr=False)
+    hidden: Slot | None = None
+    """The hidden fields of its form, if it sends them as a whole in place of `hidden_slots`."""
+    hidden_slots: tuple[Slot, ...] = ()
+
+    @property
+    def sent_body(self) -> Any:
+        if self.hidden is None:
+            return self.body
+        typed = {}
+        for name, value in self.body.items():
+            if isinstance(value, list):
+                others = [each for each in value if each not in self.hidden_slots]
+                typed[name] = others if others[1:] else others[0]
+            elif value not in self.hidden_slots:
+                typed[name] = value
+        return [self.hidden, typed] if typed else self.hidden
 
     @property
     def form(self) -> object:
@@ -275,13 +321,13 @@ class Step:
 
     @property
     def body_slots(self) -> list[Slot]:
-        parts = (each for place, value in leaves(self.body) for each in (*place, value))
-        return list(dict.fromkeys(slots_of(parts)))
+        return _slots_in(self.body)
 
     @property
     def slots(self) -> list[Slot]:
         headers = [each for pieces in self.headers.values() for each in slots_of(pieces)]
-        return [*slots_of(self.path), *(e for _, e in self.query), *headers, *self.body_slots]
+        query = (each for _, each in self.query)
+        return [*slots_of(self.path), *query, *headers, *_slots_in(self.sent_body)]
 
     @property
     def givens(self) -> list[Given]:
@@ -443,6 +489,11 @@ def slots_of(pieces: Iterable[object]) -> Iterator[Slot]:
             yield from slots_of(each.pieces)
         elif isinstance(each, Slot):
             yield each
+
+
+def _slots_in(body: Any) -> list[Slot]:
+    parts = (each for place, value in leaves(body) for each in (*place, value))
+    return list(dict.fromkeys(slots_of(parts)))
 
 
 def _word_of(value: object) -> str:

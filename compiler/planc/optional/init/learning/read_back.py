@@ -6,6 +6,7 @@ replays. The record of the first replay is never read before it has settled, so 
 
 from __future__ import annotations
 
+import html
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field, replace
@@ -21,7 +22,6 @@ from planc.optional.init.recording.exchanges import Answer
 from planc.optional.init.recording.survey.request_templates import DISRUPTIVE, Place, leaves
 from planc_host.secret_variables import SECRET_FIELD
 from planc_libraries.record_queries import text_of
-from planc_runtime.plan.html_forms import unescaped
 
 _MAX_READS = 4
 _WAITING = re.compile(r"(?i)pending|(en)?queued|processing|waiting|running|started|in.progress")
@@ -210,7 +210,7 @@ def _shows(page: Page, number: int) -> bool:
 def _values(page: Page) -> frozenset[str]:
     if page.json is not None:
         return frozenset(text_of(value) for _, value in leaves(page.json))
-    return frozenset(each.strip() for each in re.split("<[^>]*>", unescaped(page.text)))
+    return frozenset(html.unescape(each).strip() for each in re.split("<[^>]*>", page.text))
 
 
 _ANY = object()

@@ -17,6 +17,8 @@ from planc.optional.init.binding.nouns import (
 from planc.optional.init.binding.steps import Fixed, Script, Slot, Step, Unique, slots_of
 from planc.optional.init.recording.exchanges import GRPC
 from planc.optional.init.recording.survey.request_templates import LOGIN, leaves
+from planc_vocabulary.operation_verbs import VERBS as CHECKED_VERBS
+from planc_vocabulary.operation_verbs import names_of
 
 _METHODS = {"POST": "create", "PUT": "update", "PATCH": "update", "DELETE": "delete"}
 _MAX_LENGTH = 32
@@ -79,6 +81,16 @@ def operation_name(script: Script, step: Step) -> str:
         return f"{last}_{singular(words[-2])}"
     is_new_key = method == "PUT" and (not has_subject or not _ends_with_id(step))
     return f"{'set' if is_new_key else _METHODS.get(method, 'send')}_{noun}"
+
+
+def button_name(script: Script, step: Step, label: str) -> str:
+    """Return `add_to_basket` for that button, and `save_profile` for "Save". It may be empty."""
+    name = snake_case(label.lower())
+    if not label.isascii() or not 0 < len(name) <= _MAX_LENGTH:
+        return ""
+    if "_" not in name:
+        name += f"_{'account' if step.index in script.account else noun_of(step)}"
+    return name if name not in names_of(*CHECKED_VERBS) else ""
 
 
 def differences(step: Step, others: Sequence[Step]) -> list[str]:

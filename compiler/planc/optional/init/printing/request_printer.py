@@ -18,9 +18,12 @@ from planc.optional.init.binding.steps import (
     FormField,
     Given,
     HeaderPart,
+    HiddenFields,
     InPath,
     JarCookie,
     JsonField,
+    JsonValue,
+    PageValue,
     RelativeDate,
     Slot,
     Source,
@@ -72,7 +75,7 @@ class RequestPrinter:
         url = (part for each in step.url_before(query) for part in self._in_url(each))
         own = (each for each in step.headers if each not in shared)
         headers = tuple((text(each.title()), self.text(step.headers[each])) for each in own)
-        body = value_node(self._body(step.body, is_typed=step.encoding is Encoding.JSON))
+        body = value_node(self._body(step.sent_body, is_typed=step.encoding is Encoding.JSON))
         fields: dict[str, Any] = {}
         if step.encoding is Encoding.TEXT:
             fields["body"] = body if isinstance(body, n.Text) else text(body)
@@ -166,6 +169,17 @@ class RequestPrinter:
             case HeaderPart(field, pattern):
                 header = member(name("headers"), [field])
                 return call("first", call("captures", header, pattern)) if pattern else header
+            case HiddenFields(selector):
+                return call("hidden_fields", name("text"), selector)
+            case PageValue(selector, pattern):
+                values = call("page_values", name("text"), selector)
+                matches = call("captures", values, pattern) if pattern else values
+                return chosen_match(source, matches)
+            case JsonValue(place, pattern, rows, label):
+                whole = _json_field(step, rows)
+                record = chosen_match(source, call("items_with", whole, label)) if label else whole
+                value = member(record, place)
+                return call("first", call("captures", value, pattern)) if pattern else value
             case TextPart():
                 return chosen_match(source, self.matches(step, source))
         raise AssertionError(source)
@@ -176,7 +190,7 @@ class RequestPrinter:
         return call("captures", whole, numbered_text(source.pattern, number))
 
 
-def chosen_match(source: TextPart, matches: n.Expr) -> n.Expr:
+def chosen_match(source: TextPart | PageValue | JsonValue, matches: n.Expr) -> n.Expr:
     return call("last" if source.is_last else "first", matches)
 
 

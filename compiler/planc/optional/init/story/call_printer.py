@@ -6,6 +6,7 @@ import itertools
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack
 from dataclasses import replace
+from typing import NamedTuple
 
 from planc.optional.init.binding.acknowledgements import Acknowledgement, State, acknowledgement_of
 from planc.optional.init.binding.offers import Page
@@ -14,6 +15,7 @@ from planc.optional.init.binding.steps import Given, Unique, slots_of
 from planc.optional.init.printable_text import printable
 from planc.optional.init.printing.draft import Client
 from planc.optional.init.printing.operation_names import (
+    button_name,
     differences,
     noun_of,
     operation_name,
@@ -30,6 +32,14 @@ from planc_formats.optional.compose.stack import plan_name
 _ORDINALS = ("first", "second", "third", "fourth", "fifth", "sixth")
 
 
+class _Call(NamedTuple):
+    """A step of a flow."""
+
+    request: Request
+    operation: str
+    results: Mapping[Given, str]
+
+
 class CallPrinter:
     def __init__(self, story: Story, names: StackNames) -> None:
         self._story, self._names = story, names
@@ -41,6 +51,7 @@ class CallPrinter:
         self._proposals: dict[Given, str] = {}
         self._in_block: dict[Given, str] = {}
         self._operations: dict[Request, str] = {}
+        self._listed = [request for request in story.requests if request.is_listed]
         # A redirect may have the slug of a text, which differs for each of its variants.
         varied_words = (words_of(variant.shape) for variant in story.varied.values())
         self._private_words = story.private_words.union(*varied_words)
@@ -56,13 +67,16 @@ class CallPrinter:
         with ExitStack() as undo:
             for slot, variant in story.varied.items():
                 slot.try_out(variant, undo)
-            self.lines = [line for request in story.requests for line in self._lines(request)]
+            self.lines = [line for request in self._listed for line in self._lines(request)]
 
     def _lines(self, request: Request) -> Iterator[str]:
         client, results = self._client(request), self._results(request)
-        operation = self._operations[request] = self._declare(request)
-        if request.own_pages:
-            operation = self._declare_flow(request)
+        if request.is_form:
+            operation = self._declare_form(request)
+        else:
+            operation = self._operations[request] = self._declare(request, results)
+            if request.own_pages:
+                operation = self._declare_token_flow(request)
         arguments = [self._in_block[given] for given in self._arguments(request)]
         yield from self._draw_number(request)
         arguments += (self._numbers[index] for index in self._numbers_of(request))
@@ -72,9 +86,7 @@ class CallPrinter:
         if request.refusal:
             yield comment(f"This did not replay: {printable(request.refusal)}")
         line = client.call(operation, *arguments)
-        if any(
-            given in results for later in self._story.requests for given in self._arguments(later)
-        ):
+        if any(given in results for later in self._listed for given in self._arguments(later)):
             variable = self._variable(request)
             self._in_block |= _parts(variable, results)
             line = f"let {variable} = {line}"
@@ -84,7 +96,7 @@ class CallPrinter:
         """Yield a `let` if later requests repeat the unique texts of this one."""
         index = request.step.index
         self._numbers[index] = "unique_number()"
-        if any(index in self._numbers_of(e) for e in self._story.requests if e is not request):
+        if any(index in self._numbers_of(e) for e in self._listed if e is not request):
             self._numbers[index] = self._free_name(f"{noun_of(request.step)}_number")
             yield f"let {self._numbers[index]} = unique_number()"
 
@@ -112,12 +124,22 @@ class CallPrinter:
         return names
 
     def _results(self, request: Request) -> dict[Given, str]:
-        return self._named([given for given in self._proposals if given.step == request.step.index])
+        """Return what its line gives to others. A form fetches the values of its page itself."""
+        needed = {
+            given
+            for later in self._listed
+            for given in (self._arguments(later) if later.is_form else self._givens(later))
+        }
+        givens = (given for given in self._proposals if given in needed)
+        return self._named([given for given in givens if given.step == request.step.index])
+
+    def _givens(self, request: Request) -> list[Given]:
+        """Return the values that a request and its own pages take from responses."""
+        requests = [*map(self._story.request_at, request.own_pages), request]
+        return list(dict.fromkeys(given for each in requests for given in each.step.givens))
 
     def _arguments(self, request: Request) -> list[Given]:
-        requests = [*map(self._story.request_at, request.own_pages), request]
-        givens = dict.fromkeys(given for each in requests for given in each.step.givens)
-        return [given for given in givens if given.step not in request.own_pages]
+        return [given for given in self._givens(request) if given.step not in request.own_pages]
 
     def _printer(
         self, parameters: Mapping[Given, str], numbers: Mapping[int, str]
@@ -167,18 +189,17 @@ class CallPrinter:
             if all(other.get(header) == text for other in others)
         }
 
-    def _declare(self, request: Request) -> str:
+    def _declare(self, request: Request, results: Mapping[Given, str], proposal: str = "") -> str:
         step, script = request.step, self._story.script
         parameters = self._named(step.givens)
         numbers = self._numbers_of(request)
         printer = self._printer(parameters, numbers)
-        fields = {
-            field: printer.extraction(step, given.source)
-            for given, field in self._results(request).items()
-        }
-        proposal = operation_name(script, step).removesuffix("_another")
-        rivals = [other.step for other, taken in self._operations.items() if taken == proposal]
-        qualifiers = [e for e in differences(step, rivals) if e not in proposal.split("_")]
+        fields = {field: printer.extraction(step, given.source) for given, field in results.items()}
+        qualifiers = []
+        if not proposal:
+            proposal = operation_name(script, step).removesuffix("_another")
+            rivals = [other.step for other, taken in self._operations.items() if taken == proposal]
+            qualifiers = [e for e in differences(step, rivals) if e not in proposal.split("_")]
         words, unknown = [*parameters.values(), *numbers.values()], None
         if request.purpose is not Purpose.READ:
             unknown = doubt(step, self._acknowledgement(request))
@@ -195,19 +216,47 @@ class CallPrinter:
             unknown_when=unknown,
         )
 
-    def _declare_flow(self, request: Request) -> str:
+    def _declare_token_flow(self, request: Request) -> str:
+        requests = [*map(self._story.request_at, request.own_pages), request]
+        calls = [_Call(e, self._operations[e], self._results(e)) for e in requests]
+        return self._declare_flow(f"{self._operations[request]}_from_page", calls)
+
+    def _declare_form(self, request: Request) -> str:
+        """Declare the flow that fetches the page of a form and submits it."""
+        script, givens = self._story.script, self._givens(request)
+        proposal = self._form_name(request)
+        calls = []
+        for page in map(self._story.request_at, request.own_pages):
+            results = self._named([given for given in givens if given.step == page.step.index])
+            page_name = f"{proposal}_form" if results else operation_name(script, page.step)
+            calls.append(_Call(page, self._declare(page, results, page_name), results))
+        results = self._results(request)
+        calls.append(_Call(request, self._declare(request, results, f"post_{proposal}"), results))
+        return self._declare_flow(proposal, calls)
+
+    def _form_name(self, request: Request) -> str:
+        """Two forms with one button, such as "Save changes", differ by their routes."""
+        step, script = request.step, self._story.script
+        by_route = operation_name(script, step).removesuffix("_another")
+        by_button = button_name(script, step, request.button)
+        alike = (e for e in self._of_same_client(request) if e.button == request.button)
+        rivals = (e.step for e in alike if e.step.label != step.label)
+        is_shared = any(button_name(script, each, request.button) == by_button for each in rivals)
+        return by_route if is_shared or not by_button else by_button
+
+    def _declare_flow(self, proposal: str, calls: Sequence[_Call]) -> str:
+        request = calls[-1].request
         parameters = self._named(self._arguments(request))
         known, numbers, lines = dict(parameters), self._numbers_of(request), []
-        for at, each in enumerate(
-            [*map(self._story.request_at, request.own_pages), request], start=1
-        ):
+        for at, (each, operation, results) in enumerate(calls, start=1):
             arguments = [known[given] for given in each.step.givens]
             arguments += (numbers[index] for index in self._numbers_of(each))
-            line = f"call {self._operations[each]}({', '.join(arguments)})"
-            variable = f"answer_{at}" if self._results(each) else ""
-            known |= _parts(variable, self._results(each))
+            line = f"call {operation}({', '.join(arguments)})"
+            variable = f"answer_{at}" if results else ""
+            if request.is_form and results and each is calls[-2].request:
+                variable = "page"
+            known |= _parts(variable, results)
             lines.append(f"let {variable} = {line}" if variable else line)
-        proposal = f"{self._operations[request]}_from_page"
         words = [*parameters.values(), *numbers.values()]
         return self._client(request).flow(proposal, words, lines, variable)
 

@@ -76,7 +76,7 @@ class IdReplay:
             return self._player.send_as_before(request, before) is None
 
     def _prove_guesses(self, request: Request, before: Moment) -> None:
-        """An accepted id proves nothing if the application accepts the recorded number too."""
+        """An accepted id is still a guess if the application accepts the recorded number too."""
         if request.step.is_read or not request.guessed_ids:
             return
         after = self._player.now()

@@ -47,8 +47,14 @@ class Request:
     """The reads that go with each attempt, because their tokens work only once."""
     bound_path: list[str | Slot] = field(default_factory=list)
     """The path before its constants were spelled out. A load varies some of them."""
+    is_form: bool = False
+    """Whether it submits a form, whose page is among `own_pages`."""
+    button: str = ""
+    """The label of the button that has submitted that form."""
+    is_listed: bool = True
+    """Whether it has a line of its own. Otherwise it is part of a form, or is not sent."""
     proven_ids: set[Slot] = field(default_factory=set)
-    """The ids whose origin a replay has told from the other records with that id."""
+    """The ids whose origin a replay has distinguished from the other records with that id."""
 
     @property
     def guessed_ids(self) -> dict[Slot, Given]:
@@ -68,6 +74,8 @@ class Story:
 
     varied: dict[Slot, Unique] = field(default_factory=dict)
     """The made-up texts to which its plan adds a unique number."""
+    actions: Story | None = None
+    """A copy with one listed request for each action of a user, unless that is no different."""
 
     @property
     def writes(self) -> list[Request]:

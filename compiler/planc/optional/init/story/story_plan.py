@@ -51,11 +51,14 @@ class StoryPlan:
         missing: Mapping[str, str],
         *,
         is_guessed: bool = False,
+        in_actions: bool = True,
     ) -> None:
+        """Without `in_actions`, each request has a line, as in the plans of release 0.9."""
+        self._printed = story.actions if in_actions and story.actions else story
         self.story, self._stack, self._jobs, self._missing = story, stack, jobs, missing
         self._exited, self._is_guessed = exited, is_guessed
         self._names = StackNames(stack)
-        self._printer = CallPrinter(story, self._names)
+        self._printer = CallPrinter(self._printed, self._names)
         self.variables = self._printer.variables
         self._doors = list(dict.fromkeys(plan_name(e.step.door.service) for e in story.requests))
         judged = (*self._doors, *story.stores.sql_servers)
@@ -215,7 +218,7 @@ class StoryPlan:
                 others.append(f"{title}: it changes {', '.join(tables)}, so a run may test it too")
         guesses = [
             f"{slot.name} in {request.step.label} from {self.story.script.steps[given.step].label}"
-            for request in self.story.writes
+            for request in self._printed.writes
             for slot, given in request.guessed_ids.items()
         ]
         sections = {
@@ -231,7 +234,7 @@ class StoryPlan:
 
     def _remaining(self) -> Iterator[str]:
         seen: set[str] = set()
-        for step in (request.step for request in self.story.requests):
+        for step in (request.step for request in self._printed.requests):
             fields = dict.fromkeys(
                 f"{slot.name} {json.dumps(slot.recorded, ensure_ascii=False)}"
                 for slot in step.slots

@@ -22,6 +22,7 @@ from planc.optional.init.binding.steps import (
     slots_of,
 )
 from planc.optional.init.recording.exchanges import REDIRECTS, Recording
+from planc.optional.init.story.actions import in_actions
 from planc.optional.init.story.first_draft import first_draft
 from planc.optional.init.story.id_replay import IdReplay
 from planc.optional.init.story.made_up_replay import MadeUpReplay
@@ -77,7 +78,11 @@ def tell(
     for request in story.requests:
         request.user = request.user if player.cookies or story.refused_writes else None
         request.refusal = _without_private_paths(request.refusal, private_words)
-    story.requests = list(_without_idle_reads(story))
+    story.actions = in_actions(
+        story, stack, start, partial(_show_progress, show, "the plan's calls")
+    )
+    for each in filter(None, (story, story.actions)):
+        each.requests = list(_without_idle_reads(each))
     return story
 
 
@@ -213,6 +218,7 @@ def _without_idle_reads(story: Story) -> Iterator[Request]:
     """Each trial sends all reads, so one that only repeats another would add nothing but time."""
     origins = (slot.origin for request in story.requests for slot in request.step.slots)
     givers = {origin.step for origin in origins if isinstance(origin, Given)}
+    in_forms = {index for request in story.requests for index in request.own_pages}
     seen = set()
     for request in story.requests:
         step, cookies = request.step, request.page.cookies if request.page else {}
@@ -224,6 +230,7 @@ def _without_idle_reads(story: Story) -> Iterator[Request]:
             *cookies,
         )
         is_needed = request.purpose is not Purpose.READ or step.index in givers or request.effect
-        if is_needed or kind not in seen:
+        if step.index in in_forms or (request.is_listed and (is_needed or kind not in seen)):
             yield request
-        seen.add(kind)
+        if request.is_listed:
+            seen.add(kind)

@@ -25,8 +25,7 @@ def found_in_json(value: str, pages: Mapping[Step, Page]) -> Iterator[Given]:
 
 def found_by_context(value: str, pages: Mapping[Step, Page]) -> Iterator[Given]:
     """Yield the responses with a value, each with the shortest text before it that finds it."""
-    signs = re.escape("".join(sorted(set(re.findall(r"[^\w-]", value)))))
-    group = r"(\d+)" if value.isdigit() else rf"([\w{signs}-]+)"
+    group = _group(value)
     slots = (slot for step in pages for slot in step.body_slots if not slot.is_choice)
     typed = {word for slot in slots for word in words_of(slot.recorded) if not is_trivial(word)}
     for step, page in pages.items():
@@ -36,6 +35,17 @@ def found_by_context(value: str, pages: Mapping[Step, Page]) -> Iterator[Given]:
         ]
         if source := next((each for each in sources if page.read(each, {}) == value), None):
             yield Given(step.index, source)
+
+
+def patterns_for(value: str, text: str, mark: str, typed: set[str]) -> Iterator[str]:
+    """Yield longer and longer patterns for a value, which a text has in the place of `mark`."""
+    contexts = list(_contexts(mark, text, typed))
+    return (each + _group(value) for each in contexts or ["^"])
+
+
+def _group(value: str) -> str:
+    signs = re.escape("".join(sorted(set(re.findall(r"[^\w-]", value)))))
+    return r"(\d+)" if value.isdigit() else rf"([\w{signs}-]+)"
 
 
 def _contexts(value: str, text: str, typed: set[str]) -> Iterator[str]:

@@ -53,7 +53,8 @@ def _path(call: n.HttpCall) -> list[str]:
 
 def _selectors(call: n.HttpCall) -> dict[str, str]:
     fields = parse_qsl(shape(call.url).partition("?")[2])
-    for body in (call.json, call.form_fields, call.multipart):
+    form = call.form_fields or call.multipart
+    for body in (call.json, *(form.items if isinstance(form, n.ListLiteral) else [form])):
         pairs = body.fields if isinstance(body, n.Record) else ()
         fields += [(str(key), shape(value)) for key, value in pairs if isinstance(value, n.Text)]
     return {

@@ -1,0 +1,199 @@
+"""The places of values in HTML and JSON, which replace the patterns that spell out markup.
+
+A pattern such as `<td>\\n  (\\d+)` breaks with any change of the template. The selector
+`td.number` names the same place.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from itertools import islice
+
+from planc.optional.init.binding.offers import Page
+from planc.optional.init.binding.steps import (
+    Fixed,
+    FormField,
+    Given,
+    JsonValue,
+    MadeUp,
+    PageValue,
+    Slot,
+    TextPart,
+)
+from planc.optional.init.recording.exchanges import Answer
+from planc.optional.init.recording.survey.request_templates import leaves
+from planc.optional.init.story.story import Story, words_of
+from planc.optional.init.story.value_places import patterns_for
+from planc_runtime.plan.html_elements import Element
+from planc_runtime.plan.html_selectors import position_of
+
+_MARK = "9081726354"
+"""It replaces a short value, such as the id 1, at the one place at which its pattern found it."""
+_ROUTE_PATTERN = re.compile(r"""[^<>"'\s]*""")
+_STABLE_NAME = re.compile(r"[A-Za-z_-]+")
+"""A name with a digit may belong to one record, or to one build of the style sheets."""
+_MAX_HOLDERS, _MAX_ANCESTORS, _MAX_PATTERNS = 3, 4, 3
+
+
+def find_places(story: Story) -> bool:
+    """Give the values that come from markup a place, if they have one. Return whether any has."""
+    made_up = (slot.origin.value for slot in story.script.slots if isinstance(slot.origin, MadeUp))
+    typed = story.private_words.union(*map(words_of, made_up))
+    places: dict[Given, Given | None] = {}
+    for slot in (slot for request in story.requests for slot in request.step.slots):
+        if not (isinstance(given := slot.origin, Given) and _needs_place(given)):
+            continue
+        if given not in places:
+            places[given] = _place_of(story, slot, given, typed)
+        if place := places[given]:
+            slot.options = [place]
+    return any(places.values())
+
+
+def _needs_place(given: Given) -> bool:
+    """A pattern such as `/notes/(\\d+)` is the route of a link, which is a place already."""
+    source = given.source
+    if isinstance(source, TextPart):
+        return bool(source.label) or not _ROUTE_PATTERN.fullmatch(source.pattern)
+    return isinstance(source, FormField) and bool(source.form)
+
+
+def _place_of(story: Story, slot: Slot, given: Given, typed: set[str]) -> Given | None:
+    """Return the first place that has the value in the last replay, and also in the recording."""
+    page, source = story.request_at(given.step).page, given.source
+    if page is None or not (value := page.read(source, {})):
+        return None
+    label = _label_of(story, given)
+    if isinstance(source, TextPart) and source.label and not label:
+        return None  # The text is a secret.
+    is_last = isinstance(source, TextPart) and source.is_last
+    marked, mark = _marked(page, given, value)
+    search = _Search(page, marked, value, mark, label, is_last, typed)
+    recorded = Page(story.script.steps[given.step].answer)
+    for place in search.in_html() if page.json is None else search.in_json():
+        # The recording has another label.
+        if label or not recorded.text or str(recorded.read(place, {})) == str(slot.recorded):
+            return replace(given, source=place, is_text=isinstance(page.read(place, {}), str))
+    return None
+
+
+@dataclass(frozen=True)
+class _Search:
+    page: Page
+    marked: Page
+    """The page with `mark` in the place of `value`."""
+    value: str
+    mark: str
+    label: str
+    is_last: bool
+    typed: set[str]
+    """The words that a place must not have, because a user has typed them."""
+
+    def in_html(self) -> list[PageValue]:
+        places = [
+            PageValue(selector, pattern, self.is_last)
+            for selector, text in _selections(self.marked.root, self.mark, self.label, self.typed)
+            for pattern in self._patterns(text)
+        ]
+        places = list(filter(self._finds, places))
+        # A place that only this value has survives the addition of other records.
+        single = [each for each in places if set(self.page.values_at(each)) == {self.value}]
+        return single if self.label else [*single, *places]
+
+    def in_json(self) -> Iterator[JsonValue]:
+        for place, found in leaves(self.marked.json):
+            keys = [key for key in place if isinstance(key, str)]
+            if self.mark not in str(found) or not self.typed.isdisjoint(words_of(keys)):
+                continue
+            for pattern in self._patterns(str(found)):
+                in_rows = (
+                    JsonValue(place[at + 1 :], pattern, place[:at], self.label, self.is_last)
+                    for at in reversed(range(len(place)))
+                    if isinstance(place[at], int)
+                )
+                candidates = in_rows if self.label else [JsonValue(place, pattern)]
+                yield from filter(self._finds, candidates)
+
+    def _patterns(self, text: str) -> list[str]:
+        if text == self.mark:
+            return [""]
+        return list(islice(patterns_for(self.value, text, self.mark, self.typed), _MAX_PATTERNS))
+
+    def _finds(self, place: PageValue | JsonValue) -> bool:
+        found = self.marked.read(place, {}), self.page.read(place, {})
+        return tuple(map(str, found)) == (self.mark, self.value)
+
+
+def _marked(page: Page, given: Given, value: str) -> tuple[Page, str]:
+    """Return a page in which a text occurs only where the pattern finds it, and that text."""
+    source = given.source
+    if len(value) >= len(_MARK) or not isinstance(source, TextPart) or source.is_escaped:
+        return page, value
+    start, end = [*re.finditer(source.pattern, page.text)][-source.is_last].span(1)
+    return Page(Answer(page.status, (), page.text[:start] + _MARK + page.text[end:])), _MARK
+
+
+def _label_of(story: Story, given: Given) -> str:
+    """Return the text that was typed for the record which a value belongs to."""
+    source = given.source
+    if not (isinstance(source, TextPart) and source.label):
+        return ""
+    origins = (slot.origin for slot in story.script.slots if slot.recorded == source.label)
+    return next((" ".join(str(e.value).split()) for e in origins if isinstance(e, Fixed)), "")
+
+
+def _selections(root: Element, mark: str, label: str, typed: set[str]) -> Iterator[tuple[str, str]]:
+    """Yield selectors for the elements with a value, each with the text that it selects."""
+    for element, end, text in islice(_holders(root, mark), _MAX_HOLDERS):
+        selectors = _in_row(element, label, typed) if label else _anywhere(element, typed)
+        yield from ((selector + end, text) for selector in selectors)
+
+
+def _holders(root: Element, mark: str) -> Iterator[tuple[Element, str, str]]:
+    for element in root.descendants():
+        for name, text in element.attributes.items():
+            if mark in text and _STABLE_NAME.fullmatch(name):
+                yield element, f"::attr({name})", text
+        if any(isinstance(each, str) and mark in each for each in element.content):
+            yield element, "", element.text
+
+
+def _anywhere(element: Element, typed: set[str]) -> Iterator[str]:
+    own = names_of(element, typed)
+    yield from own
+    outer = [each for each in islice(element.ancestors(), _MAX_ANCESTORS) if each.tag]
+    around = [name for each in outer for name in names_of(each, typed)]
+    yield from (f"{name} {inner}" for name in around for inner in (*own[:1], element.tag))
+    yield element.tag
+    numbered = f"{element.tag}:nth-of-type({position_of(element)})"
+    yield from (f"{name} {numbered}" for name in around)
+    for each in outer[:2]:
+        yield f"{each.tag}:nth-of-type({position_of(each)}) {numbered}"
+
+
+def _in_row(element: Element, label: str, typed: set[str]) -> Iterator[str]:
+    """The row of a record is the smallest element that has both its text and its value."""
+    row = next((each for each in (element, *element.ancestors()) if label in each.text), None)
+    if row is None or not row.tag or "'" in label:
+        return
+    for name in (row.tag, *names_of(row, typed)):
+        start = f"{name}:contains('{label}')"
+        inner = (element.tag, *names_of(element, typed))
+        yield from [start] if row is element else (f"{start} {each}" for each in inner)
+
+
+def names_of(element: Element, typed: set[str]) -> list[str]:
+    """Return the selectors that name an element by its own attributes, the most specific first."""
+    tag, attributes = element.tag, element.attributes
+    names = [
+        ("{}#{}", attributes.get("id", "")),
+        ("{}[name='{}']", attributes.get("name", "")),
+        *(("{}.{}", each) for each in attributes.get("class", "").split()[:3]),
+    ]
+    return [
+        template.format(tag, name)
+        for template, name in names
+        if _STABLE_NAME.fullmatch(name) and typed.isdisjoint(words_of(name))
+    ]

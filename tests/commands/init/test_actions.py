@@ -1,0 +1,176 @@
+"""The plan of a recording has one line for each action, and finds each value by its place."""
+
+from __future__ import annotations
+
+import json
+import re
+import shutil
+from functools import partial
+from pathlib import Path
+from urllib.parse import urlencode
+
+import pytest
+from tests.commands.init import note_board
+from tests.commands.init.note_board import Board
+from tests.commands.init.test_learning import Person, sender
+from tests.commands.init.test_stories import both_ways, files_of, project, replayed
+
+from planc.cli.main import main
+from planc.optional.init.project_files import stack_project
+from planc.optional.init.story.story_plan import StoryPlan
+from planc.optional.init.story_files import fitting_plan
+from planc_formats.optional.compose.loader import load_stack
+
+__all__ = ["project"]
+
+
+def visitor(application):
+    person = Person()
+    person.send = sender(application)
+    return person
+
+
+def submit(person, page, action, **typed):
+    hidden = dict(re.findall(r'name="(\w+)" value="(\w+)"', person("GET", page).text))
+    kind = "application/x-www-form-urlencoded"
+    answer = person("POST", action, urlencode(hidden | typed), content_type=kind)
+    if location := dict(answer.headers).get("location"):
+        person("GET", location)
+    return answer
+
+
+def with_notes(**options):
+    person = visitor(Board(**options))
+    for text in ("Buy milk", "Call home"):
+        submit(person, "/notes/new", "/notes", text=text)
+    person("GET", "/notes")
+    submit(person, "/notes/2", "/notes/2", text="Call Ann")
+    return person.exchanges
+
+
+def calls_in(text):
+    return re.findall(r"call web_client\.(\w+)", text)
+
+
+@both_ways
+def test_a_form_is_one_line_with_the_name_of_its_button(restores):
+    _, text = replayed(with_notes(), Board(), restores=restores)
+
+    assert calls_in(text) == ["add_note", "add_note_again", "get_notes", "save_note"]
+    assert ("hidden_fields(text, \"form[action='/notes']\")" in text) == restores
+    assert re.search(r"""page_values\(text, "tr:contains\('[\w ]+'\) a::attr\(href\)"\)""", text)
+    assert 'receipt"' not in text
+
+
+@pytest.mark.process
+def test_the_printed_calls_do_what_the_user_did():
+    plan, _ = replayed(with_notes(), Board())
+    text = plan.text("")
+    calls = "\n".join(re.findall(r".*call web_client.*", text))
+    client = text[text.index("client web_client") :].replace(
+        "ok on", 'all_notes() GET "/notes" returns page_values(text, "tr td:nth-of-type(1)")\nok on'
+    )
+    first, _, third = re.findall(r'text: "([\w ]+)', client)
+    Path("planc.yaml").write_text("pytest: isolated\n")
+    shutil.copy(note_board.__file__, "plans")
+    Path("plans/board.plan").write_text(f"""plan "Board"
+service board {{
+  python "note_board:main"
+  ports http 8000
+  ready GET "/notes" on http within 5s
+}}
+cluster web {{ nodes 1 of board }}
+scenario "in order" {{
+{calls}
+expect call web_client.all_notes() on web has count(captures(value, "^{first}$|^{third}")) == 2
+}}
+{client}""")
+
+    assert main(["run", "--on", "sim"]) == 0
+
+
+def test_a_page_after_a_redirect_stays_if_the_next_action_needs_it():
+    class Hidden(Board):
+        def answer(self, method, path, headers, body):
+            status, fields, text = super().answer(method, path, headers, body)
+            return status, [*fields, ("set-cookie", "seen=1")], text
+
+    person = visitor(Hidden(needs_receipt=True))
+    person("GET", "/notes")
+    for text in ("Buy milk", "Call home"):
+        submit(person, "/notes/new", "/notes", text=text)
+
+    plan, text = replayed(person.exchanges, Hidden(needs_receipt=True))
+
+    assert plan.story.refused_writes == []
+    assert calls_in(text)[1:4] == ["add_note", "get_receipt", "add_note_again"]
+
+
+def test_a_hidden_field_that_each_click_changes_stays_a_constant():
+    submit(person := visitor(Board()), "/lamp", "/lamp")
+
+    _, text = replayed(person.exchanges, Board())
+
+    assert calls_in(text) == ["switch_lamp"]
+    assert 'form { token: token_value, to: "on" }' in text
+
+
+def test_a_value_in_a_text_is_found_without_its_markup():
+    person = visitor(Board())
+    key = re.search(r"T-\d+", submit(person, "/lamp", "/tickets").text)[0]
+    person("GET", f"/tickets/{key}")
+
+    _, text = replayed(person.exchanges, Board())
+
+    assert 'returns first(page_values(text, "td.code"))' in text
+
+
+def test_a_row_in_json_is_found_by_its_text():
+    class Listing(Board):
+        def answer(self, method, path, headers, body):
+            notes = self.state["notes"]
+            if method == "POST":
+                self.add("notes", json.loads(body)["text"])
+            elif method == "DELETE" and not notes.pop(int(path.rpartition("/")[2]), None):
+                return 404, [], "{}"
+            rows = [{"id": key, "text": text} for key, text in notes.items()]
+            return 200, [], json.dumps({"notes": rows} if method == "GET" else {})
+
+    person = visitor(Listing())
+    for text in ("Buy milk", "Call home"):
+        person("POST", "/notes", json.dumps({"text": text}), content_type="application/json")
+    person("GET", "/notes")
+    person("DELETE", "/notes/2")
+
+    _, text = replayed(person.exchanges, Listing())
+
+    assert re.search(r'returns first\(items_with\(json\.notes, "[\w ]+"\)\)\.id', text)
+
+
+@pytest.mark.parametrize("was_in_actions", [False, True])
+@pytest.mark.parametrize(
+    ("before", "after"),
+    [
+        ("", ""),
+        ("crash web", 'crash web\n    xfail duplicate by web_client.{write} "known"'),
+        pytest.param("    crash web\n", "", marks=pytest.mark.nightly),
+    ],
+)
+def test_a_saved_plan_is_updated_with_its_edits(was_in_actions, before, after):
+    story = replayed(with_notes(), Board())[0].story
+    plan_of = partial(StoryPlan, story, load_stack(".", ["compose.yaml"]), [], [], {})
+    for path, text in files_of(plan_of(in_actions=was_in_actions)).texts.items():
+        Path(path).write_text(text)
+    saved = Path("plans/stack.plan")
+    write = "add_note" if was_in_actions else "create_note"
+    saved.write_text(edited := saved.read_text().replace(before, after.format(write=write)))
+
+    use = stack_project(Path.cwd(), "compose.yaml").use
+    files = files_of(fitting_plan(Path.cwd(), str(saved), use, plan_of))
+
+    assert (files.path, files.notes) == (str(saved), [])
+    if before or was_in_actions:
+        assert files.texts[str(saved)] == edited
+    else:
+        assert len(calls_in(files.texts[str(saved)])) == 4
+        assert "token" not in "".join(files.texts.values())
