@@ -17,6 +17,7 @@ from tests.commands.init.test_stories import both_ways, files_of, project, repla
 
 from planc.cli.main import main
 from planc.optional.init.project_files import stack_project
+from planc.optional.init.story.running_stack import Touch
 from planc.optional.init.story.story_plan import StoryPlan
 from planc.optional.init.story_files import fitting_plan
 from planc_formats.optional.compose.loader import load_stack
@@ -104,6 +105,19 @@ def test_a_page_after_a_redirect_stays_if_the_next_action_needs_it():
 
     assert plan.story.refused_writes == []
     assert calls_in(text)[1:4] == ["add_note", "get_receipt", "add_note_again"]
+
+
+def test_the_page_after_a_write_to_several_tables_is_listed_once(monkeypatch):
+    class WithTickets(Board):
+        def add(self, kind, text):
+            super().add("tickets", text)
+            return super().add(kind, text)
+
+    monkeypatch.setattr(Touch, "adds_rows", True)
+
+    _, text = replayed(with_notes(), WithTickets())
+
+    assert calls_in(text)[:4] == ["add_note", "get_receipt", "add_note_again", "get_notes"]
 
 
 def test_a_hidden_field_that_each_click_changes_stays_a_constant():

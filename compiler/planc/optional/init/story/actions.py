@@ -109,10 +109,27 @@ class _Folding:
                 read.is_listed = False
             else:
                 known |= effect
+        self._list_witnesses()
 
-    def _lasting_effect(self, read: Request) -> set[Touch]:
+    def _list_witnesses(self) -> None:
+        """List once the page after a write that adds rows to one of several tables.
+
+        A run takes such rows for a log, and does not compare them, unless some read queries them.
+        """
+        listed = {each.step.label for each in self.story.requests if each.is_listed}
+        for write, page in self._turns():
+            effect = self._lasting_effect(write)
+            tables = {touch.table for touch in effect}
+            may_add_log = len(tables) > 1 and any(touch.adds_rows for touch in effect)
+            is_page = page in self._landings and page.step.answer.status not in REDIRECTS
+            is_new = is_page and page.step.label not in listed
+            if write.purpose is Purpose.WRITE and may_add_log and is_new:
+                page.is_listed = True
+                listed.add(page.step.label)
+
+    def _lasting_effect(self, request: Request) -> set[Touch]:
         sessions = self.story.stores.session_tables
-        return {touch for touch in read.effect if touch.table not in sessions}
+        return {touch for touch in request.effect if touch.table not in sessions}
 
     def _is_idle_landing(self, read: Request) -> bool:
         """A run compares what a response in JSON shows, so such a read stays."""
