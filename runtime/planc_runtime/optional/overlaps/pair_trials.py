@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack
 from dataclasses import replace
+from math import inf
 
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.sql_statements import SqlStatement
@@ -149,8 +150,10 @@ class Pair:
             workers = self._workers_in(traces[first], own) if self._serial else set()
             for tier, point in holds(traces[first], own, other):
                 sender = point.statement.sender
-                is_late = bool(self._serial) and point.statement.time > self._serial[first].answered
-                is_of_worker = is_late and sender in workers
+                # A quick worker may act before the response in one run, and after it in the next.
+                is_of_worker = sender in workers
+                answered = self._serial[first].answered if self._serial else inf
+                is_late = is_of_worker or point.statement.time > answered
                 # The many holds of a request or of a queue must not displace those of the job.
                 group = (
                     sender,
