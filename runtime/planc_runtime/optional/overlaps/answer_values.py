@@ -41,8 +41,8 @@ def dead_value(trial: Run, orders: Orders) -> DeadValue | None:
                 continue
             first, second = (cells.get(own[0]) for cells, own in zip(in_series, usual, strict=True))
             if first and first == second and values[0] not in stored:
-                told = Telltale(trial.writes[call].entry, reply, path, values, ["a stored value"])
-                return DeadValue(call, first, told)
+                answer = Telltale(trial.writes[call].entry, reply, path, values, ["a stored value"])
+                return DeadValue(call, first, answer)
     return None
 
 
