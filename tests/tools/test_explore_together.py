@@ -84,7 +84,7 @@ def test_the_tools_accept_and_describe_it(project: Path, planc: Planc) -> None:
         ("expect job", "expect jobs", "only a job can be expected"),
         ("within 30s", "within 30", "must be a duration"),
         ("job by shop.edit", "job by shop.melt", "does not call `shop.melt`"),
-        ("by shop.edit in", "by edit in", "does not name a client"),
+        ("update by shop.edit", "update by edit", "does not name a client"),
         ("together {", "together for 5 {", "must be a duration"),
         ("call shop.create(1) on app", "expect error rate < 1%", "records no operations"),
     ],
