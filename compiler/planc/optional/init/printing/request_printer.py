@@ -178,8 +178,8 @@ class RequestPrinter:
             case JsonValue(place, pattern, rows, label):
                 whole = _json_field(step, rows)
                 record = chosen_match(source, call("items_with", whole, label)) if label else whole
-                value = member(record, place)
-                return call("first", call("captures", value, pattern)) if pattern else value
+                found = member(record, place)
+                return call("first", call("captures", found, pattern)) if pattern else found
             case TextPart():
                 return chosen_match(source, self.matches(step, source))
         raise AssertionError(source)
