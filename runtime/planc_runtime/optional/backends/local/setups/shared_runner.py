@@ -53,7 +53,9 @@ class SharedRunner:
         configuration = self._key()
         store = Store(self.setup.folder)
         key = hashlib.sha256(f"{self.setup.run_id} {configuration}".encode()).hexdigest()
-        for_replays = self.setup.replay and await in_thread(ReplayCopy, self.setup, configuration)
+        for_replays = None
+        if self.setup.replay is not None:
+            for_replays = await in_thread(ReplayCopy, self.setup, configuration)
         with tempfile.TemporaryDirectory("", ".", self._data, True) as name:
             scratch, copy = Path(name), Path(name, "copy")
             is_replay = self.setup.replay is ReplayRole.REPLAYS
