@@ -539,3 +539,26 @@ def test_the_job_of_a_write_is_not_taken_for_the_effect_of_a_read():
     plan, _ = replayed(person.exchanges, BusyShop())
 
     assert plan.story.requests[1].effect == {Touch("views", "", "")}
+
+
+@pytest.mark.parametrize(("delay", "lines"), [(7.0, 1), (0.3, 0)])
+def test_a_slow_job_gets_its_line(monkeypatch, delay, lines):
+    def await_changes(self, tables, seconds):
+        followed.append(seconds)
+        return {"receipts": delay} if len(followed) == 2 else {}
+
+    followed = []
+    monkeypatch.setattr(InProcess, "stores", lambda *_: Stores(has_tables=True, has_workers=True))
+    monkeypatch.setattr(
+        InProcess, "changes_while_idle", lambda _: {"receipts": delay}, raising=False
+    )
+    monkeypatch.setattr(InProcess, "await_changes", await_changes, raising=False)
+    use, *_ = next(iter(CASES.values()))
+    use(person := Person())
+
+    plan, text = replayed(person.exchanges)
+
+    writes = [each for each in plan.story.requests if each.purpose is Purpose.WRITE]
+    assert len(re.findall(r'expect job by \S+ in "receipts" within 20s', text)) == lines
+    assert [each for each in writes if each.slow_jobs] == writes[1 : 1 + lines]
+    assert len(followed) == 2 * lines

@@ -37,7 +37,7 @@ def build_hold(
         statements.commands,
     )
     exits, callers = monitoring.exits, requests.callers
-    tables = TableStates(requests.client_factory)
+    tables = TableStates(requests.client_factory, statements.waiter)
     return HoldServer(
         config, topology, recorder, exits, callers, runner, requests.certificates, tables.requests
     ).hold

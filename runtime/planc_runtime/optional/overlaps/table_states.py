@@ -2,15 +2,24 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Awaitable, Callable, Sequence
 from itertools import count, zip_longest
 from typing import NamedTuple
 
 from planc_runtime.engine.clients.factory import ClientFactory
+from planc_runtime.engine.startup.start_waiter import StartWaiter
 from planc_runtime.optional.databases.contents import Contents, Counters, DatabaseError, Databases
 from planc_runtime.optional.overlaps.bookkeeping import Bookkeeping
 from planc_runtime.optional.overlaps.changes import Aspect, change_between
 from planc_runtime.optional.overlaps.database_access import open_databases
+from planc_runtime.optional.overlaps.ledger import Ledger
+from planc_runtime.optional.overlaps.mock_effects import MockEffects
+from planc_runtime.optional.overlaps.observer import Observer
+from planc_runtime.optional.overlaps.relevance import Relevance
+from planc_runtime.optional.overlaps.services import Services
+from planc_runtime.optional.overlaps.ticks import Ticks
+from planc_vocabulary.overlaps import JOB_WINDOW
 
 _ID_DISTANCE = 1000
 """It is more than the rows that a recording adds to one table."""
@@ -24,8 +33,9 @@ class _State(NamedTuple):
 class TableStates:
     """Only `planc init` sends these requests, and no one else uses its cluster meanwhile."""
 
-    def __init__(self, clients: ClientFactory) -> None:
-        self._clients = clients
+    def __init__(self, clients: ClientFactory, waiter: StartWaiter) -> None:
+        self._clients, self._waiter = clients, waiter
+        self._ticks = Ticks()
         self._databases: Databases | None = None
         self._states: list[_State] = []
         self._error: str | None = None
@@ -35,12 +45,37 @@ class TableStates:
             "compare_tables": self._compare,
             "restore_tables": self._restore,
             "spread_ids": self._spread_ids,
+            "watch_idle_tables": self._watch_idle,
+            "await_tables": self._await_changes,
         }
 
     async def _open(self) -> Databases:
         if self._databases is None:
             self._databases = await open_databases(self._clients, is_only_user=True)
         return self._databases
+
+    async def _ledger(self) -> Ledger:
+        """A held cluster reports no SQL, so each poll of the tables stands for a commit."""
+        databases, clients = await self._open(), self._clients
+        services = Services(clients.topology, clients, self._waiter, databases.nodes)
+        observer = Observer(databases, None, Relevance(), MockEffects([]), time.monotonic)
+        return Ledger(observer, services.cluster_of, services.workers)
+
+    async def _watch_idle(self) -> dict[str, float]:
+        began = time.monotonic()
+        postings = await self._ticks.watch(await self._ledger())
+        return {each.part.table: each.time - began for each in postings}
+
+    async def _await_changes(self, tables: Sequence[str], seconds: float) -> dict[str, float]:
+        recording = await (await self._ledger()).from_now()
+
+        def delays() -> dict[str, float]:
+            own = (each for each in recording.postings if not self._ticks.explain(each))
+            late = (each for each in own if each.time > recording.began + JOB_WINDOW)
+            return {e.part.table: e.time - recording.began for e in late if e.part.table in tables}
+
+        await recording.follow(seconds, until=lambda: len(delays()) == len(tables))
+        return delays()
 
     async def _describe(self, cookies: Sequence[str]) -> dict[str, object]:
         try:
@@ -62,6 +97,7 @@ class TableStates:
             "has_tables": bool(present),
             "servers": list(databases.servers),
             "has_sql": bool(databases.servers) or not databases.nodes,
+            "has_workers": bool((await self._ledger()).workers),
             "restore_obstacle": databases.restore_obstacle or self._error,
             "unread": list(databases.unread),
             "session_tables": sorted(bookkeeping.keyed_by_credential),

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
@@ -44,6 +44,7 @@ class Stores:
     """A sentence for each database or table that is not compared."""
     session_tables: Sequence[str] = ()
     has_sql: bool = True
+    has_workers: bool = False
 
 
 class NotRestored(Exception):
@@ -75,6 +76,14 @@ class RunningStack:
     def effect(self, before: int, after: int) -> Effect:
         touches = self._cluster.ask("compare_tables", before=before, after=after)
         return frozenset(Touch(*touch) for touch in touches)
+
+    def changes_while_idle(self) -> dict[str, float]:
+        """Return after how many seconds each table has last changed, except by a timer."""
+        return dict(self._cluster.ask("watch_idle_tables"))
+
+    def await_changes(self, tables: Collection[str], seconds: float) -> dict[str, float]:
+        """Return the delay of each of some tables that a slow job changes within some seconds."""
+        return dict(self._cluster.ask("await_tables", tables=sorted(tables), seconds=seconds))
 
     def restore(self, state: int) -> None:
         """Also rewind the counters of ids. Raises NotRestored."""

@@ -43,6 +43,8 @@ class Request:
     effect: Effect = frozenset()
     must_wait: bool = False
     """Whether it needs the late work of an earlier write."""
+    slow_jobs: dict[str, int] = field(default_factory=dict)
+    """The seconds within which its job changes each table, if a plan has to declare them."""
     own_pages: list[int] = field(default_factory=list)
     """The reads that go with each attempt, because their tokens work only once."""
     bound_path: list[str | Slot] = field(default_factory=list)

@@ -20,7 +20,7 @@ from planc.tools.format import NotFormatted, format_source
 from planc_formats.optional.compose.stack import Stack, plan_name
 from planc_runtime.clients.outcome import REPEATS
 from planc_vocabulary.faults import FAULTS
-from planc_vocabulary.overlaps import SKIPPED, UNTESTED
+from planc_vocabulary.overlaps import JOB, SKIPPED, UNTESTED
 
 _ALIKE = 3
 """How many writes of one kind get trials. The number of pairs grows with its square."""
@@ -197,8 +197,16 @@ class StoryPlan:
         if incidents := list(self._incidents()):
             yield from ("", "# The writes meet these incidents, one at a time.", *incidents)
         yield ""
+        yield from self._job_lines()
         yield from (exemption.line(call) for call, exemption in self._exemptions.items())
         yield from ("}", "}", "")
+
+    def _job_lines(self) -> Iterator[str]:
+        for request, call in self._printer.calls.items():
+            exemption = self._exemptions.get(call)
+            if not (exemption and exemption.subject == SKIPPED):
+                for table, seconds in request.slow_jobs.items():
+                    yield f"expect {JOB} by {call} in {literal(table)} within {seconds}s"
 
     def summary(self) -> Iterator[str]:
         """Yield what the plan tests, and what its user has to look at."""

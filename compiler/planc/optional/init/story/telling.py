@@ -30,6 +30,7 @@ from planc.optional.init.story.player import Moment, Player
 from planc.optional.init.story.private_values import PrivateValues
 from planc.optional.init.story.reference_replay import ReferenceReplay
 from planc.optional.init.story.running_stack import RunningStack
+from planc.optional.init.story.slow_jobs import find_slow_jobs
 from planc.optional.init.story.story import Purpose, Request, Story, words_of
 from planc.optional.init.story.varied_texts import varied_texts
 from planc_host.secret_variables import PASSWORD_FIELD, SECRET_FIELD
@@ -74,6 +75,8 @@ def tell(
     _find_purposes(story, values)
     if start is not None:
         story.varied = varied_texts(story, player, made_up_replay.ends)
+        if story.stores.has_workers and not recording.is_guessed:
+            find_slow_jobs(story, stack, player, start, show)
     _rename(story, private_words)
     for request in story.requests:
         request.user = request.user if player.cookies or story.refused_writes else None
