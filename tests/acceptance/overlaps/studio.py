@@ -59,6 +59,14 @@ def touch(video):
     save_state(video, "raw")
 
 
+def watch(video):
+    for title, views in sql("select title, views from videos where id = ?", video):
+        if BUGGY:
+            sql("update videos set title = ?, views = ? where id = ?", title, views + 1, video)
+        else:
+            sql("update videos set views = ? where id = ?", views + 1, video)
+
+
 def beat():
     while True:
         time.sleep(1)
@@ -67,7 +75,9 @@ def beat():
 
 class Handler(BaseHTTPRequestHandler):
     def do_GET(self):
-        self.reply(None)
+        if self.path.startswith("/watch/"):
+            watch(int(self.path.rpartition("/")[2]))
+        self.reply({"length": 90})
 
     def do_POST(self):
         _, action, *arguments = self.path.split("/")
@@ -87,7 +97,7 @@ class Handler(BaseHTTPRequestHandler):
 
 
 if __name__ == "__main__":
-    sql(f"create table if not exists videos ({KEY}, title text, state text)")
+    sql(f"create table if not exists videos ({KEY}, title text, state text, views int default 0)")
     if "timer" in MODE:
         threading.Thread(target=beat, daemon=True).start()
     ThreadingHTTPServer(("0.0.0.0", 8000), Handler).serve_forever()

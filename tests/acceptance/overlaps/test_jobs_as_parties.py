@@ -28,6 +28,7 @@ client api over http on port 8000 {
   upload()      POST "/upload" returns json.value
   rename(video) POST "/rename/{video}"
   touch(video)  POST "/touch/{video}"
+  watch(video)  GET "/watch/{video}"
 }
 scenario "overlaps" {
   explore together {
@@ -56,7 +57,7 @@ def test_a_job_that_undoes_the_next_call_fails_although_a_timer_has_its_table(tm
 @pytest.mark.nightly
 @pytest.mark.parametrize("product", ["sqlite", "postgres", "mariadb"])
 def test_its_fix_passes(tmp_path, product):
-    assert explore(tmp_path, "timer", product=product).verdict == "passed"
+    assert explore(tmp_path, "timer", ["call api.watch(video)"], product).verdict == "passed"
 
 
 @pytest.mark.nightly
@@ -75,11 +76,10 @@ def test_a_declared_job_that_never_comes_is_inconclusive(tmp_path):
 
 
 @pytest.mark.parametrize("product", products("sqlite"))
-def test_a_request_that_saves_the_same_values_is_a_write(tmp_path, product):
-    arguments = ("run", "--calls", "api.rename,api.touch")
+@pytest.mark.parametrize("name", ["touch", pytest.param("watch", marks=pytest.mark.nightly)])
+def test_a_request_that_saves_the_same_values_meets_the_writes(tmp_path, name, product):
+    block, arguments = [f"call api.{name}(video)"], ("run", "--calls", f"api.rename,api.{name}")
 
-    summary = explore(
-        tmp_path, "buggy jobless", ["call api.touch(video)"], product, arguments=arguments
-    )
+    summary = explore(tmp_path, "buggy jobless", block, product, arguments=arguments)
 
-    assert findings(summary) == ['lost-update by api.touch in "videos"']
+    assert findings(summary) == [f'lost-update by api.{name} in "videos"']

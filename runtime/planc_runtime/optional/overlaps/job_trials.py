@@ -9,10 +9,10 @@ import asyncio
 from contextlib import suppress
 from dataclasses import replace
 
-from planc_runtime.interfaces.client import Reply
-from planc_runtime.optional.overlaps.changes import Place, parts_of
-from planc_runtime.optional.overlaps.observer import LATE_WAIT, POLL
+from planc_runtime.optional.overlaps.changes import parts_of
+from planc_runtime.optional.overlaps.observer import LATE_WAIT
 from planc_runtime.optional.overlaps.oracle import differing
+from planc_runtime.optional.overlaps.overtaking import await_end_or_lock, undone
 from planc_runtime.optional.overlaps.points import holds
 from planc_runtime.optional.overlaps.runs import Run, Runner
 from planc_runtime.optional.overlaps.scripts import await_scripts, missing_changes
@@ -99,7 +99,7 @@ class JobAndCall:
             at_hold = await runner.reread(replace(self._alone, stage=stage))
             await runner.session.bind_after(stage, write.entry, calls[0].result(), later.entry)
             calls.append(asyncio.create_task(runner.send(stage, later, 1)))
-            await self._await_end_or_lock(calls[1])
+            await await_end_or_lock(runner.observer, calls[1], self._in_series)
             order += [(1, each) for each in watch.statements[len(order) :]]
             if may_hold_timer and await self._ends_although_held(stage):
                 raise Void
@@ -111,35 +111,14 @@ class JobAndCall:
         references = {"A, then B": self._in_series}
         alarm = Alarm(Harm.LOST_UPDATE, write.entry, trial, run, (), references, order, held)
         alarms = alarm.of_violations(await runner.violations(run))
-        if undone := self._undone(run, at_hold):
-            alarms.append(replace(alarm, places=undone))
+        # What the job changes itself may end as it leaves it, as it does if it runs after the call.
+        of_job = differing(runner.outcome(at_hold).facts, runner.outcome(self._alone).facts)
+        places = undone(runner, run, self._alone, [self._in_series])
+        if lost := [place for place in places if place not in of_job]:
+            alarms.append(replace(alarm, places=lost))
         return alarms
 
     async def _ends_although_held(self, stage: Stage) -> bool:
         job, ledger = self.entries[0].late, self._runner.session.ledger
         progress = await await_scripts(ledger, [job], stage.contents, stage.sent, 2 * job.seconds)
         return not missing_changes([job], parts_of(job.places), progress.effect)
-
-    async def _await_end_or_lock(self, call: asyncio.Task[Reply]) -> None:
-        observer = self._runner.observer
-        end = observer.now() + LATE_WAIT + 3 * (self._in_series.answered - self._in_series.began)
-        while observer.now() < end:
-            await asyncio.wait([call], timeout=POLL)
-            if call.done() or await observer.databases.has_lock_wait():
-                return
-
-    def _undone(self, run: Run, at_hold: Run) -> list[Place]:
-        """Return where the call's change is gone, although the job changes nothing there itself.
-
-        What both change may end as the job leaves it, as it does if the job runs after the call.
-        """
-        now, alone, both = map(self._runner.outcome, (run, self._alone, self._in_series))
-        if not all(now.acknowledged):
-            return []
-        before = self._runner.outcome(at_hold)
-        return [
-            place
-            for place in differing(both.facts, alone.facts)
-            if now.facts.get(place) == alone.facts.get(place) == before.facts.get(place)
-            if place not in run.change.shared | self._in_series.change.shared
-        ]

@@ -413,7 +413,7 @@ class Session:
             each.places = [*relevance.of(each.change), *each.sent]
         for each in self._intended_writes():
             if not each.places and each.call.may_write:
-                each.places = self._places_saved_again(each, candidates)
+                each.places = self.places_saved_by(each)
                 each.saves_again = bool(each.places)
         for link in (each for each in self.entries.values() if each.is_link):
             link.is_read = not link.places
@@ -421,23 +421,20 @@ class Session:
         self.writes = [each for each in tried if each.places]
         self.reads = [each for each in tried if not each.places]
 
-    def _places_saved_again(self, entry: Entry, writes: Sequence[Entry]) -> list[Place]:
-        """Return the records of other writes that a call updates without a visible change.
+    def places_saved_by(self, entry: Entry) -> list[Place]:
+        """Return the cells that writes change in the tables which a call updates.
 
         It may save a whole row, and so undo another call. SQLite does not show which row that is.
         """
         stores = (each for each in entry.statements if each.changes or each.is_embedded)
         updates = [each for each in stores if not each.label.startswith("DELETE")]
-        if entry.change.facts and not any(each.sql for each in updates):
-            tables = entry.change.tables
-        else:
-            tables = {place.table for write in writes for place in write.places}
-        cells = {place for write in writes for place in write.places if place.aspect is Aspect.CELL}
-        return sorted(
-            cell
-            for cell in cells
-            if cell.table in tables and any(mentions(each, [cell.table]) for each in updates)
-        )
+        places = {place for write in self.entries.values() for place in write.places}
+        tables = entry.change.tables | {table for table, _ in entry.change.stamped}
+        # Some services take SQLite's write lock for each read.
+        if (tables or entry.is_read) and not any(each.sql for each in updates):
+            places = {place for place in places if place.table in tables}
+        cells = (place for place in places if place.aspect is Aspect.CELL)
+        return sorted(e for e in cells if any(mentions(each, [e.table]) for each in updates))
 
     async def _fresh_records(self, start: Start) -> Stage:
         """Repeat the steps before a position. One that works only once keeps its first result."""

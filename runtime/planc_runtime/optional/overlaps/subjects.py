@@ -18,6 +18,7 @@ from planc_runtime.optional.overlaps.pair_trials import Choice, Pair
 from planc_runtime.optional.overlaps.points import Distance, cached_reads, distance
 from planc_runtime.optional.overlaps.repeatability import repeatable_run
 from planc_runtime.optional.overlaps.runs import Run, Runner
+from planc_runtime.optional.overlaps.saving_read_trials import SavingRead
 from planc_runtime.optional.overlaps.services import Services
 from planc_runtime.optional.overlaps.session import NoFreshRecords
 from planc_runtime.optional.overlaps.slow_commit_trials import SlowCommits
@@ -73,6 +74,11 @@ class Subjects:
             for later in runs if entry.late.places else ():
                 if entry.position < later.earliest and self._is_selected(entry, later):
                     subjects.append(JobAndCall(self.runner, run, later))
+            reads = (each for each in session.reads if each.is_read and each.earliest <= entry.home)
+            for read in {each.call.name: each for each in reads}.values():
+                may_undo = not set(session.places_saved_by(read)).isdisjoint(entry.places)
+                if may_undo and self._is_selected(read, entry):
+                    subjects.append(SavingRead(self.runner, read, entry))
             for read in cached_reads(session.reads, entry):
                 if self._is_selected(read, entry) and read.earliest <= entry.home:
                     subjects.append(CacheFill(self.runner, read, entry))
