@@ -11,7 +11,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 MODE = os.environ["MODE"].split()
 PRODUCT = os.environ["PRODUCT"]
 BUGGY = "buggy" in MODE
-DELAY = 7.0 if "slow" in MODE else 0.1
+DELAY = 7.0 if "slow" in MODE else 0.3
 KEY = "id integer primary key" if PRODUCT == "sqlite" else "id serial primary key"
 
 

@@ -9,14 +9,16 @@ import asyncio
 from contextlib import suppress
 from dataclasses import replace
 
-from planc_runtime.optional.overlaps.changes import parts_of
+from planc_runtime.interfaces.client import Reply
+from planc_runtime.interfaces.sql_statements import SqlStatement
+from planc_runtime.optional.overlaps.changes import Place
+from planc_runtime.optional.overlaps.ledger import Kind
 from planc_runtime.optional.overlaps.observer import LATE_WAIT
 from planc_runtime.optional.overlaps.oracle import differing
 from planc_runtime.optional.overlaps.overtaking import await_end_or_lock, undone
-from planc_runtime.optional.overlaps.points import holds
+from planc_runtime.optional.overlaps.points import Point, holds, points_of
 from planc_runtime.optional.overlaps.runs import Run, Runner
-from planc_runtime.optional.overlaps.scripts import await_scripts, missing_changes
-from planc_runtime.optional.overlaps.stages import Entry, Stage, Start, Write
+from planc_runtime.optional.overlaps.stages import Entry, Start, Write
 from planc_runtime.optional.overlaps.trials import (
     Alarm,
     Method,
@@ -30,7 +32,7 @@ from planc_vocabulary.overlaps import Harm
 
 _SURE_HOLDS = 2
 """How many holds of the job come before the round `FURTHER`."""
-_ATTEMPTS_BESIDE_TIMER = 3
+_ATTEMPTS_BESIDE_TIMER = 4
 
 
 class JobAndCall:
@@ -56,6 +58,10 @@ class JobAndCall:
                 turn = len(trials)
                 rank = Rank(Round.SECOND if turn < _SURE_HOLDS else Round.FURTHER, tier, turn)
                 held = point.of_job(trace) if is_of_worker else point
+                if self._has_timer(point):
+                    # The ticks before the response would shift its number.
+                    later = points_of([each for each in trace if each.time > whole.answered])
+                    held = next((e for e in later if e.statement is point.statement), held)
                 trials.append(
                     Trial(Method.HOLD, rank, held, is_late=True, is_of_worker=is_of_worker)
                 )
@@ -75,21 +81,32 @@ class JobAndCall:
     async def attempt(self, trial: Trial) -> list[Alarm]:
         """A timer of the same node may reach the hold first, as SQLite shows no SQL."""
         assert trial.point is not None
-        session = self._runner.session
-        cluster = session.ledger.cluster_of(trial.point.statement.sender)
-        has_timer = any(kind.cluster == cluster for kind in session.study.ticks.idle)
-        for _ in range(_ATTEMPTS_BESIDE_TIMER * has_timer):
+        if not self._has_timer(trial.point):
+            return await self._attempt(trial, has_timer=False)
+        for _ in range(_ATTEMPTS_BESIDE_TIMER):
             with suppress(Void):
-                return await self._attempt(trial, may_hold_timer=True)
-        return await self._attempt(trial, may_hold_timer=False)
+                return await self._attempt(trial, has_timer=True)
+        raise Void
 
-    async def _attempt(self, trial: Trial, *, may_hold_timer: bool) -> list[Alarm]:
+    def _has_timer(self, point: Point) -> bool:
+        session, own = self._runner.session, point.statement
+        cluster = session.ledger.cluster_of(own.sender)
+        return own.is_embedded and Kind(cluster, "") in session.study.ticks.idle
+
+    async def _attempt(self, trial: Trial, *, has_timer: bool) -> list[Alarm]:
         runner, watch, (write, later) = self._runner, self._runner.observer.watch, self._writes
         assert watch is not None
         assert trial.point is not None
         stage = await runner.session.stage(self._start)
-        hold = await watch.hold(trial.point.matcher())
-        calls = [asyncio.create_task(runner.send(stage, write))]
+        calls: list[asyncio.Task[Reply]] = []
+        matches = trial.point.matcher()
+
+        def is_wanted(statement: SqlStatement) -> bool:
+            is_too_early = has_timer and not (calls and calls[0].done())
+            return not is_too_early and matches(statement)
+
+        hold = await watch.hold(is_wanted)
+        calls.append(asyncio.create_task(runner.send(stage, write)))
         try:
             held = await await_hold(hold, calls[0], write.entry.late.limit)
             await asyncio.wait(calls, timeout=LATE_WAIT)
@@ -101,7 +118,7 @@ class JobAndCall:
             calls.append(asyncio.create_task(runner.send(stage, later, 1)))
             await await_end_or_lock(runner.observer, calls[1], self._in_series)
             order += [(1, each) for each in watch.statements[len(order) :]]
-            if may_hold_timer and await self._ends_although_held(stage):
+            if has_timer and await self._ends_although_held(at_hold):
                 raise Void
         finally:
             await hold.release()
@@ -112,13 +129,16 @@ class JobAndCall:
         alarm = Alarm(Harm.LOST_UPDATE, write.entry, trial, run, (), references, order, held)
         alarms = alarm.of_violations(await runner.violations(run))
         # What the job changes itself may end as it leaves it, as it does if it runs after the call.
-        of_job = differing(runner.outcome(at_hold).facts, runner.outcome(self._alone).facts)
+        of_job = self._rest_of_job(at_hold)
         places = undone(runner, run, self._alone, [self._in_series])
         if lost := [place for place in places if place not in of_job]:
             alarms.append(replace(alarm, places=lost))
         return alarms
 
-    async def _ends_although_held(self, stage: Stage) -> bool:
-        job, ledger = self.entries[0].late, self._runner.session.ledger
-        progress = await await_scripts(ledger, [job], stage.contents, stage.sent, 2 * job.seconds)
-        return not missing_changes([job], parts_of(job.places), progress.effect)
+    async def _ends_although_held(self, at_hold: Run) -> bool:
+        await asyncio.sleep(2 * self.entries[0].late.seconds)
+        present = await self._runner.reread(at_hold)
+        return set(self._rest_of_job(at_hold)).isdisjoint(self._rest_of_job(present))
+
+    def _rest_of_job(self, run: Run) -> list[Place]:
+        return differing(*(self._runner.outcome(each).facts for each in (run, self._alone)))

@@ -190,7 +190,8 @@ class Recording:
                 break
         change, statements = change_between(earlier, self.contents), self._unread
         sent = observer.effects.count()
-        places = [*change.facts, *(sent - self._sent)]
+        renewals = (place for place in change.times if place.row)
+        places = [*change.facts, *renewals, *(sent - self._sent)]
         self._sent, self._unread = sent, []
         self.renewed |= change.stamped
         idle = set(statements)

@@ -65,6 +65,8 @@ class Script:
         """Return the script among the postings of one run, which must not include ticks."""
         late = [each for each in postings if each.is_late]
         of_job = {kind for each in late for kind in each.kinds if kind not in idle}
+        # A commit without SQL proves nothing, but the job cannot have ended before it.
+        of_job |= {kind for each in late for kind in each.kinds if not kind.sql}
         counts = ledger.kinds_of({statement for each in postings for statement in each.statements})
         kinds = {}
         for part in {each.part for each in late}:

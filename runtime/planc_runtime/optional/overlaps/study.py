@@ -168,8 +168,9 @@ class Study:
 
     def _own_postings(self, entry: Entry) -> list[Posting]:
         """A worker's poll that shares a read with a request does not make that request a job."""
+        polls = {kind for kind in self.ticks.idle if kind.sql}
         return [
-            replace(each, job_kinds=each.job_kinds - self.ticks.idle)
+            replace(each, job_kinds=each.job_kinds - polls)
             for each in self._first_runs[entry].recording.postings
             if not self.ticks.explain(each)
         ]
@@ -256,7 +257,8 @@ class Study:
 
     def _is_bookkeeping(self, posting: Posting) -> bool:
         bookkeeping = self.ledger.observer.relevance.bookkeeping
-        return all(bookkeeping.covers(place, posting.change) for place in posting.places)
+        change = posting.change
+        return all(renews_time(e, change) or bookkeeping.covers(e, change) for e in posting.places)
 
     def _ignore_ticks(self, writes: Sequence[Entry]) -> None:
         observer, own = self.ledger.observer, _parts_of_writes(writes)
@@ -289,7 +291,7 @@ class Study:
             return True
         is_polled = stray.kinds and all(e.sql and e in self.ticks.idle for e in stray.kinds)
         is_renewed = (part.table, part.column) in self.ticks.renewed
-        if is_polled or is_renewed or all(renews_time(e, stray.change) for e in stray.places):
+        if is_polled or is_renewed:
             return False
         # A job's new rows look like a log, because no call reads them.
         if part.aspect is not Aspect.ADDED and self._is_bookkeeping(stray):

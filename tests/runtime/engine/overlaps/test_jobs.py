@@ -79,7 +79,9 @@ def test_the_holds_of_a_request_do_not_displace_that_of_its_job():
         each.configure_mock(sender="web" if time < 8 else "worker", time=time, is_embedded=False)
     write = Write(Mock(trace=trace, places=[SOLD]))
 
-    pair = Pair(Mock(), None, None, [(write, write, None)], Distance.SAME_ROWS, 1)
+    pair = Pair(
+        Mock(session=Mock(reads=())), None, None, [(write, write, None)], Distance.SAME_ROWS, 1
+    )
 
     sure = [each for each in pair.pending if each.rank.round is not Round.FURTHER]
     assert [each.point.statement.sender for each in sure] == ["web"] * 3 + ["worker"]
@@ -175,7 +177,14 @@ def test_the_holds_of_a_queue_do_not_displace_that_of_its_job(called, portless):
         each.configure_mock(sender="worker", time=time, is_embedded=False)
     trace.insert(0, Mock(sender="web", sql="COMMIT", time=0))
     write = Write(Mock(trace=trace, places=[SOLD, EVENTS], call=Mock(nodes=[Mock(machine=called)])))
-    pair = Pair(Mock(), Mock(workers=portless), None, [(write, write, None)], Distance.SAME_ROWS, 1)
+    pair = Pair(
+        Mock(session=Mock(reads=())),
+        Mock(workers=portless),
+        None,
+        [(write, write, None)],
+        Distance.SAME_ROWS,
+        1,
+    )
     pair._serial = [Mock(answered=0)]
 
     sure = [each for each in pair._plan([trace]) if each.rank.round is not Round.FURTHER]

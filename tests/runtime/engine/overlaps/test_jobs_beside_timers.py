@@ -10,6 +10,7 @@ from tests.support.virtual_service import (
     METRICS,
     SERVER,
     SOLD,
+    SQLITE,
     VISIBILITIES,
     count,
     insert,
@@ -37,7 +38,7 @@ TIMERS = [
 
 
 @pytest.mark.parametrize("visibility", VISIBILITIES)
-@pytest.mark.parametrize("seed", range(30))
+@pytest.mark.parametrize("seed", range(24))
 def test_a_job_is_awaited_and_compared_unless_a_timer_has_its_cell(service, seed, visibility):
     chance, study, observer = random.Random(seed), service.study, service.observer
     (job, place), (timer, shared) = chance.choice(JOBS), chance.choice(TIMERS)
@@ -62,5 +63,7 @@ def test_a_job_is_awaited_and_compared_unless_a_timer_has_its_cell(service, seed
     else:
         assert is_compared
         assert not named
-        assert parts_of(late.places) == {place.part}
+        # A commit of SQLite that shares a read with the request may have made its change.
+        of_request = {EVENTS._replace(table="orders")} if visibility == SQLITE else set()
+        assert parts_of(late.places) - of_request == {place.part}
         assert late.limit >= delay

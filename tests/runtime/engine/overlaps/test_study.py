@@ -1,11 +1,13 @@
 """The study of jobs and timers, on a service whose tables follow a virtual clock."""
 
 import asyncio
+from datetime import UTC, datetime
 from unittest.mock import AsyncMock, MagicMock, Mock
 
 import pytest
 from tests.support.virtual_service import (
     EVENTS,
+    FIRST_TABLES,
     MAIL,
     METRICS,
     SERVER,
@@ -77,6 +79,18 @@ def test_a_job_that_takes_another_path_in_its_second_run_is_named(service):
     entry = studied(service, lambda _: (paths.pop() if paths else insert("events"))(service))
 
     assert (list(service.study.unclaimed), entry.change.tables) == (["totals"], {"orders"})
+
+
+def test_a_job_that_only_renews_a_time_is_awaited_and_a_heartbeat_is_not(service, monkeypatch):
+    def renew(table):
+        return lambda _: update(table, 0, seen_at=datetime.now(UTC).isoformat())(service)
+
+    for table in ("totals", "scheduler"):
+        monkeypatch.setitem(FIRST_TABLES[table][0], "seen_at", datetime.now(UTC).isoformat())
+    service.every(2, renew("scheduler"))
+
+    assert studied(service, renew("totals")).late.tables == {"totals"}
+    assert {place.table for place in service.observer.relevance.timed} == {"scheduler"}
 
 
 def test_a_system_without_late_commits_needs_no_control(service):
@@ -224,7 +238,7 @@ def test_an_update_is_lost_only_if_the_next_poll_does_not_make_it(service, delay
         return Mock(facts={SOLD: number}, change=Mock(tables={"totals"}))
 
     service.after(delay, count("totals", "sold"))
-    runner = Mock(observer=service.observer, outcome=lambda run: run)
+    runner = Mock(observer=service.observer, outcome=lambda run: run, session=Mock(reads=()))
     runner.reread = AsyncMock(side_effect=lambda _: run_with(service.tables["totals"][0]["sold"]))
     write = Write(Mock(trace=(), late=Script(frozenset([SOLD]))))
     pair = Pair(runner, None, None, [(write, write, None)], Distance.SAME_ROWS, 1)
