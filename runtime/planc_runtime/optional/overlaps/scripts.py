@@ -25,6 +25,7 @@ from planc_runtime.optional.overlaps.changes import (
 )
 from planc_runtime.optional.overlaps.ledger import STEP, Commits, Kind, Ledger, Posting
 from planc_runtime.optional.overlaps.observer import LATE_WAIT, POLL
+from planc_runtime.optional.overlaps.relevance import RowMarks
 
 _GRACE = 0.05
 """Seconds. A job may end with what no table shows, such as the release of a lock in Redis."""
@@ -52,6 +53,8 @@ class Script:
     """What the request and its job leave together."""
     unfinished: frozenset[tuple[Place, Hashable]] = frozenset()
     """The cells that the new rows have only before their job."""
+    tick_rows: Mapping[str, RowMarks] = field(default_factory=dict)
+    """What the new rows of timers have in common, by table."""
 
     @classmethod
     def of(
@@ -65,7 +68,7 @@ class Script:
         """Return the script among the postings of one run, which must not include ticks."""
         late = [each for each in postings if each.is_late]
         of_job = {kind for each in late for kind in each.kinds if kind not in idle}
-        # A commit without SQL proves nothing, but the job cannot have ended before it.
+        # A commit without SQL may be a tick, but the job cannot have ended before it.
         of_job |= {kind for each in late for kind in each.kinds if not kind.sql}
         counts = ledger.kinds_of({statement for each in postings for statement in each.statements})
         kinds = {}
@@ -159,7 +162,8 @@ async def await_scripts(
 
 def missing_changes(scripts: Sequence[Script], parts: Iterable[Place], now: Effect) -> set[Place]:
     """Return those of some parts that do not yet look as the jobs leave them."""
-    present, wanted = _amounts([now]), _amounts([each.whole for each in scripts])
+    ticks = {table: marks for each in scripts for table, marks in each.tick_rows.items()}
+    present, wanted = _amounts([now], ticks), _amounts([each.whole for each in scripts], ticks)
     unfinished = {cell for each in scripts for cell in each.unfinished}
 
     def is_missing(part: Place) -> bool:
@@ -180,7 +184,7 @@ def new_values(change: Change, table: str, column: str) -> set[object]:
     return {row.get(column) for row in change.added.get(table, ())}
 
 
-def _amounts(effects: Iterable[Effect]) -> dict[Place, Decimal]:
+def _amounts(effects: Iterable[Effect], ticks: Mapping[str, RowMarks]) -> dict[Place, Decimal]:
     """Return what adds up over several jobs: requests, new rows, and differences of numbers."""
     amounts = defaultdict[Place, Decimal](Decimal)
     for change, sent in effects:
@@ -188,6 +192,8 @@ def _amounts(effects: Iterable[Effect]) -> dict[Place, Decimal]:
         for place in facts:
             # The debit and the credit of a transfer are in one column.
             amounts[place.part] += abs(amount_at(place, facts))
+        for table in ticks.keys() & change.added.keys():
+            amounts[Place(Aspect.ADDED, table)] -= sum(map(ticks[table].match, change.added[table]))
     return dict(amounts)
 
 

@@ -180,7 +180,8 @@ class Study:
         own = self._own_postings(entry)
         idle = self.ticks.idle | {kind for kind in run.recording.without_effect if kind.sql}
         script = Script.of(self.ledger, own, run.recording.answered, run.whole, idle)
-        return replace(script, declared=self._declared_time(entry))
+        tick_rows = {table: marks for table, marks in self.ticks.marks.items() if marks.values}
+        return replace(script, declared=self._declared_time(entry), tick_rows=tick_rows)
 
     def _declared_time(self, entry: Entry) -> float:
         own = (job.seconds for job in self.declared if job.call == entry.call.name)
