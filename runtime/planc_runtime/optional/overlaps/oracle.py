@@ -163,7 +163,8 @@ def _only_repeats_notes(trial: Outcome, serial: Serial, notes: Collection[str]) 
         return False
     extra = (e for e in trial.all_facts if exceeds(e, trial.all_facts, serial.ab.all_facts))
     added = {place.table for place in extra if place.aspect is Aspect.ADDED}
-    lacks_some = any(is_missing(e, trial.facts, serial.ab.facts) for e in serial.ab.facts)
+    unlike = (e for e in differing(trial.facts, serial.ab.facts) if e in serial.ab.facts)
+    lacks_some = any(is_missing(e, trial.facts, serial.ab.facts) for e in unlike)
     return added <= set(notes) and not lacks_some
 
 

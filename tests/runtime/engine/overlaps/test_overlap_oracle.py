@@ -256,6 +256,7 @@ def test_a_deletion_may_enter_the_history_of_several_writes_twice():
     def delete(db):
         exists = bool(db["items"])
         yield
+        db["archive"] += ({**row, "reason": None} for row in db["items"])
         db["items"].clear()
         db["audit_log"] += [{"id": next(IDS), "cents": 100}] * exists
         return True
