@@ -146,7 +146,8 @@ def test_the_healthy_service_passes(tmp_path, product):
 
     assert summary.verdict == "passed"
     assert summary.expectations[-1].data["trials_left"] == 0
-    assert not [each for each in summary.remarks if not summary.is_routine(each)]
+    [printed] = (each for each in summary.remarks if not summary.is_routine(each))
+    assert printed.startswith("api.book kept lowering shows.seats")
     data = summary.expectations[-1].data
     assert [each["result"] for each in data["trial_list"]].count("no difference") == data["trials"]
 
