@@ -78,7 +78,7 @@ class Commits:
         self._open: dict[str, list[SqlStatement]] = defaultdict(list)
 
     def new_in(self, statements: Sequence[SqlStatement]) -> list[SqlStatement]:
-        committed = []
+        committed: list[SqlStatement] = []
         for each in statements[self._count :]:
             if each.changes:
                 self._open[each.connection].append(each)
