@@ -40,6 +40,10 @@ class FaultTarget(NodeView, Protocol):
         """True if it has exited and waits for its automatic restart."""
 
     @property
+    def was_flushed(self) -> bool:
+        """True once the plan has run `exec "sync"` on it."""
+
+    @property
     def hooks(self) -> Mapping[str, Any]: ...
 
     async def start(self) -> Evidence:

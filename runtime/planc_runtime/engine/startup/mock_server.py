@@ -48,6 +48,7 @@ class MockServer:
     """An HTTP/1.1 server for one mock."""
 
     is_mock = True
+    was_flushed = False
     cluster = ""
 
     def __init__(
