@@ -45,7 +45,9 @@ def _compare_job_times(differ: Differ, old: m.KnownHarm, new: m.KnownHarm) -> No
     if old.seconds is not None and new.seconds is not None:
         verdict = by_size(old.seconds, new.seconds, WEAKER)
         texts = f"{old.seconds:g}s", f"{new.seconds:g}s"
-        differ.add(verdict, "timeout", "the time for a job", texts=texts, lines=(old.span, new.span))
+        differ.add(
+            verdict, "timeout", "the time for a job", texts=texts, lines=(old.span, new.span)
+        )
 
 
 def _compare_steps(
