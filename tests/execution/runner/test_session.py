@@ -223,6 +223,7 @@ def test_every_field_reaches_the_plug_in(tmp_path: Path) -> None:
         "stays_up": True, "prepared_faults": ["pause"], "side_by_side": True,
         "lengths": {"a.plan::test_a": 6.0}, "verdict_only": True, "shared_folder": "shared",
         "calls": "shop.edit,shop.scoop", "overlap_seconds": 90.0, "ledger": "ledger",
+        "is_trial": True,
     }  # fmt: skip
     assert set(values) == {field.name for field in fields(SessionRequest)}
     assert parsed(tmp_path, RunRequest(root=tmp_path, **values)) == SessionRequest(**values)
