@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 import shlex
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -93,6 +94,7 @@ def test_the_printed_command_finds_the_fault_and_its_replay_shows_a_fix(
 
     assert "fails with 1 of its 3 faults:\n    bounce(store)\n" in shrunk.out, shrunk.out
     assert "It failed in 10 of 10 runs." in shrunk.out
+    assert "  replay 3 of 10: failed with bounce(store)\n" in shrunk.out
     Path("plans/system.plan").write_text(SYSTEM.replace('"yes"', '"no"'))
     fixed = planc(*last_command("replay", shrunk.out))
     assert fixed.status == 0, fixed.out
@@ -131,6 +133,12 @@ def test_only_the_chosen_faults_remain(body: str, kept: list[int], expected: str
 
     scenario = "" if "scenario" in expected else "scenario s"
     assert words(text) == words(f"plan p {scenario} {expected}")
+
+
+def test_a_load_without_its_faults_keeps_its_time() -> None:
+    plan = WrittenPlan.of('plan "p"\n', 'scenario "s" { run w { at 1s crash a for 40s } }', [])
+
+    assert "wait 41s" in replace(plan, load_seconds=41).printed((), "p", "s", [])
 
 
 @pytest.mark.process

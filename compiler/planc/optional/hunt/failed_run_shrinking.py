@@ -7,6 +7,7 @@ from __future__ import annotations
 import os
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 
 from planc.execution.runner.pytest_supervisor import on_stop_signal
@@ -26,7 +27,7 @@ from planc.optional.hunt.stats import HuntStats
 from planc.optional.hunt.trials.run_to_trial_converter import trial_as_written, trial_from_run
 from planc.optional.hunt.trials.trial import InvalidTrialError, PlanFile, Trial
 from planc.optional.hunt.trials.trial_executor import TrialExecutor, compile_plan, local_executor
-from planc.optional.hunt.trials.trial_result import TrialResult, read_trial_result
+from planc.optional.hunt.trials.trial_result import NOT_STARTED, TrialResult, read_trial_result
 from planc.project.project import Project
 from planc_host.text_sanitizer import sanitize
 from planc_runtime.results.events import read_events
@@ -59,7 +60,7 @@ def shrink_failures(
         show(sanitize(f"shrinking {outcome.line}  {outcome.title}"))
         with (
             local_executor(project, summary.backend, allow_hosts=request.allow_hosts) as executor,
-            on_stop_signal(executor.stop),
+            on_stop_signal(partial(_stop_all_runs, executor)),
         ):
             store = FindingStore(project, None, command, summary.backend)
             failed = _FailedRun(project, outcome, summary, folder, executor, store, show)
@@ -73,7 +74,14 @@ def shrink_failures(
             return
 
 
-@dataclass(frozen=True)
+def _stop_all_runs(executor: TrialExecutor) -> None:
+    """A first stop alone would still let the replays run, which take minutes on real servers."""
+    if not executor.stops:
+        executor.stop()
+    executor.stop()
+
+
+@dataclass
 class _FailedRun:
     project: Project
     outcome: ScenarioResult
@@ -82,11 +90,18 @@ class _FailedRun:
     executor: TrialExecutor
     store: FindingStore
     show: Show
+    _purpose: str = "repetition of the failed run"
 
     def shrink(self) -> Iterator[str]:
         trial, result = self._starting_point()
         stats = HuntStats()
-        confirmer = Confirmer(self._run, self.store, self.store.is_deterministic, is_requested=True)
+        confirmer = Confirmer(
+            self._run,
+            self.store,
+            self.store.is_deterministic,
+            is_requested=True,
+            on_purpose=self._set_purpose,
+        )
         triage = Triage(confirmer, stats, UnresolvedSchedules())
         # Each further symptom would take as many runs, and the finding keeps its check anyway.
         leaders = (each.violation for each in failures_of(trial, result))
@@ -107,7 +122,7 @@ class _FailedRun:
         cases = load_cases(self.project, summary.source, line, summary.backend)
         if not cases:
             raise _NotShrunkError("it needs a cluster and literal cases, and no `explore together`")
-        trials = [trial_as_written(each, summary) for each in cases]
+        trials = [trial_as_written(each, summary, read_events(self.folder)) for each in cases]
         for each in trials:
             compile_plan(self.project, self.store.unsaved(each), self.folder / "test_shrunk.py")
         source = PlanFile(summary.source, cases[0].sources[summary.source])
@@ -148,12 +163,17 @@ class _FailedRun:
             except InvalidTrialError:
                 continue
 
+    def _set_purpose(self, purpose: str) -> None:
+        self._purpose = purpose
+
     def _run(self, trial: Trial, plan: PlanFile | None) -> TrialResult:
         result = self.executor.run(trial, plan)
+        if result.verdict == NOT_STARTED:
+            return result
         # Only the runs of a recorded schedule on `sim` are too many and too short to be listed.
         if trial.is_as_written or not self.store.is_deterministic:
             faults = "; ".join(print_schedule(trial)) or "no fault"
-            self.show(sanitize(f"  {result.verdict:<7} with {faults}"))
+            self.show(sanitize(f"  {self._purpose}: {result.verdict} with {faults}"))
         return result
 
     def _describe(self, finding: Finding, faults_before: int) -> Iterator[str]:

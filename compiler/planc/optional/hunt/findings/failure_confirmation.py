@@ -49,6 +49,8 @@ class Confirmer:
     """Runs a trial to its end although the time is used up. None if `run` has no time limit."""
     is_requested: bool = False
     """Whether the user has asked for this confirmation, which then measures the rate in full."""
+    on_purpose: Callable[[str], None] = lambda purpose: None
+    """Learns what the following runs are for, such as "replay 3 of 10"."""
 
     @property
     def varies_seeds(self) -> bool:
@@ -191,7 +193,8 @@ class Confirmation(ABC):
         """Replay the failure as it is saved, and return for each replay whether it has failed."""
         trial = self.failure.trial
         outcomes = self._replays[trial]
-        while len(outcomes) < self._replays_wanted(outcomes):
+        while len(outcomes) < (wanted := self._replays_wanted(outcomes)):
+            self._confirmer.on_purpose(f"replay {len(outcomes) + 1} of {wanted}")
             has_failed, is_required = any(outcomes), self._needs_replay and not outcomes
             result = self._run_as_finding(trial, int(has_failed), is_required=is_required)
             if result.verdict in UNFINISHED:
@@ -237,6 +240,7 @@ class Confirmation(ABC):
         """Run an advisory without its unclaimed faults. If it still fails, it is a finding."""
         if self.failure.advisory is None:
             return
+        self._confirmer.on_purpose("control with the tolerated faults")
         for candidate in with_claimed_faults(self.failure.trial):
             result = self._run_as_finding(candidate)
             if result.verdict in UNFINISHED:
@@ -250,6 +254,7 @@ class Confirmation(ABC):
         if bug is None:
             return
         verdicts = []
+        self._confirmer.on_purpose("control without the planted bug")
         for offset in range(self.control_runs if self._is_thorough else 1):
             control = replace(trial, planted_bug=None, seed=trial.seed + offset)
             result = self._run_as_finding(control, reserve=2 if offset else 0)
@@ -275,6 +280,7 @@ class Confirmation(ABC):
                 ends = (each.load_duration or 0 for each in (*trial.earlier, trial))
                 repeats = trial.episode.repeats if trial.episode else 1
                 control = replace(control, load_duration=2 * repeats * sum(ends) + _MORE_TESTS)
+            self._confirmer.on_purpose("control without faults")
             result = self._run_as_finding(control)
             self.doubt = result.reason if result.has_unusable_suite else self.doubt
             if not self._adopt(control, result):
@@ -293,6 +299,7 @@ class Confirmation(ABC):
             return self._recurrence(candidate, self._attempt(candidate, reserve=1)) is not None
 
         if changes := self.failure.result.rolled_back:
+            self._confirmer.on_purpose("search for the lost files that matter")
             yield describe_lost_files(self.failure.trial, changes, fails)
 
 

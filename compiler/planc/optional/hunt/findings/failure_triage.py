@@ -429,6 +429,7 @@ class Triage:
         if not trial.base.has_faults or violation.check not in trial.base.inferred_checks:
             return False
         control = replace(trial, schedule=trial.operator_actions, earlier=(), planted_bug=None)
+        self._confirmer.on_purpose("control without faults")
         result = self._confirmer.attempt(control, None, 0.0)
         if result.reproduced(violation) is None:
             return False
@@ -469,6 +470,7 @@ class Triage:
         """Replay an earlier scenario. If it passes, the failures that it explained are new ones."""
         trial = replace(failure.trial, stop_at=failure.violation.check)
         is_refuted, has_failed = True, False
+        self._confirmer.on_purpose("replay of an earlier finding")
         for _ in range(1 if self._confirmer.deterministic else _REAL_RECHECKS):
             # A plan that an edit has broken gives an error here. `planc check` reports that.
             result = self._confirmer.attempt(trial, earlier.plan, failure.result.seconds)
@@ -501,6 +503,7 @@ class Triage:
         if failure.advisory is not None:
             rest = next(with_claimed_faults(trial), rest)
         if rest.schedule not in (trial.schedule, trial.operator_actions):
+            self._confirmer.on_purpose("search for another bug among the other faults")
             result = self._confirmer.attempt(rest, None, failure.result.seconds)
             self.submit(rest, result, is_schedule=False)
 

@@ -8,7 +8,7 @@ module edits the plan's own text. Loops over faults are unrolled first, so that 
 from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 
 from planc.optional.hunt.plans.syntax_node_helpers import CHECKS, names_in
@@ -27,8 +27,8 @@ from planc_vocabulary.faults import DOWN_KINDS, FREEZING, HEALING_FAULTS
 _PATH = "<written>"
 _MAX_UNROLLED = 20
 """A longer loop stays whole, because each of its passes would cost runs."""
-_CALM_LOAD = "wait 5s"
-"""It replaces the faults of a load that lasts as long as they do."""
+_MIN_CALM_SECONDS = 5
+"""The shortest wait that replaces the faults of a load that lasts as long as they do."""
 _ENDED_BY = {"start": DOWN_KINDS, "resume": FREEZING}
 """These statements make a run inconclusive if they find nothing to end."""
 _REPLACED_SETTINGS = ("seed", "simulator", "covers", "catches", "tags")
@@ -42,6 +42,9 @@ class WrittenPlan:
     """A plan with one scenario, which is its last declaration."""
     fault_blocks: frozenset[str]
     """The `fault` and `steps` blocks that inject a fault, without the alias of a library."""
+    load_seconds: int = 0
+    """How long the load of the failed run lasted. It keeps that time when it loses all its faults,
+    because a bug may need only the requests."""
 
     @staticmethod
     def of(source: str, scenario: str, fault_blocks: Iterable[str]) -> WrittenPlan:
@@ -78,8 +81,7 @@ class WrittenPlan:
         """Remove the checks whose text, on one line, is among `texts`."""
         printer = SyntaxPrinter(self.sources)
         removed = {each.span for each in self.checks if printer.one_line(each) in texts}
-        edits = (edit for each in self._file.declarations for edit in _removals(each, removed))
-        return WrittenPlan(_edited(self.text, edits), self.fault_blocks)
+        return replace(self, text=_edited(self.text, self._removals(removed)))
 
     def printed(self, kept: Schedule, plan_title: str, title: str, settings: Sequence[str]) -> str:
         """Return the plan with only some of its faults. `settings` lead its scenario."""
@@ -93,9 +95,14 @@ class WrittenPlan:
         edits = [
             (0, header.title.span.end, f"plan {literal(plan_title)}"),
             (scenario.title.span.start, opening, f"{literal(title)} {{{lines}\n"),
-            *(edit for each in self._file.declarations for edit in _removals(each, removed)),
+            *self._removals(removed),
         ]
         return format_source(_without_unused_blocks(_edited(self.text, edits)))
+
+    def _removals(self, removed: Collection[object]) -> Iterator[_Edit]:
+        calm_seconds = max(_MIN_CALM_SECONDS, self.load_seconds)
+        for each in self._file.declarations:
+            yield from _removals(each, removed, calm_seconds)
 
     @cached_property
     def _file(self) -> n.File:
@@ -182,16 +189,16 @@ def _ended_by(end: n.Fault, earlier: Sequence[n.Node]) -> Sequence[n.Node]:
     return [each for each in same if each in lasting] or lasting or same or blocks
 
 
-def _removals(node: n.Node, removed: Collection[object]) -> Iterator[_Edit]:
+def _removals(node: n.Node, removed: Collection[object], calm_seconds: int) -> Iterator[_Edit]:
     """Yield the edits that remove statements from a block, and leave each inner block valid."""
     for children in (each for each in fields(node).values() if type(each) is tuple):
         statements = [each for each in children if isinstance(each, n.Node)]
         is_emptied = all(_is_gone(each, removed) for each in statements)
         for each in statements:
             if not _is_gone(each, removed):
-                yield from _removals(each, removed)
+                yield from _removals(each, removed, calm_seconds)
                 continue
-            filler = _filler(node) if is_emptied and each is statements[0] else ""
+            filler = _filler(node, calm_seconds) if is_emptied and each is statements[0] else ""
             yield each.span.start, each.span.end, filler
 
 
@@ -201,10 +208,10 @@ def _is_gone(node: n.Node, removed: Collection[object]) -> bool:
     return node.span in removed
 
 
-def _filler(block: n.Node) -> str:
+def _filler(block: n.Node, calm_seconds: int) -> str:
     if not isinstance(block, n.Run | n.Over):
         return "wait 1ms"
-    return "" if block.duration else f"at 0s {_CALM_LOAD}"
+    return "" if block.duration else f"at 0s wait {calm_seconds}s"
 
 
 def _without_unused_blocks(text: str) -> str:

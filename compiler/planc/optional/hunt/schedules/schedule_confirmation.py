@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import replace
 from functools import cached_property
+from math import inf
 
 from planc.optional.hunt.findings.failure_confirmation import Confirmation
 from planc.optional.hunt.findings.shrinker import isolate_faults, shrink
@@ -84,7 +85,7 @@ class ScheduleConfirmation(Confirmation):
         if self.failure.violation.is_runaway:
             return _RUNAWAY_SHRINK_RUNS
         if self._confirmer.deterministic:
-            return float("inf")
+            return inf
         if self._confirmer.is_requested:
             return _REQUESTED_SHRINK_RUNS
         return _STACK_SHRINK_RUNS if self._is_real_stack else _REAL_SHRINK_RUNS
@@ -96,6 +97,8 @@ class ScheduleConfirmation(Confirmation):
             return False
         if len(self._outcomes) >= self._shrink_limit():
             raise _ShrinkingEndedError
+        limit = "" if self._shrink_limit() == inf else f" of at most {self._shrink_limit()}"
+        self._confirmer.on_purpose(f"attempt {len(self._outcomes) + 1}{limit} with fewer faults")
         # The controls matter more than a smaller schedule. So do the replays, where runs are cheap.
         reserve = 1 + bool(candidate.planted_bug) + self._confirmer.deterministic
         result = self._attempt(candidate, reserve=reserve)

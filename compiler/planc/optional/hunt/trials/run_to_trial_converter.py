@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
+from math import ceil
 
 from planc.optional.hunt.plans.syntax_node_helpers import (
     GENERATED,
@@ -30,12 +31,15 @@ from planc_runtime.results.summary import ScenarioSummary
 from planc_vocabulary.simulator_versions import CURRENT
 
 
-def trial_as_written(base: BaseScenario, summary: ScenarioSummary) -> Trial:
+def trial_as_written(
+    base: BaseScenario, summary: ScenarioSummary, events: Iterable[Event]
+) -> Trial:
     """Return the trial that repeats a run with all statements of its scenario."""
     assert base.written is not None
     # With fewer faults, the mark of a known bug might no longer fit, so its check has to go.
     known = {" ".join(each.text.split()) for each in summary.expectations if each.known_bug}
-    written = base.written.without_checks(known)
+    longest_load = max((end - start for start, end in _loads(events)), default=0.0)
+    written = replace(base.written.without_checks(known), load_seconds=ceil(longest_load))
     base = replace(
         base,
         written=written,
