@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 import re
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from enum import IntEnum
@@ -184,6 +184,13 @@ def _error_lines(logs: Sequence[Log], any_line: bool) -> Iterator[tuple[Line, _L
                 level = _level(text[: 4 * WIDTH])
                 if level is not None and (any_line or level is not _Level.UNMARKED):
                     yield replace(line, text=_without_metadata(text)), level
+
+
+def first_error(lines: Iterable[str]) -> str:
+    """Return the first line that reports an error, or "" if there is none."""
+    texts = (_LEADING_TIME.sub("", line) for line in lines)
+    errors = (each for each in texts if _level(each[: 4 * WIDTH]) is _Level.ERROR)
+    return excerpt(_without_metadata(next(errors, "")))
 
 
 def _level(text: str) -> _Level | None:

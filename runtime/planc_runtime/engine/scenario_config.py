@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 from collections import Counter
 from collections.abc import Callable, Sequence
 from contextlib import AbstractContextManager, ExitStack, nullcontext
@@ -11,6 +12,7 @@ from pathlib import Path
 from random import Random
 from typing import TYPE_CHECKING, Any
 
+from planc_host.text_sanitizer import sanitize
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.error_samples import ErrorSamples
 from planc_runtime.engine.options import Options
@@ -18,7 +20,7 @@ from planc_runtime.plan.entities import Service
 from planc_runtime.plan.excerpts import redacted
 from planc_runtime.plan.location import SourceLocation
 from planc_runtime.plan.scenario import ScenarioDeclaration
-from planc_runtime.plan.sourcemap import PlanLine, locate, project_root
+from planc_runtime.plan.sourcemap import PlanLine, locate, plan_text, project_root
 from planc_runtime.results.progress_messages import Phase
 from planc_vocabulary.additions import Added
 from planc_vocabulary.hunt_faults import IN_ROUNDS
@@ -29,6 +31,8 @@ if TYPE_CHECKING:
     from planc_runtime.faults.trigger_fallback import TriggerFallback
     from planc_runtime.history.operation import Operation
     from planc_runtime.interfaces.reply_class import ReplyClass
+
+_LONGEST_DECLARATION = 200
 
 
 @dataclass(frozen=True, slots=True)
@@ -136,6 +140,31 @@ class ScenarioConfig:
             return PlanLine(self.declaration.plan.source, 0)
         return locate(location, self.declaration.plan.source)
 
+    def line_within(self, location: SourceLocation | None, start: str) -> PlanLine:
+        """Return the line of a declaration that begins with a pattern, or else its header.
+
+        Only headers have source marks.
+        """
+        header = self.line(location)
+        if location is None:
+            return header
+        depth = 0
+        for number in range(header.number, header.number + _LONGEST_DECLARATION):
+            text = plan_text(Path(location.file), self.declaration.plan.source, header.file, number)
+            if depth == 1 and re.match(start, text):
+                return PlanLine(header.file, number, text)
+            if (depth := depth + text.count("{") - text.count("}")) <= 0:
+                break
+        return header
+
+    @property
+    def shows_slow_waits(self) -> bool:
+        """Whether somebody reads the progress of this run while its waits take real time."""
+        options = self.options
+        is_trial = options.verdict_only or self.is_hurried
+        is_watched = options.progress is not None and not is_trial
+        return is_watched and not traits_of(options.backend).simulated
+
     def show_phase(self, phase: Phase, text: str = "") -> None:
         """Report progress. This is no event of the scenario, because it describes real time."""
         if (listener := self.options.progress) is not None:
@@ -145,7 +174,7 @@ class ScenarioConfig:
     def announce(self, text: str) -> None:
         """Print a line at once, such as the start of a build."""
         if (listener := self.options.progress) is not None:
-            listener({"kind": "image", "text": redacted(text), "milestone": True})
+            listener({"kind": "image", "text": sanitize(redacted(text)), "milestone": True})
 
     def rng(self, *name: Any) -> Random:
         """Return a random stream that depends only on the seed and its name."""

@@ -60,6 +60,9 @@ _IMMEDIATE_THRESHOLD = 0.0005
 EXTENDED_BY = "extended_by"
 """The key in a verdict's data for the seconds that a busy host has added to its bound."""
 
+OnMiss = Callable[[Sample], None] | None
+"""Gets each attempt of a call that has not ended a wait."""
+
 
 class WaitTimedOut(RequestFailed):
     """The condition that a step waited for did not become true in time."""
@@ -99,7 +102,7 @@ class Conditions:
         return self.dead_nodes().of_condition(condition) if self.topology.dead_nodes() else ""
 
     async def unless_in_vain(
-        self, condition: Any, within: float, since: float
+        self, condition: Any, within: float, since: float, on_miss: OnMiss = None
     ) -> tuple[float | None, Sample, str]:
         """Like `becomes_true`, but end early, and say why, if the condition needs a dead node."""
         if not self.topology.world.real_time:
@@ -118,7 +121,7 @@ class Conditions:
             async with early_end:
                 watcher = asyncio.create_task(end_if_dead())
                 try:
-                    return *await self.becomes_true(condition, within, since), ""
+                    return *await self.becomes_true(condition, within, since, on_miss), ""
                 finally:
                     watcher.cancel()
         except TimeoutError:
@@ -133,7 +136,7 @@ class Conditions:
         return None, last, self.why_in_vain(condition)
 
     async def becomes_true(
-        self, condition: Any, within: float, since: float
+        self, condition: Any, within: float, since: float, on_miss: OnMiss = None
     ) -> tuple[float | None, Sample]:
         """Wait until a condition holds. Return the elapsed seconds or None, and the last sample."""
         clock = self.context.now
@@ -146,7 +149,7 @@ class Conditions:
             was_false = earlier.holds is False
         await context.refresh(condition, patient=False)
         if isinstance(condition, CallCondition):
-            return await self._retry_call(condition, within, since)
+            return await self._retry_call(condition, within, since, on_miss)
         polled = clock()
         last = await sample_condition(condition, context, self.observations, since, quiet)
         if last.holds and not was_false:
@@ -165,7 +168,7 @@ class Conditions:
         return clock() - began, replace(last, follows_false=was_false)
 
     async def _retry_call(
-        self, condition: CallCondition, within: float, since: float
+        self, condition: CallCondition, within: float, since: float, on_miss: OnMiss
     ) -> tuple[float | None, Sample]:
         """Repeat a call until it has the expected outcome. A call in flight at the deadline is
         dropped.
@@ -179,6 +182,8 @@ class Conditions:
                     last = await self.sample_call(condition, since)
                     if last.holds:
                         return self.context.now() - began, replace(last, follows_false=attempt > 0)
+                    if on_miss is not None:
+                        on_miss(last)
                     await asyncio.sleep(pause)
                     pause = min(2 * pause, _LONGEST_BACKOFF) if self.backs_off else pause
         return None, last
@@ -287,11 +292,11 @@ class Conditions:
             failed, result=Result.INCONCLUSIVE, measured=measured, kind=ResultKind.OVERLOAD
         )
 
-    async def wait_until(self, condition: Any, within: float) -> None:
+    async def wait_until(self, condition: Any, within: float, on_miss: OnMiss = None) -> None:
         """Wait until a condition holds. Raises WaitTimedOut, or Inconclusive."""
         began = self.context.now()
         with failing_over(condition):
-            after, last, dead = await self.unless_in_vain(condition, within, began)
+            after, last, dead = await self.unless_in_vain(condition, within, began, on_miss)
             if after is not None:
                 return
             if dead:

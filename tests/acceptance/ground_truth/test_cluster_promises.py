@@ -26,6 +26,9 @@ def test_only_a_majority_that_stops_fails(tmp_path, route, defect, run):
     healthy = summary_of(tmp_path, "healthy", **parts)
 
     assert "no change was acknowledged for " in failed.evidence[0]
+    if defect == "needs_all_nodes":
+        assert failed.story.exchanges[0].request.startswith("POST /write/")
+    assert failed.story.found[-1].startswith("the service came back ")
     assert (healthy.verdict, healthy.remarks) == ("passed", []), healthy.because
 
 

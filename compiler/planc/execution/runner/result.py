@@ -93,7 +93,7 @@ class RunProgress:
             case Notice():
                 self.notices += [message.text] * message.milestone
                 if message.id in self.running:
-                    self.running[message.id].text = message.text
+                    self.running[message.id].text = message.text.partition("\n")[0]
             case CheckFailed() if message.id in self.running:
                 self.running[message.id].failures.append((now, message))
             case ScenarioResult():

@@ -5,7 +5,6 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Sequence
-from pathlib import Path
 
 from planc_runtime.clients.error_hints import suggest_fix
 from planc_runtime.engine.clients.factory import ClientFactory
@@ -15,11 +14,9 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.exchange import Exchange, NeverWorked
 from planc_runtime.interfaces.reply_class import UNANSWERED, ReplyClass, in_plain_words
 from planc_runtime.plan.excerpts import excerpt
-from planc_runtime.plan.location import SourceLocation
-from planc_runtime.plan.sourcemap import PlanLine, plan_text
+from planc_runtime.plan.sourcemap import PlanLine
 from planc_runtime.plan.value_formatting import show
 
-_LONGEST_DECLARATION = 200
 _SERVER_ERROR = re.compile(r"5\d\d\b")
 _NOT_FOUND = re.compile(r"40[45]\b")
 _UNAUTHORIZED = re.compile(r"^401\b|\b(UNAUTHENTICATED|NOAUTH|WRONGPASS|28P01|28000|1045)\b")
@@ -109,9 +106,9 @@ def _fix(broken: Unproven, config: ScenarioConfig) -> tuple[PlanLine, str]:
     if _UNAUTHORIZED.search(request.error or ""):
         found = ReplyClass.LOGIN_FAILED
     if found is ReplyClass.TIMEOUT:
-        return _line_within(location, r"timeout\s", config), _OF_THE_CLIENT[found]
+        return config.line_within(location, r"timeout\s"), _OF_THE_CLIENT[found]
     if found is ReplyClass.LOGIN_FAILED:
-        login = _line_within(location, r"(auth|connect|header)\s", config)
+        login = config.line_within(location, r"(auth|connect|header)\s")
         return login, hint or _OF_THE_CLIENT[found]
     if hint or found in _OF_THE_CLIENT:
         return config.line(location), hint or _OF_THE_CLIENT[found]
@@ -120,19 +117,4 @@ def _fix(broken: Unproven, config: ScenarioConfig) -> tuple[PlanLine, str]:
     advice = _OF_THE_OPERATION.get(found, _OTHERWISE)
     if found not in UNANSWERED and found is not ReplyClass.OK:
         advice += f"; if it is meant to fail, `expect error rate of {broken.name} == 100%`"
-    return _line_within(location, rf"{re.escape(broken.name)}\s*\(", config), advice
-
-
-def _line_within(location: SourceLocation | None, start: str, config: ScenarioConfig) -> PlanLine:
-    """Return a line of a declaration, or else its header. Only headers have source marks."""
-    header = config.line(location)
-    if location is None:
-        return header
-    depth = 0
-    for number in range(header.number, header.number + _LONGEST_DECLARATION):
-        text = plan_text(Path(location.file), config.declaration.plan.source, header.file, number)
-        if depth == 1 and re.match(start, text):
-            return PlanLine(header.file, number, text)
-        if (depth := depth + text.count("{") - text.count("}")) <= 0:
-            break
-    return header
+    return config.line_within(location, rf"{re.escape(broken.name)}\s*\("), advice

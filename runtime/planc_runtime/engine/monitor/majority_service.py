@@ -9,6 +9,7 @@ from math import inf
 
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.run_phases import MajorityOutage
 from planc_runtime.engine.state.wait_extender import WaitExtender
 from planc_runtime.faults.active_fault_registry import ActiveFault, ActiveFaults
 from planc_runtime.history.normalize import normalize_operation
@@ -42,7 +43,7 @@ class _Absence:
     served_at: float = -inf
     asked: set[str | None] = field(default_factory=set)
     """The nodes that have not served a change that was sent late in the bound."""
-    last_error: str = ""
+    last_failure: Operation | None = None
     is_decided: bool = False
 
     @property
@@ -123,15 +124,15 @@ class MajorityService:
         for operation in waiting:
             if operation.completed is None and operation.error is None:
                 self._in_flight.append(operation)
-            elif _is_change(normalized := normalize_operation(operation)):
+            elif is_change(normalized := normalize_operation(operation)):
                 is_late = operation.invoked >= absence.silent_since + _LATE_SHARE * self._bound
-                if operation.node not in away and _needed_consent(normalized):
+                if operation.node not in away and needed_consent(normalized):
                     absence.served_at = self._phases.now()
                     absence.asked.clear()
                 elif is_late and (not operation.served or operation.node in away):
                     absence.asked.add(operation.node)
                 if operation.error and not operation.served and operation.node not in away:
-                    absence.last_error = in_plain_words(operation.error)
+                    absence.last_failure = operation
 
     def _decide(self, absence: _Absence, seconds: float) -> None:
         majority = [node for node in self._nodes if node.starts and node not in absence.away]
@@ -145,8 +146,12 @@ class MajorityService:
             return
         if was_asked:
             details = [outage, "" if able else "none of the other nodes leads"]
-            details.append(absence.last_error and f"the last error: {absence.last_error}")
+            if (failed := absence.last_failure) is not None:
+                details.append(f"the last error: {in_plain_words(failed.error or '')}")
             self._violation = Refuted("; ".join(filter(None, details)))
+            self._phases.majority_outages[self._violation.reason] = MajorityOutage(
+                self._phases.now(), self._nodes[0].cluster, failed
+            )
             return
         text = f"the load sent no change to a node of the majority that could serve it: {outage}"
         self._extender.summary.reasons.append(Reason(kind=ResultKind.NODE_NOT_ASKED, text=text))
@@ -194,13 +199,13 @@ def _removed_by(fault: ActiveFault, members: Sequence[ClusterNode]) -> list[Clus
     return [node for node in members if node not in max(sides, key=len)]
 
 
-def _is_change(operation: Operation) -> bool:
+def is_change(operation: Operation) -> bool:
     if operation.f == "txn" and operation.workload:
         return any(step[0] != "r" for step in operation.args[0])
     return operation.f not in READING_VERBS
 
 
-def _needed_consent(change: Operation) -> bool:
+def needed_consent(change: Operation) -> bool:
     """Return whether an answer is one that a node without a majority could not give.
 
     A refused lock counts too, because a client that is away may hold every lock.

@@ -61,6 +61,13 @@ def read_end(log: Path, root: Path, start: int = 0) -> LogEnd:
     )
 
 
+def first_error(log: Path, start: int = 0) -> str:
+    """Return the first error that a log reports after an offset, or "" if there is none."""
+    from planc_runtime.checkers import logged_errors
+
+    return logged_errors.first_error(last_lines(log, _SEARCHED_LINES, start))
+
+
 def _quoted(line: str) -> str:
     line = redacted(line)
     return line if len(line) <= _MAX_REASON else f"{line[:_MAX_REASON]}…"

@@ -7,12 +7,13 @@ import contextlib
 import re
 import shlex
 from dataclasses import dataclass, field
+from typing import Any
 
 from planc_runtime.backends.catalog import traits_of
 from planc_runtime.clients.error_hints import suggest_fix
 from planc_runtime.clients.http_body import fields_of
 from planc_runtime.engine.nodes.http_request_builder import describe_request, quoted
-from planc_runtime.engine.nodes.log_tail import excerpt, read_end
+from planc_runtime.engine.nodes.log_tail import excerpt, first_error, read_end
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.probe_client import ProbeFailed
 from planc_runtime.engine.nodes.template_rendering import number, render_template
@@ -30,6 +31,7 @@ from planc_runtime.interfaces.images import HasImageReadiness, ImageProgress
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.builtin_functions import endpoint_of, host_and_port
 from planc_runtime.plan.entities import Ready
+from planc_runtime.plan.excerpts import long_excerpt, redacted
 from planc_runtime.plan.expr import Var, describe, subexpressions, value_of
 from planc_runtime.plan.requests import (
     AnyPortOpen,
@@ -54,6 +56,10 @@ _FIRST_PORT_SECONDS = 5.0
 _EXTENSION_PAUSE = 0.1
 REJECTED_FOR = 2.0
 """The seconds of 4xx responses after which they are shown, although the node may yet get ready."""
+SLOW_START = 8.0
+"""The seconds after which any other result of a probe is shown. Most servers start sooner."""
+_NOTICE_LINES = 3
+"""The number of log lines that are shown while the wait goes on."""
 
 
 class NotReady(Exception):
@@ -88,7 +94,9 @@ class Readiness:
     status_probe: StatusProbe
     report: ImageProgress | None = None
     _shown: set[str] = field(default_factory=set)
-    """The services whose rejected probe has been shown."""
+    """The services whose failing probe has been shown."""
+    _first_ready: dict[tuple[str, str], ClusterNode] = field(default_factory=dict)
+    """For each cluster and service, the first node that has passed its probe."""
     _not_listening: set[str] = field(default_factory=set)
     """The nodes that opened none of their optional ports."""
 
@@ -114,8 +122,11 @@ class Readiness:
         waiting = WaitState()
         exit_task = asyncio.ensure_future(node.node.wait_exit())
         probe_task = asyncio.ensure_future(self._probe_until(node, ready, waiting))
+        tasks: list[asyncio.Future[Any]] = [exit_task, probe_task]
+        is_optional = isinstance(ready.probe, AnyPortOpen) and ready.probe.optional
+        if self.config.shows_slow_waits and node.starts == 1 and not is_optional:
+            tasks.append(asyncio.ensure_future(self._show_slow_start(node, ready, waiting)))
         try:
-            is_optional = isinstance(ready.probe, AnyPortOpen) and ready.probe.optional
             began = self.context.now()
             done, _ = await asyncio.wait(
                 {exit_task, probe_task}, timeout=within, return_when=asyncio.FIRST_COMPLETED
@@ -132,6 +143,7 @@ class Readiness:
             if probe_task in done:
                 probe_task.result()
                 node.unready_start = 0
+                self._first_ready.setdefault((node.cluster, node.service.name), node)
                 return
             if exit_task in done:
                 status = _describe_exit(exit_task.result())
@@ -145,16 +157,53 @@ class Readiness:
             node.unready_start = node.starts
             message = self._wrong_address(node, ready.probe) or waiting.last
             fix = _rejection_fix(waiting.rejection) if waiting.rejection else suggest_fix(message)
+            advice = (fix and f"{self._line(node)}: {fix}", *self._compare_with_sibling(node))
             raise CannotRun(
                 f"node {node.display_name} was not ready within {within:g} s: {message}",
-                help="\n".join(
-                    filter(None, (fix and f"{self._line(node)}: {fix}", log_tail(node)))
-                ),
+                help="\n".join(filter(None, (*advice, _earlier_error(node), log_tail(node)))),
             )
         finally:
-            for task in (exit_task, probe_task):
+            for task in tasks:
                 task.cancel()
-            await asyncio.gather(exit_task, probe_task, return_exceptions=True)
+            await asyncio.gather(*tasks, return_exceptions=True)
+
+    def ready_sibling(self, node: ClusterNode) -> ClusterNode | None:
+        """Return another node that has passed the same probe, which shows that the probe works."""
+        first = self._first_ready.get((node.cluster, node.service.name))
+        return None if first is node else first
+
+    def _compare_with_sibling(self, node: ClusterNode) -> list[str]:
+        """Point at what differs between the nodes of a service, if only some of them start."""
+        if (sibling := self.ready_sibling(node)) is None or node.starts > 1:
+            return []
+        line = self.config.line_within(node.service.location, r"command\s")
+        lines = [
+            f"{sibling.display_name} has passed the same probe, so check how the plan starts "
+            f"{node.display_name} and lets it join: its arguments, `env` and files ({line})"
+        ]
+        if node.launch is not None and node.launch.argv:
+            command = shlex.join(map(redacted, node.launch.argv))
+            lines.append(f"its command is: {long_excerpt(command)}")
+        return lines
+
+    async def _show_slow_start(self, node: ClusterNode, ready: Ready, waiting: WaitState) -> None:
+        """Print once for each service why it is not ready yet. A slow start may be healthy."""
+        await asyncio.sleep(SLOW_START)
+        if node.service.name in self._shown:
+            return
+        self._shown.add(node.service.name)
+        within = number(ready.within, self.context.scope())
+        # Any server listens nowhere at first, so its addresses matter only beside a sibling's.
+        address = self._wrong_address(node, ready.probe) if self.ready_sibling(node) else ""
+        lines = [
+            f"waiting up to {within:g} s for {node.display_name} to be ready: "
+            f"{address or waiting.last}",
+            *self._compare_with_sibling(node),
+        ]
+        if first_error(log := node.save_log()):
+            lines.append("its log reports errors, and ends with:")
+            lines += (f"  {long_excerpt(each)}" for each in excerpt(log)[-_NOTICE_LINES:])
+        self.config.announce("\n  ".join(lines))
 
     async def is_ready(self, node: ClusterNode) -> bool:
         """Return whether a node is running and passes its probe now, or is a completed job."""
@@ -211,6 +260,12 @@ class Readiness:
         found = world.listeners(node.placement.name)
         if set(found) & {wanted, f"0.0.0.0:{port}", f"[::]:{port}"}:
             return ""
+        declared = {str(each): f"`{name}`" for name, each in node.service.ports.items()}
+        opened = {each.rpartition(":")[2] for each in found}
+        if opened and opened <= declared.keys() - {port} and self.ready_sibling(node):
+            # The probe has the right address, and the server has stopped halfway through its start.
+            names = ", ".join(declared[each] for each in sorted(opened))
+            return f"it has opened its port {names}, but not yet {declared.get(port, port)}"
         message = f"at {', '.join(found)}" if found else "nowhere"
         request_text = ""
         if isinstance(request, Http):
@@ -365,6 +420,14 @@ def _rejection_fix(status: int) -> str:
 
 def _describe_exit(status: int) -> str:
     return f"signal {-status}" if status < 0 else f"exit status {status}"
+
+
+def _earlier_error(node: ClusterNode) -> str:
+    """Quote the first error of a node's start, unless `log_tail` shows it."""
+    log = node.save_log()
+    error = first_error(log, node.logged_before)
+    is_shown = any(error in line for line in excerpt(log))
+    return f"the first error in its log: {error}" if error and not is_shown else ""
 
 
 def log_tail(node: ClusterNode) -> str:

@@ -15,12 +15,14 @@ from planc_runtime.engine.startup.node_starter import NodeStarter
 from planc_runtime.engine.state.eval_context import STEP_NAMES
 from planc_runtime.errors import CannotRun, StepFailed
 from planc_runtime.faults.injector import InjectorFactory
+from planc_runtime.interfaces.exchange import examples_in
 from planc_runtime.plan.actions import Action
 from planc_runtime.plan.entities import Cluster
 from planc_runtime.plan.expr import NamedValue
 from planc_runtime.plan.lifecycle_settings import Dependency
 from planc_runtime.plan.nodeset import NodeSet
 from planc_runtime.plan.scope import Missing
+from planc_runtime.results.failure_text import exchange_rows
 
 AFTER_READY_TIMEOUT = 600.0
 """The time limit of these steps in seconds. The scenario's own timeout has not started yet."""
@@ -73,7 +75,11 @@ class ClusterStarter:
         except TimeoutError:
             raise CannotRun(f"{description} did not end within {AFTER_READY_TIMEOUT:g} s") from None
         except (StepFailed, Missing) as cause:
-            error = CannotRun(f"{description}: {cause.message}", help=cause.help)
+            rows = (row for e in examples_in(cause) for row in exchange_rows(e, cause.message))
+            lines = (*(f"{row.label}: {row.text}" for row in rows), cause.help)
+            error = CannotRun(
+                f"{description}: {cause.message}", help="\n".join(filter(None, lines))
+            )
             error.location = cause.location
             raise error from None
 

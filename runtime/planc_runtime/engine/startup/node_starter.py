@@ -91,7 +91,9 @@ class NodeStarter:
             try:
                 await self._start_one(node, usable, is_under_test)
             except CannotRun as error:
-                if node.running and any(e.service.one_by_one and not e.starts for e in ready):
+                holds_up = any(e.service.one_by_one and not e.starts for e in ready)
+                # A probe that another node has passed needs no quorum.
+                if node.running and holds_up and not self.waiter.readiness.ready_sibling(node):
                     error.help = "\n".join(filter(None, (_ONE_BY_ONE_HELP, error.help)))
                 raise
             ready[node].set()

@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.history import History
+from planc_runtime.history.operation import Operation
 from planc_runtime.history.operation_kinds import is_stream_event
 from planc_runtime.history.windows import Intervals, Timeline
 from planc_runtime.plan.entities import Workload
@@ -41,6 +42,15 @@ class Judgement(NamedTuple):
     of_nodes: bool
 
 
+class MajorityOutage(NamedTuple):
+    """A violation of `majority_serves`."""
+
+    at: float
+    cluster: str
+    last_failure: Operation | None
+    """The last change that a node of the majority did not serve."""
+
+
 @dataclass(slots=True)
 class RunPhases:
     now: Callable[[], float]
@@ -65,6 +75,8 @@ class RunPhases:
     vain_waits: dict[str, list[tuple[float, float]]] = field(default_factory=dict)
     """For each cluster, the spans in which planc has asked it without getting any service."""
     divisions: list[Division] = field(default_factory=list)
+    majority_outages: dict[str, MajorityOutage] = field(default_factory=dict)
+    """Each outage by the line of evidence that reports it."""
     unprobed: set[str] = field(default_factory=set)
     """The workloads of a stress run to which no side probe can be added."""
 

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 from planc_runtime.clients.exchange_text import exchange_of
 from planc_runtime.engine.calls.executor import CallExecutor
 from planc_runtime.engine.calls.fanout import Fanout
+from planc_runtime.engine.calls.target_node_resolver import DEFAULT_NODES
 from planc_runtime.engine.calls.unsent_call_detection import why_unsent
 from planc_runtime.engine.clients.not_found_tracker import is_not_found
 from planc_runtime.engine.control_hooks import ControlHooks
@@ -25,6 +26,7 @@ from planc_runtime.engine.state.run_notes import UNMEASURED, RecoveryBound
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.statements.late_effects import LateEffects
 from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
+from planc_runtime.engine.statements.set_up_diagnosis import SetUpDiagnosis
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator, needs_checker
 from planc_runtime.engine.verdicts.expectation_kinds import (
@@ -79,7 +81,9 @@ class StepRunner:
         new_leak_checks: Callable[[], LeakChecks],
         late_effects: LateEffects,
         proof: OperationProof,
+        diagnosis: SetUpDiagnosis,
     ) -> None:
+        self._diagnosis = diagnosis
         self._proof = proof
         self.late_effects = late_effects
         self._new_leak_checks = new_leak_checks
@@ -113,6 +117,10 @@ class StepRunner:
                 await self.wait_until(step.arguments[0], options["within"])
             case "expect" | "stays" if may_be_interrupted:
                 self._recorder.summary.remarks.append(f"`{step.describe()}` was not checked")
+            case "call" if DEFAULT_NODES.get():
+                # Outside of `after ready`, a call may be the very thing that a scenario tests.
+                with self._diagnosis.advising(CallCondition(step, "ok")):
+                    await self.request(step, must=True)
             case "call" | "http" | "exec":
                 await self.request(step, must=True)
             case "python":
@@ -232,8 +240,9 @@ class StepRunner:
         seconds = check_limit(limits.TIME_BOUND, number(within, self._context.scope()))
         self.late_effects.note_calls_in(condition)
         async with self._symptoms.limiting(None, condition, seconds):
-            with self._context.executing(describe(condition)):
-                await self._conditions.wait_until(condition, seconds)
+            with self._context.executing(describe(condition)), self._diagnosis.advising(condition):
+                on_miss = self._diagnosis.slow_wait_reporter(condition, seconds)
+                await self._conditions.wait_until(condition, seconds, on_miss)
         self._symptoms.forget(condition)
 
     async def eventually(

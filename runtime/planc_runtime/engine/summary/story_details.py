@@ -19,7 +19,8 @@ from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_notes import UNRECOVERED
-from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.engine.state.run_phases import MajorityOutage, RunPhases
+from planc_runtime.engine.summary.outage_sequel import describe_sequel
 from planc_runtime.engine.summary.violation_log_lines import line_about
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.history.operation_kinds import FLOW, FLOW_PROCESS, kind_of
@@ -73,6 +74,9 @@ class StoryDetails:
                 story.logs += [line] if line and line not in story.logs else []
             if read and not self.faults:
                 story.notes += self._role_of(read[1].display_node)
+        for reason, stopped in self.phases.majority_outages.items():
+            if reason in failure.evidence:
+                self._add_outage(story, stopped)
         if failure.kind in _EXITS:
             story.found = self._end_of_log(failure)
         if failure.kind in _EXITS or "lines" in failure.data:
@@ -84,6 +88,17 @@ class StoryDetails:
             new = [each for each in logged if each.partition(": ")[2] not in said]
             story.logs = [*new[:1], *story.logs, *new[1:]][:_LOG_LINES]
         return story
+
+    def _add_outage(self, story: Story, outage: MajorityOutage) -> None:
+        """Add what the majority answered, and whether it served again after the fault."""
+        if (failed := outage.last_failure) is not None:
+            samples = self.config.errors.of_operations([failed], 0.0)
+            response = samples[0].response if samples else failed.error or ""
+            sent = (self._request(client, e) for client, e in self._operations() if e is failed)
+            request = next(sent, "") or f"{failed.f}(...)"
+            story.exchanges = [Exchange(request, response, failed.display_node or "")]
+        if sequel := describe_sequel(outage, self.oplog.history, self.faults):
+            story.found = [*story.found, sequel]
 
     def mask_credentials(self, failures: Sequence[ExpectationSummary]) -> None:
         """Checkers quote arguments and results without their names, which `excerpt` needs."""

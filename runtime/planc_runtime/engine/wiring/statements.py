@@ -27,6 +27,7 @@ from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
 from planc_runtime.engine.statements.run_block import BlockRunner
 from planc_runtime.engine.statements.running_system_guard import RunningSystemGuard
 from planc_runtime.engine.statements.search_loop_factory import Searches
+from planc_runtime.engine.statements.set_up_diagnosis import SetUpDiagnosis
 from planc_runtime.engine.statements.step_runner import StepRunner
 from planc_runtime.engine.statements.value_taker import ValueTaker
 from planc_runtime.engine.upgrades.upgrader import Upgrader
@@ -87,6 +88,7 @@ def build_statements(
         checks.leaks,
         late_effects,
         evidence.proof,
+        SetUpDiagnosis(config, run.topology, oplog, phases, faults),
     )
     startup = build_startup(run, monitoring, requests)
     aborts = AbortMonitor(context, recorder, oplog, faults, conditions, checks.measures)
