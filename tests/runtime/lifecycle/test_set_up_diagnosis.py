@@ -61,7 +61,7 @@ WRITE = 'wait until call kv.write("k", "1") on n1 within 1s'
 NEVER_WORKED, NOT_JOINED = "has never worked", "may not have formed one cluster"
 
 
-def told(project: Project, body: str, on: str = "sim", **parts: str) -> str:
+def reported(project: Project, body: str, on: str = "sim", **parts: str) -> str:
     (project.root / "plans/loner.py").write_text(LONER)
     system = SYSTEM.format(**{"stuck": "none", "verb": "SET", "more": "", "within": "20s"} | parts)
     return failure_text(project.run(system, body, on))
@@ -78,7 +78,7 @@ def read(key: str, node: str) -> str:
 def test_an_operation_that_never_worked_points_at_its_line(
     project: Project, body: str, more: str
 ) -> None:
-    text = told(project, body, verb="PUT", more=more)
+    text = reported(project, body, verb="PUT", more=more)
 
     assert NEVER_WORKED in text
     assert 'write(k, v) line "PUT {k} {v}"' in text
@@ -86,7 +86,7 @@ def test_an_operation_that_never_worked_points_at_its_line(
 
 
 def test_the_plan_is_not_blamed_after_a_fault(project: Project) -> None:
-    text = told(project, f"crash n3; {WRITE}", verb="PUT")
+    text = reported(project, f"crash n3; {WRITE}", verb="PUT")
 
     assert "did not become true" in text
     assert NEVER_WORKED not in text
@@ -98,14 +98,14 @@ def test_the_plan_is_not_blamed_after_a_fault(project: Project) -> None:
 def test_a_write_that_only_other_nodes_miss_points_at_the_joining(
     project: Project, key: str, node: str, is_named: bool
 ) -> None:
-    text = told(project, f"{WRITE}; {read(key, node)}")
+    text = reported(project, f"{WRITE}; {read(key, node)}")
 
     assert "did not become true" in text
     assert (NOT_JOINED in text, NEVER_WORKED in text) == (is_named, False)
 
 
 def test_a_node_whose_sibling_is_ready_is_compared_with_it(project: Project) -> None:
-    text = told(project, "expect ready(store)", stuck="n2")
+    text = reported(project, "expect ready(store)", stuck="n2")
 
     assert "n1 has passed the same probe" in text
     assert "the first error in its log: error: wrong password" in text
@@ -121,7 +121,7 @@ def test_a_wait_shows_once_what_it_keeps_getting(
     monkeypatch.setattr(set_up_diagnosis, "SLOW_WAIT", 0.0)
     monkeypatch.setattr(running, "Options", partial(Options, progress=events.append))
 
-    told(project, WRITE, "local", verb="PUT")
+    reported(project, WRITE, "local", verb="PUT")
 
     [notice] = [each["text"] for each in events if "but so far" in each.get("text", "")]
     assert "PUT k 1" in notice
@@ -138,7 +138,7 @@ def test_a_start_that_is_stuck_halfway_shows_while_the_wait_goes_on(
     monkeypatch.setattr(readiness, "SLOW_START", 5.0)
     monkeypatch.setattr(running, "Options", partial(Options, progress=events.append))
 
-    text = told(project, "expect ready(store)", "local", stuck="n2", within="7s")
+    text = reported(project, "expect ready(store)", "local", stuck="n2", within="7s")
 
     [notice] = [each["text"] for each in events if "waiting up to" in each.get("text", "")]
     for each in (notice, text):

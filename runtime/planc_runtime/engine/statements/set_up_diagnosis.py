@@ -6,8 +6,7 @@ The plan is then a likelier cause than the system. The diagnosis never affects a
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Sequence
 from dataclasses import dataclass
 
 from planc_runtime.engine.monitor.condition_sampler import Sample
@@ -18,7 +17,7 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.temporal_condition_evaluator import OnMiss, evidence
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation
-from planc_runtime.interfaces.exchange import Exchange, RequestFailed, examples_in
+from planc_runtime.interfaces.exchange import Exchange
 from planc_runtime.interfaces.reply_class import KEY_MISSING, UNANSWERED, in_plain_words
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.call_conditions import CallCondition
@@ -42,15 +41,6 @@ class SetUpDiagnosis:
     def _is_undisturbed(self) -> bool:
         return not (self.faults.all or self.phases.blocks or self.phases.is_in_block)
 
-    @contextmanager
-    def advising(self, condition: object) -> Iterator[None]:
-        """Add advice to the error of a block that waits for a call, or that needs its success."""
-        try:
-            yield
-        except RequestFailed as error:
-            error.help = error.help or self._advice(condition, examples_in(error))
-            raise
-
     def slow_wait_reporter(self, condition: object, within: float) -> OnMiss:
         """Return a callback that prints once what a wait keeps getting, while it goes on."""
         if not (self.config.shows_slow_waits and self._is_undisturbed):
@@ -64,7 +54,7 @@ class SetUpDiagnosis:
             is_shown = True
             seen = "; ".join(evidence(last))
             rows = (row for each in last.examples for row in exchange_rows(each, seen))
-            advice = self._advice(condition, last.examples)
+            advice = self.advice(condition, last.examples)
             lines = [
                 f"waiting up to {within:g} s, but so far {in_plain_words(seen)}",
                 *(f"{row.label + ':':<10}{row.text}" for row in rows),
@@ -74,7 +64,8 @@ class SetUpDiagnosis:
 
         return report
 
-    def _advice(self, condition: object, exchanges: Sequence[Exchange]) -> str:
+    def advice(self, condition: object, exchanges: Sequence[Exchange]) -> str:
+        """Return what to check in the plan, or "" if nothing points at it."""
         match condition:
             case CallCondition(step=Step(kind="call") as step, wanted="ok" | "has"):
                 client, name = step.arguments[:2]

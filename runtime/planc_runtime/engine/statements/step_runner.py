@@ -6,6 +6,7 @@ import asyncio
 import itertools
 import math
 from collections.abc import Awaitable, Callable, Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
@@ -26,7 +27,6 @@ from planc_runtime.engine.state.run_notes import UNMEASURED, RecoveryBound
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.statements.late_effects import LateEffects
 from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
-from planc_runtime.engine.statements.set_up_diagnosis import SetUpDiagnosis
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator, needs_checker
 from planc_runtime.engine.verdicts.expectation_kinds import (
@@ -45,6 +45,7 @@ from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.faults.target_resolver import drawn
 from planc_runtime.history.verdict import Concern, Result, Verdict
 from planc_runtime.history.windows import Window, WindowKind
+from planc_runtime.interfaces.exchange import RequestFailed, examples_in
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.call_conditions import UNSENT_HELP, CallCondition
 from planc_runtime.plan.call_results import AbsentResult, DataResult, MultiNodeResult, UnsentResult
@@ -61,6 +62,7 @@ from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
 
 if TYPE_CHECKING:
+    from planc_runtime.engine.statements.set_up_diagnosis import SetUpDiagnosis
     from planc_runtime.engine.verdicts.leak_checks import LeakChecks
 
 
@@ -81,7 +83,7 @@ class StepRunner:
         new_leak_checks: Callable[[], LeakChecks],
         late_effects: LateEffects,
         proof: OperationProof,
-        diagnosis: SetUpDiagnosis,
+        diagnosis: Callable[[], SetUpDiagnosis],
     ) -> None:
         self._diagnosis = diagnosis
         self._proof = proof
@@ -119,7 +121,7 @@ class StepRunner:
                 self._recorder.summary.remarks.append(f"`{step.describe()}` was not checked")
             case "call" if DEFAULT_NODES.get():
                 # Outside of `after ready`, a call may be the very thing that a scenario tests.
-                with self._diagnosis.advising(CallCondition(step, "ok")):
+                with self._advising(CallCondition(step, "ok")):
                     await self.request(step, must=True)
             case "call" | "http" | "exec":
                 await self.request(step, must=True)
@@ -240,10 +242,21 @@ class StepRunner:
         seconds = check_limit(limits.TIME_BOUND, number(within, self._context.scope()))
         self.late_effects.note_calls_in(condition)
         async with self._symptoms.limiting(None, condition, seconds):
-            with self._context.executing(describe(condition)), self._diagnosis.advising(condition):
-                on_miss = self._diagnosis.slow_wait_reporter(condition, seconds)
+            with self._context.executing(describe(condition)), self._advising(condition):
+                on_miss = None
+                if self._conditions.topology.world.real_time:
+                    on_miss = self._diagnosis().slow_wait_reporter(condition, seconds)
                 await self._conditions.wait_until(condition, seconds, on_miss)
         self._symptoms.forget(condition)
+
+    @contextmanager
+    def _advising(self, condition: object) -> Iterator[None]:
+        """Add advice to the error of a block that waits for a call, or that needs its success."""
+        try:
+            yield
+        except RequestFailed as error:
+            error.help = error.help or self._diagnosis().advice(condition, examples_in(error))
+            raise
 
     async def eventually(
         self,

@@ -27,7 +27,6 @@ from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
 from planc_runtime.engine.statements.run_block import BlockRunner
 from planc_runtime.engine.statements.running_system_guard import RunningSystemGuard
 from planc_runtime.engine.statements.search_loop_factory import Searches
-from planc_runtime.engine.statements.set_up_diagnosis import SetUpDiagnosis
 from planc_runtime.engine.statements.step_runner import StepRunner
 from planc_runtime.engine.statements.value_taker import ValueTaker
 from planc_runtime.engine.upgrades.upgrader import Upgrader
@@ -44,6 +43,7 @@ from planc_runtime.plan.variables import CHOICES
 from planc_vocabulary.simulator_versions import CONFIRMS, READS_AFRESH
 
 if TYPE_CHECKING:
+    from planc_runtime.engine.statements.set_up_diagnosis import SetUpDiagnosis
     from planc_runtime.interfaces.suites import RunsSuite
     from planc_runtime.plan.entities import Suite
 
@@ -88,7 +88,7 @@ def build_statements(
         checks.leaks,
         late_effects,
         evidence.proof,
-        SetUpDiagnosis(config, run.topology, oplog, phases, faults),
+        partial(_set_up_diagnosis, run),
     )
     startup = build_startup(run, monitoring, requests)
     aborts = AbortMonitor(context, recorder, oplog, faults, conditions, checks.measures)
@@ -143,6 +143,13 @@ def build_statements(
         aborts,
         commands,
     )
+
+
+def _set_up_diagnosis(run: RunState) -> SetUpDiagnosis:
+    # Imported late, because a simulation that passes does not need it.
+    from planc_runtime.engine.statements.set_up_diagnosis import SetUpDiagnosis
+
+    return SetUpDiagnosis(run.config, run.topology, run.oplog, run.phases, run.faults)
 
 
 def _guard(run: RunState, checks: Checks, aborts: AbortMonitor) -> RunningSystemGuard:
