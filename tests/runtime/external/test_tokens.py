@@ -105,14 +105,6 @@ def test_a_load_that_would_get_its_own_processes_is_watched_too(project: Project
     assert project.server.request()["log"] == []
 
 
-def test_a_rejected_workload_beside_a_working_one_is_inconclusive(project: Project) -> None:
-    project.write("run readers, registers for 200ms; expect ready(n1)", private(""))
-    summary = project.run()
-    assert summary.verdict == "inconclusive"
-    assert "`read` of the workload readers never worked" in summary.because
-    assert "got 401" in summary.because
-
-
 def test_a_load_that_works_gets_its_fault(project: Project) -> None:
     project.write(f"run registers for 1s {{ {FAULT} }}; expect ready(n1)")
     summary = project.run()
@@ -124,6 +116,7 @@ def test_a_load_that_works_gets_its_fault(project: Project) -> None:
     ("body", "verdict"),
     [
         ("run readers for 200ms; expect error rate == 100%", "passed"),
+        ("run readers, registers for 200ms; expect ready(n1)", "passed"),
         ("run readers for 200ms; expect availability > 99%", "failed"),
     ],
 )

@@ -47,15 +47,20 @@ _STATES_EXPECTED_ERRORS = 6
 
 
 def proves_operations(config: ScenarioConfig) -> bool:
-    """Return whether the check applies. It does not if the plan itself says what errors mean."""
+    """Return whether the check applies. It does not if the plan itself says what errors mean.
+
+    Without a fault there is nothing to blame wrongly, and a load may be meant to be refused.
+    """
     facts, options = config.declaration.facts, config.options
+    if not facts.faults:
+        return False
     if options.plant or options.control or options.survey or options.stays_up:
         return False
     if {Feature.HISTORY, Feature.PYTHON} <= facts.features and not facts.properties:
         return False
     if not ERROR_MEASURES.isdisjoint(facts.measures):
         is_known = config.declaration.plan.version >= _STATES_EXPECTED_ERRORS
-        if Feature.EXPECTS_ERRORS in facts.features or not (facts.faults and is_known):
+        if Feature.EXPECTS_ERRORS in facts.features or not is_known:
             return False
     return is_at_least(PROVES_OPERATIONS, config)
 
@@ -137,7 +142,7 @@ class OperationProof:
     def descriptions(self) -> Iterator[str]:
         """The same for a remark, which also explains a failed measure or a wrong value."""
         if self._applies or self._extender.summary.verdict is ScenarioVerdict.FAILED:
-            yield from self._described(list(filter(_is_broken, self._unproven())))
+            yield from self._described(self._broken())
 
     def _described(self, broken: Sequence[Unproven]) -> Iterator[str]:
         if broken:
@@ -165,10 +170,7 @@ class OperationProof:
         return any(each.served and each.invoked >= since for each in calls)
 
     def _broken(self) -> list[Unproven]:
-        """Without a fault to blame, the checks of the data judge what a read has returned."""
-        has_faults = bool(self._config.declaration.facts.faults)
-        broken = filter(_is_broken, self._unproven())
-        return [each for each in broken if has_faults or not each.failures[-1].succeeded]
+        return list(filter(_is_broken, self._unproven()))
 
     def _is_overdue(self, broken: Unproven) -> bool:
         is_refused = all(each.reply_class in _REFUSALS for each in broken.failures)
