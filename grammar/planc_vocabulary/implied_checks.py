@@ -11,6 +11,9 @@ from enum import Flag, auto
 
 from planc_vocabulary.result_kinds import ResultKind as Kind
 
+OF_LOCKS = frozenset({"mutually-exclusive", "linearizable", "sequential"})
+"""The properties of histories that depend on how long a lock lasts."""
+
 
 class Has(Flag):
     """What a scenario can have."""

@@ -20,7 +20,7 @@ from planc_runtime.checkers.counter_bounds import COUNTS, CounterBounds
 from planc_runtime.checkers.linearizable.container_models import elements, number
 from planc_runtime.checkers.message_history_extraction import delivered_messages
 from planc_runtime.checkers.realtime_order import changed_nothing, invocation
-from planc_runtime.checkers.transactions.single_steps import as_single_steps
+from planc_runtime.checkers.single_steps import as_single_steps
 from planc_runtime.history import History, Operation, Outcome
 from planc_runtime.history.operation import READS
 

@@ -50,7 +50,7 @@ from planc_runtime.checkers.realtime_order import (
     invocation,
     precedes,
 )
-from planc_runtime.checkers.transactions.single_steps import as_single_steps
+from planc_runtime.checkers.single_steps import as_single_steps
 from planc_runtime.checkers.verdicts import truncate_evidence, vacuous, violated
 from planc_runtime.checkers.witnesses import witness_of
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from functools import cache
 from typing import Any
 
-from planc_runtime.checkers.transactions.single_steps import as_single_steps
+from planc_runtime.checkers.single_steps import as_single_steps
 from planc_runtime.detection_power.anomaly_generators.counters import lost_counts, wrong_counts
 from planc_runtime.detection_power.anomaly_generators.locks import (
     late_writes,

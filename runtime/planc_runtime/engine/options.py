@@ -5,9 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-from planc_runtime.engine.stack_pool import StackPool
+if TYPE_CHECKING:
+    from planc_runtime.engine.stack_pool import StackPool
 
 Progress = Callable[[dict[str, Any]], None]
 

@@ -8,7 +8,6 @@ from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
 from planc_runtime.checkers.canonical_values import canonical
-from planc_runtime.checkers.transactions.transaction_parser import read_result
 from planc_runtime.clients.connect import connect
 from planc_runtime.clients.spec import Endpoint
 from planc_runtime.engine.clients.call_recording import complete_operation
@@ -240,6 +239,8 @@ class KeyReader:
 
 def _as_reply_to_read(reply: Reply) -> Reply:
     """Take the value out of the reply to a transaction whose only step is a read."""
+    from planc_runtime.checkers.transactions.transaction_parser import read_result
+
     if reply.outcome is not Outcome.OK:
         return reply
     if isinstance(reply.value, list | tuple) and len(reply.value) == 1:

@@ -47,7 +47,7 @@ from planc_runtime.history.windows import Window
 from planc_runtime.plan.expectations import AcknowledgedWrites, HistoryIs
 from planc_vocabulary.final_read_properties import NEED_DRAIN
 from planc_vocabulary.hunt_faults import EVERY_REPLICA
-from planc_vocabulary.lock_properties import OF_LOCKS
+from planc_vocabulary.implied_checks import OF_LOCKS
 from planc_vocabulary.simulator_versions import CONFIRMS, CURRENT, STRESS_RUNS
 from planc_vocabulary.windowed_properties import SESSION_PROPERTIES, WINDOWED_PROPERTIES
 

@@ -7,9 +7,12 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Iterator
 from dataclasses import replace
+from typing import TYPE_CHECKING
 
-from planc_runtime.checkers.transactions.transaction_parser import Step, transactions
 from planc_runtime.history import History, Operation
+
+if TYPE_CHECKING:
+    from planc_runtime.checkers.transactions.transaction_parser import Step
 
 
 def as_single_steps(history: History) -> History:
@@ -19,6 +22,9 @@ def as_single_steps(history: History) -> History:
     """
     if not any(operation.f == "txn" for operation in history):
         return history
+    # Imported late, because most histories have no transaction.
+    from planc_runtime.checkers.transactions.transaction_parser import transactions
+
     steps = {id(each.operation): each.steps for each in transactions(history)}
     found: list[Operation] = []
     for operation in history:
