@@ -141,7 +141,7 @@ def _unread_data(search: Search, entry: Entry) -> Iterator[Gap]:
         yield Gap(
             entry.call.name, f"it may change {table}, which planc has not read", tables=[table]
         )
-    has_no_effect = entry.change.is_repeatable and not (entry.places or tables)
+    has_no_effect = entry.change.is_repeatable and not (entry.changes_records or tables)
     writes_elsewhere = any(e.changes and not (e.sql or e.is_embedded) for e in entry.trace)
     if databases.has_unread_database and (has_no_effect or writes_elsewhere):
         yield Gap(entry.call.name, "it may change a database that planc has not read")
@@ -166,7 +166,7 @@ def _only_updates_session(search: Search, entry: Entry) -> bool:
     """A cart may live there. A login or a logout adds or removes a row instead."""
     bookkeeping, places = search.runner.observer.relevance.bookkeeping, entry.change.facts
     only_stamps = all(map(bookkeeping.is_stamp, places))
-    return not entry.places and entry.change.only_updates and not only_stamps
+    return not entry.changes_records and entry.change.only_updates and not only_stamps
 
 
 def _missing_trials(search: Search, entry: Entry) -> Iterator[Gap]:

@@ -66,6 +66,11 @@ class Entry:
     """Whether it is declared as a read, and is no link that has changed something."""
 
     @property
+    def changes_records(self) -> bool:
+        """A call that only saves a row again may have its real effect in memory or in a file."""
+        return bool(self.places) and not self.saves_again
+
+    @property
     def is_view(self) -> bool:
         """Whether a read has a structured response, and can be sent at any time."""
         is_harmless = self.call.is_declared_read or not self.change.facts

@@ -51,7 +51,8 @@ class Subjects:
         """Tell a search that is sent as a POST from a write to a file, memory or a session."""
         runner, views = self.runner, Views(self.runner)
         stage = runner.session.last_stage()
-        for entry in runner.session.reads:
+        calls = (*runner.session.reads, *runner.session.writes)
+        for entry in (each for each in calls if not each.changes_records):
             # Repeating a login or a logout would change the session of the other calls.
             is_in_doubt = entry.change.only_updates and entry.call.may_write
             if is_in_doubt and await views.show_effect_of(entry, stage):
