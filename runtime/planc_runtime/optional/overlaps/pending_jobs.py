@@ -47,23 +47,27 @@ async def ignores_repetition(runner: Runner, alone: Run, apart: Run, in_job: Poi
 
 
 async def _twice_in_series(runner: Runner, alone: Run, in_job: Point | None) -> Run | None:
-    """Return None if the second request was stored, which the held job may then overwrite."""
+    """Return None if the second request may have been stored, and then overwritten by the job."""
     (write,), watch, databases = alone.writes, runner.observer.watch, runner.observer.databases
     delay = write.entry.late.limit
     stage = await runner.session.stage(alone.stage.start)
+    at_start = stage.contents
     hold = await watch.hold(in_job.matcher()) if watch and in_job else None
 
     async def send_both() -> tuple[list[Reply], bool]:
         first = await runner.send(stage, write)
         if hold is None:
-            return [first, await runner.send(stage, write)], False
+            replies = [first, await runner.send(stage, write)]
+            of_both = change_between(at_start, await databases.read())
+            is_doubled = _adds(runner, write.entry.prompt, of_both, times=2)
+            return replies, is_doubled or _has_job_written(runner, alone)
         with suppress(TimeoutError):
             async with asyncio.timeout(delay):
                 await hold.reached()
         before = await databases.read()
         second = await runner.send(stage, write)
         of_second = change_between(before, await databases.read())
-        return [first, second], _adds_again(runner, write.entry.prompt, of_second)
+        return [first, second], _adds(runner, write.entry.prompt, of_second, times=1)
 
     sending = asyncio.create_task(send_both())
     try:
@@ -77,19 +81,30 @@ async def _twice_in_series(runner: Runner, alone: Run, in_job: Point | None) -> 
     return None if is_stored else twice
 
 
-def _adds_again(runner: Runner, of_first: Change, of_second: Change) -> bool:
-    """Return whether the second request has added the same amount or row as the first."""
-    first, second = map(runner.observer.relevance.of, (of_first, of_second))
-    return any(amount_at(place, second) == amount_at(place, first) != 0 for place in first)
+def _adds(runner: Runner, of_request: Change, change: Change, *, times: int) -> bool:
+    """Return whether a change adds the amount or the row of one request so many times."""
+    once, now = map(runner.observer.relevance.of, (of_request, change))
+    return any(amount_at(place, now) == times * amount_at(place, once) != 0 for place in once)
 
 
-def _has_one_job(twice: Run, alone: Run, tables: Collection[str]) -> bool:
-    """Two jobs leave the same tables as one if the second overwrites the first."""
-    of_job = {
+def _has_job_written(runner: Runner, alone: Run) -> bool:
+    """A quick job is no longer queued, and may have overwritten the second request already."""
+    tables = alone.writes[0].entry.prompt.tables
+    of_job = _changes_of_job(alone, tables) - {""}
+    return any(without_literals(each.sql) in of_job for each in runner.observer.statements)
+
+
+def _changes_of_job(alone: Run, tables: Collection[str]) -> set[str]:
+    return {
         without_literals(each.sql)
         for each in alone.statements
         if each.time > alone.answered and each.changes and mentions(each, tables)
     }
+
+
+def _has_one_job(twice: Run, alone: Run, tables: Collection[str]) -> bool:
+    """Two jobs leave the same tables as one if the second overwrites the first."""
+    of_job = _changes_of_job(alone, tables)
     once, now = (
         Counter(without_literals(each.sql) for each in run.statements if each.changes)
         for run in (alone, twice)
