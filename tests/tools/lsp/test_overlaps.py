@@ -18,12 +18,13 @@ async def test_the_block_is_completed_explained_and_resolved(editor: Editor) -> 
 
     assert "together" in await file.labels("together {")
     assert {"lost-update", "double-write"} <= set(await file.labels("lost-update"))
-    assert "shop" in await file.labels("shop.edit in")
-    assert "edit" in await file.labels("edit in")
+    for table in ("labels", "jars"):
+        assert "shop" in await file.labels(f'shop.edit in "{table}"')
+        assert "edit" in await file.labels(f'edit in "{table}"')
     for word in ("together {", "lost-update"):
         params = lsp.HoverParams(file.id, file.at(word, 1))
         hover: Any = await file.client.text_document_hover_async(params)
-        assert "serial orders" in hover.contents.value
+        assert "must end as some serial order does" in hover.contents.value
     for use, declaration in (("edit in", "edit(j, at)"), ('jar, "top"', "let jar")):
         place = lsp.DefinitionParams(file.id, file.at(use, 1))
         found: Any = await file.client.text_document_definition_async(place)

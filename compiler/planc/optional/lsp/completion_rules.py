@@ -21,6 +21,8 @@ def _measures(predicate: Callable[[MeasureDefinition], bool]) -> str:
 
 _OPERATION_MEASURES = _measures(lambda row: row.per_operation)
 _RATES = _measures(lambda row: row.type == "rate")
+BEFORE_NAMED_CALL = r"^(?:XFAIL \S+|ALLOW \S+|EXPECT (?:NAME|NO ADVISORY)) BY$"
+"""The start of a line that names one of the calls of an `explore together`."""
 
 _TABLE: tuple[tuple[str, str, str], ...] = (
     ("", r"^CLIENT NAME OVER$", "protocol"),
@@ -57,7 +59,7 @@ _TABLE: tuple[tuple[str, str, str], ...] = (
     ("", r"(?:^|\s)RUN(?: NAME COMMA| NAME DOT NAME COMMA)*$", "workload"),
     ("", r"EXPLORE$", "machine"),
     ("EXPLORE", r"^XFAIL$", "harm"),
-    ("EXPLORE", r"^XFAIL \S+ BY$", "client"),
+    ("EXPLORE", BEFORE_NAMED_CALL, "client"),
     ("", r"PLAY$", "schedule"),
     ("", r"PLAY \S+ OVER$", "client"),
     ("", r"CALL$", "client"),

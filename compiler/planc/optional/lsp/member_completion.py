@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 
 from planc.analysis.call_resolver import EXEC_RESULT, HTTP_RESULT
 from planc.analysis.member_access_resolver import MOCK_FIELDS, NODE_FIELDS
 from planc.analysis.service_resolver import NODE_WORDS
 from planc.optional.lsp.completion_candidates import NameInfo, node_names, operations_of
+from planc.optional.lsp.completion_rules import BEFORE_NAMED_CALL
 from planc.optional.lsp.cursor_context import Cursor
 from planc.optional.lsp.document import Document, PositionedChunk
 from planc.optional.lsp.name_index import LocalName
@@ -36,7 +38,7 @@ def fields_of(
             yield from _fields(NODE_FIELDS, "a node")
         return
     before = [each.kind for each in tokens[-4:-1]]
-    if before[-1:] == ["CALL"] or before == ["XFAIL", "DASHED", "BY"]:
+    if before[-1:] == ["CALL"] or re.search(BEFORE_NAMED_CALL, " ".join(before)):
         yield from operations_of(project, document, name)
         if project.lookup(document, name):
             return  # A cluster may have the client's name.
