@@ -260,7 +260,7 @@ def test_a_stopped_run_counts_the_failures_that_it_has_found(project: Path) -> N
     add(project, STOPPED.replace("  python", "  expect count([1]) == 2\n  python"))
     (project / "plans/stopping.py").write_text(STOPPING.format(who="getpid", signal="SIGINT"))
     done = launch.planc("run", "-k", "stops", cwd=project)
-    assert "after it had found 1 failure" in done.stdout
+    assert "after it had found 1 failure" in " ".join(done.stdout.split())
     assert "1 interrupted (after 1 failure)" in done.stdout
 
 

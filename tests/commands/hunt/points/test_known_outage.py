@@ -22,7 +22,7 @@ eventually within 5s ready(db)
 LOAD = "run customers for 500ms\n"
 CASES = {
     f"{TORN}crash db for 50ms\n{LOAD}": "xfailed",
-    f'{TORN}python "checks:is_broken"()\n{LOAD}': "failed",
+    f'{TORN}python "checks:is_broken"()\n{LOAD}': "error",
     f"crash db for good\neventually within 1s ready(db)\ncrash db for 50ms\n{LOAD}": "failed",
 }
 
