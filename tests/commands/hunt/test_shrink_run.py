@@ -98,7 +98,7 @@ def test_the_printed_command_finds_the_fault_and_its_replay_shows_a_fix(
     Path("plans/system.plan").write_text(SYSTEM.replace('"yes"', '"no"'))
     fixed = planc(*last_command("replay", shrunk.out))
     assert fixed.status == 0, fixed.out
-    assert "it passed 2 of 2 runs, which is enough to show a fix" in fixed.out
+    assert "it passed 2 of 2 runs, which is enough to show a fix" in " ".join(fixed.out.split())
 
 
 @pytest.mark.process
