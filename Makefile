@@ -47,7 +47,7 @@ suite: $(VENV)/.for-suite
 
 # Three workers suit two cores, because the slow tests mostly wait for real servers and real time.
 WORKERS := 3
-PYTEST := pytest -n $(WORKERS) --dist worksteal --durations 10 -rfER $(TESTS)
+PYTEST  = pytest -n $(WORKERS) --dist worksteal --durations 10 -rfER $(TESTS)
 FAST   := (unit or smoke) and not nightly
 SLOW   := not (unit or smoke or nightly)
 
