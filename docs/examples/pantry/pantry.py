@@ -1,4 +1,4 @@
-"""A pantry on SQLite. An edit saves the whole row, so it can undo a scoop."""
+"""A pantry on SQLite. `take` and an edit save a weight that they have read earlier."""
 
 import json
 import sqlite3
@@ -18,6 +18,9 @@ def handle(method, path, body):
             return {"id": jar}
         case "POST", ["jars", jar, "scoop"]:
             sql("update jars set grams = grams - 30 where id = ?", jar)
+        case "POST", ["jars", jar, "take"]:
+            [[grams]] = sql("select grams from jars where id = ?", jar)
+            sql("update jars set grams = ? where id = ?", grams - 30, jar)
         case "PATCH", ["jars", jar]:
             [[grams]] = sql("select grams from jars where id = ?", jar)
             sql("update jars set shelf = ?, grams = ? where id = ?", body["shelf"], grams, jar)
