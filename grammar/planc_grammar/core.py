@@ -1,7 +1,9 @@
 """The core of the language, and the extension that each other keyword belongs to.
 
-The core has what a person needs to write a first plan for a replicated system, or for a service
-with a database. Words that mostly `planc init` writes belong to extensions.
+The core has the keywords that hand-written plans use most, counted once for each plan in plans/,
+in the guides and in bug reports. It leaves out labels such as `owner`, and the ways to install a
+program. It adds the words of the first pages of the manual, and completes pairs such as `true` and
+`false`. Words that mostly `planc init` writes, such as `flow` and `auth`, belong to extensions.
 """
 
 from __future__ import annotations
@@ -16,13 +18,13 @@ def _words(text: str) -> frozenset[str]:
 
 
 CORE = _words("""
-    acknowledged agrees all allow and any appears as at auth availability build by call catches
-    client clients cluster command connect cookies crash depends each else env eventually every
-    exactly expect explore extend fail false flow for form from has header history if in is json
-    keys least let library lose lost mix no nodes none not of on once or others over partition pause
-    plan plant port ports python query rate ready restart returns role run sandbox scenario service
-    setup start status stop tcp then think timeout together true unknown unsynced until use wait
-    when with within workload write writes
+    acknowledged after all allow always and any appears as at availability build by call catches
+    client clients cluster command connect crash depends each env eventually every exactly expect
+    explore extend fail false fault for has heal history http in is isolate json keys latency let
+    library links lose lost mix no nodes none not of on once or others over param partition pause
+    plan plant port ports python query rate ready recovery restart returns role run sandbox scenario
+    service set slow start status stop tags tcp think timeout together true unknown unsynced until
+    use wait when within workload write writes
 """)
 
 
@@ -44,13 +46,14 @@ EXTENSIONS = (
     _extension(
         "scenario settings",
         "README",
-        "about cases covers mortal only owner seed severity simulator skip stress tags without",
+        "about cases covers mortal only owner seed severity simulator skip stress without",
     ),
     _extension("known bugs", "README", "xfail"),
     _extension(
         "service settings",
         "services",
-        "args binary cwd file job metrics mode module needs package param path replicas user wheel",
+        """args binary cwd file from job metrics mode module needs package path replicas setup user
+        wheel""",
     ),
     _extension("TLS", "services", "tls"),
     _extension("fault models", "services", "down tolerates"),
@@ -64,25 +67,25 @@ EXTENSIONS = (
     _extension(
         "client and workload settings",
         "clients",
-        "absent lease operations processes route session size unique",
+        "absent auth lease operations processes route session size unique",
     ),
     _extension(
         "control flow",
         "statements",
-        """abort always exec fails find http invariant largest mark never one out pick repeat stays
-        after set steps times weight""",
+        """abort else exec fails find invariant largest mark never one out pick repeat stays steps
+        times weight""",
     ),
     _extension("generated values", "statements", "like unlike values"),
-    _extension("upgrades", "statements", "back roll upgrade"),
+    _extension("upgrades", "statements", "back roll upgrade with"),
     _extension("state machines", "statements", "initial machine state"),
     _extension("advisories of races", "statements", "advisory"),
     _extension("SQL schedules", "statements", "given play schedule showing"),
-    _extension("node faults", "faults", "child fault heal resume send"),
+    _extension("node faults", "faults", "child resume send"),
     _extension(
         "network faults",
         "faults",
-        """bridge connections corrupt cut drop duplicate flap isolate limit links mid move
-        refuse reorder reply request silently slow through to""",
+        """bridge connections corrupt cut drop duplicate flap limit mid move refuse reorder reply
+        request silently through to""",
     ),
     _extension(
         "disk and resource faults",
@@ -101,7 +104,7 @@ EXTENSIONS = (
         "faults",
         "equivocate hook inject into lie make messages replay silence undo",
     ),
-    _extension("expressions", "expressions", "contains join matches peers"),
+    _extension("expressions", "expressions", "contains if join matches peers then"),
     _extension(
         "expectations",
         "expectations",
@@ -115,8 +118,8 @@ EXTENSIONS = (
         slower than time""",
         *(name for name in MEASURES if " " not in name and name not in CORE),
     ),
-    _extension("invariants across services", "cross-service", "most nothing per"),
-    _extension("HTTP", "http", "body multipart ok"),
+    _extension("invariants across services", "cross-service", "agrees least most nothing per"),
+    _extension("HTTP", "http", "body cookies flow form header multipart ok"),
     _extension("gRPC", "grpc", "grpc"),
     _extension("streams", "streams", "reconnect subscribers"),
     _extension("databases", "databases", "isolation transaction"),

@@ -48,7 +48,7 @@ class Entry:
     def extension(self) -> Extension | None:
         """The extension that the whole entry belongs to, or None if it has a core form."""
         named = self.title.split(", ")
-        if any(CORE.issuperset(name.split()) for name in named):
+        if self.place == "expression" or any(CORE.issuperset(name.split()) for name in named):
             return None
         required = _QUOTED_WORD.findall(_OPTIONAL.sub("", self.rules[0])) if self.rules else []
         return next(filter(None, map(extension_of, [*required, *named])), None)

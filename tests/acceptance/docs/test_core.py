@@ -25,8 +25,8 @@ FIRST_PAGES = (
     "docs/how-to/test-a-web-service.md",
     "docs/how-to/test-a-compose-stack.md",
 )
-OF_STARTERS = {"param", "replicas", "recovery", "after", "fault"}
-"""The starters of `--system` configure a replicated server and measure its failover."""
+OF_STARTERS = {"replicas"}
+"""The starters of `--system` configure a replicated server."""
 _SEPARATOR = re.compile(r"  +|'|\\n|\S*:\d+ ")
 """What surrounds plan text in a console: columns, a shell's quotes, and locations."""
 
@@ -40,6 +40,7 @@ def test_the_core_has_at_most_100_keywords_and_each_other_has_one_topic() -> Non
 
 def test_the_core_can_cut_off_a_leader_and_measure_the_outage() -> None:
     assert {"partition", "others", "status", "role", "not", "availability"} <= CORE
+    assert {"isolate", "heal", "always", "latency", "recovery"} <= CORE
 
 
 def test_the_page_of_an_extension_has_its_keywords() -> None:
@@ -97,9 +98,9 @@ def test_a_word_counts_only_as_a_keyword(fragment: str, found: set[str]) -> None
 
 
 def test_explain_names_the_extension_of_a_word() -> None:
-    note = "`isolate` belongs to the extension for network faults. See docs/reference/faults.md."
+    note = "`flap` belongs to the extension for network faults. See docs/reference/faults.md."
 
-    assert note in explain_word("isolate")
-    assert "`recovery` belongs to the extension for measures." in explain_word("recovery")
+    assert note in explain_word("flap")
+    assert "`goodput` belongs to the extension for measures." in explain_word("goodput")
     assert "`log` belongs to the extension for expectations." in explain_word("no log line")
     assert "belongs to the extension" not in explain_word("crash")

@@ -17,7 +17,8 @@ from planc_grammar.reference import read_pages
 from support.core_keywords import keywords_in, keywords_in_fragment
 
 PAGE = explain_word("language")
-PLAN, SMALL_PLAN = (each.removeprefix("plan\n") for each in PAGE.split("```")[1::2])
+SMALL_PLAN, *PARTS = (each.removeprefix("plan\n") for each in PAGE.split("```")[1::2])
+PLAN = "\n".join(PARTS)
 CORE_PART, _, EXTENSIONS_PART = PAGE.partition("## Extensions")
 LINES = [
     (place, code)
@@ -105,11 +106,14 @@ def plan_with(place: str, line: str) -> str:
             return f"{plan}{line}\n"
         case "service":
             return f"{plan}extend stores {{\n{line}\n}}\n"
+        case "cluster":
+            plan = plan.replace("service store {", "service store {\nparam cache = 100")
         case "scenario":
             planted = 'extend stores { plant stale "s" }'
-            return f'{plan}{planted}\nscenario "s" {{\nrun traffic for 3s\n{line}\n}}\n'
+            load = "run traffic for 3s { at 1s pause n1 for 1s }"
+            return f'{plan}{planted}\nscenario "s" {{\n{load}\n{line}\n}}\n'
     name = {"cluster": "stores", "client": "kv", "SQL client": "tables"}[place]
-    return re.sub(rf"(?m)^\w+ {name} .*\n", lambda head: f"{head[0]}{line}\n", plan)
+    return re.sub(rf"(?m)^\w+ {name} .*\n", lambda head: f"{head[0]}{line}\n", plan, count=1)
 
 
 def test_every_line_of_the_lists_compiles(project: Path) -> None:
@@ -125,13 +129,11 @@ def test_every_line_of_the_lists_compiles(project: Path) -> None:
     assert [(each.span.path, each.message) for each in errors] == []
 
 
-def test_the_page_shows_and_lists_the_core_and_nothing_else() -> None:
-    listed = CORE_PART.partition("## Keywords")[2]
+def test_the_page_shows_the_core_and_nothing_else() -> None:
     inline = re.findall(r"`([^`\n]+)`", CORE_PART)
-    shown = keywords_in(PLAN).union(*map(keywords_in_fragment, inline))
+    shown = keywords_in(PLAN).union(keywords_in(SMALL_PLAN), *map(keywords_in_fragment, inline))
 
     assert shown == CORE
-    assert re.findall(r"\w+", listed) == sorted(CORE)
 
 
 def test_the_page_ends_with_the_extensions() -> None:

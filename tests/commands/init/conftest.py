@@ -12,9 +12,12 @@ from planc.optional.init.service.library_printer import StartLibrary
 from planc_grammar.core import CORE
 from support.core_keywords import keywords_in, keywords_in_fragment
 
-RECORDED = {"grpc", "body", "multipart"}
+RECORDED = {"auth", "body", "cookies", "flow", "form", "grpc", "header", "multipart"}
 """The extensions that a recorded request may need."""
-PRINTED = {"alias", "job", "most", "ok", "reached", "set", "steps", "stress", "without"}
+PRINTED = {
+    "agrees", "alias", "else", "from", "if", "job", "least", "most", "ok", "reached", "setup",
+    "steps", "stress", "then", "with", "without",
+}  # fmt: skip
 """The other words outside the core, each of which a reader of the plan has to look up."""
 
 
