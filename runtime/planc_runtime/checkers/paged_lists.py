@@ -17,6 +17,7 @@ from planc_runtime.history.verdict import Result, Verdict
 
 _USUAL_SIZES = frozenset({5, 10, 12, 15, 16, 20, 24, 25, 30, 32, 40, 48, 60, 64, 128, 256, 512})
 _USUAL_STEP = 50
+"""An API that returns one of these sizes, or a multiple of the step, has probably cut its list."""
 _FEW = 3
 """The number of writes that a service may store out of order, or lose at random in any pattern."""
 _FIX = (

@@ -19,6 +19,8 @@ from planc_runtime.workloads.schedulers import ClosedLoop
 _PERIOD, _CALM_PERIOD = 1.0, 10.0
 """The seconds after which a client sends by itself during a fault, and at other times."""
 _RETRY_PAUSE, _PATIENCE = 0.25, 30.0
+"""A failing write is retried for this many seconds. It then misses the incident, with a remark,
+so that one broken operation does not hold up the others."""
 
 
 class AimedOperation:

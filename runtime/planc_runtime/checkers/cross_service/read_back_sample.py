@@ -10,6 +10,7 @@ from planc_runtime.history.verdict import FaultWindow
 from planc_runtime.interfaces.reply_class import UNANSWERED
 
 _SAMPLE = 5
+"""How many of the operations that met no fault are read back, at the cost of one request each."""
 
 
 def read_back_sample(

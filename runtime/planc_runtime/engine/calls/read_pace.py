@@ -23,6 +23,7 @@ Results = dict[str, Any]
 CONCURRENCY = 4
 """The number of keys that are read at a time."""
 FEW_KEYS = 50
+"""With more keys, only the wrong ones are polled before the deadline, because a round is slow."""
 _POLLS = 10
 """The number of the longest pauses that fit into the bound."""
 _FIRST_PAUSES = (1 / 8, 1 / 4, 1 / 2)

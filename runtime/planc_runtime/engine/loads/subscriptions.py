@@ -41,6 +41,7 @@ from planc_vocabulary.operation_semantics import Meaning
 PATIENCE = 10.0
 """Seconds without a delivery after which a connected subscriber's missing messages are lost."""
 _LONGEST_DRAIN = 60.0
+"""Seconds that subscribers may take to catch up, so that a backlog cannot hold up the scenario."""
 _SILENCE = 3.0
 """Seconds after which a connection that has been silent since a fault is considered broken."""
 _LINGER = 0.5

@@ -40,7 +40,10 @@ def doubt_about(
 def overlooks_errors(
     execution: Execution, history: Sequence[Execution], faults: Sequence[ActiveFault]
 ) -> bool:
-    """Return whether at least half of its requests stayed broken, and only since the faults."""
+    """Return whether at least half of its requests stayed broken, and only since the faults.
+
+    A few errors can be what a test asks for. So many mean that it does not look at the responses.
+    """
     windows = [Period(each.record.start, end_of(each)) for each in faults]
     if not windows or overlaps_any(execution.start, execution.end, windows):
         return False

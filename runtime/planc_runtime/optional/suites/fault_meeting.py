@@ -1,4 +1,8 @@
-"""Decision whether the traffic of a test command has met the faults of its block."""
+"""Decision whether the traffic of a test command has met the faults of its block.
+
+A fault that falls between two requests has tested nothing, so some request must be sent or
+unanswered while it is active.
+"""
 
 from __future__ import annotations
 
