@@ -34,7 +34,6 @@ from planc.optional.init.printing.stack_plan import StackPlan
 from planc.optional.init.project_files import StackProject, project_settings
 from planc.optional.init.recording.exchanges import Answer, Door, Exchange, Recording, SentRequest
 from planc.optional.init.recording.plan_client import Send
-from planc.optional.init.story import player
 from planc.optional.init.story.running_stack import Stores
 from planc.optional.init.story.story import Story
 from planc.optional.init.story.telling import tell
@@ -173,11 +172,13 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 def story_of(exchanges: list[Exchange], send: Send, variables: dict[str, str]) -> Story:
     """Return the story of a stack without tables."""
     stack = SimpleNamespace(
-        send=send, save=int, effect=lambda *_: frozenset(), stores=lambda _: Stores()
+        send=send,
+        save=int,
+        effect=lambda *_: frozenset(),
+        await_late_work=lambda: None,
+        stores=lambda _: Stores(),
     )
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(player, "LATE_WORK", 0)
-        story = tell(Recording(exchanges), stack, None, variables, print)
+    story = tell(Recording(exchanges), stack, None, variables, print)
     variables |= story.secrets
     return story
 

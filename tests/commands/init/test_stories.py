@@ -23,7 +23,6 @@ from planc.optional.init.project_files import stack_project
 from planc.optional.init.recording.exchanges import Recording
 from planc.optional.init.recording.kept_recording import KeptRecording
 from planc.optional.init.story.dates import relative_date
-from planc.optional.init.story.player import Player
 from planc.optional.init.story.running_stack import Stores, Touch
 from planc.optional.init.story.story import Purpose, Request, Story
 from planc.optional.init.story.story_plan import StoryPlan
@@ -40,7 +39,6 @@ def project(tmp_path, monkeypatch):
     (root := tmp_path / "project/plans").mkdir(parents=True)
     monkeypatch.chdir(root.parent)
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
-    monkeypatch.setattr("planc.optional.init.story.player.LATE_WORK", 0)
     Path("compose.yaml").write_text("services: {web: {image: x, ports: ['8000']}}\n")
 
 
@@ -64,6 +62,12 @@ class InProcess:
         old, new = self.states[before], self.states[after]
         changed = (name for name in new if old[name] != new[name] and name != "serials")
         return frozenset(Touch(name, "", "") for name in changed)
+
+    def await_effect(self, before, effect):
+        return effect <= self.effect(before, self.save())
+
+    def await_late_work(self):
+        pass
 
     def restore(self, state):
         for name, rows in copy.deepcopy(self.states[state]).items():
@@ -479,16 +483,6 @@ def test_the_secret_name_of_an_account_is_in_no_path():
 
     assert 'POST "/api/{env.RECORDED_USER}/1/boards"' in text
     assert "admin" not in text
-
-
-@pytest.mark.parametrize("has_begun", [True, False])
-def test_a_replay_awaits_the_job_of_a_write_that_has_begun(has_begun):
-    order, mail = Touch("orders", "", ""), Touch("mails", "", "")
-    early = {order} if has_begun else set()
-    stack = Mock(effect=Mock(side_effect=[early, early, {order, mail}]))
-    player = Player(MagicMock(), stack)
-
-    assert player._has_its_effect(Mock(effect={order, mail}), Mock()) == has_begun
 
 
 @pytest.mark.parametrize(

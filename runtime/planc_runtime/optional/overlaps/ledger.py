@@ -23,7 +23,7 @@ from planc_runtime.optional.overlaps.sql_traces import mentions, without_literal
 
 STEP = 0.01
 """Seconds between two looks at the reported statements, which cost no query."""
-_POLL = 0.25
+POLL_WITHOUT_COMMITS = 0.25
 """Seconds between two reads of the tables while no commit is reported."""
 _LONGEST_HOLD = 1.0
 """Seconds. A connection that has locked a table would otherwise block the read for good."""
@@ -166,7 +166,7 @@ class Recording:
             while now() < end and not until():
                 await asyncio.sleep(STEP)
                 has_news = self._has_new_commits() or self._observer.effects.count() - self._sent
-                if has_news or now() >= min(last_read + _POLL, end):
+                if has_news or now() >= min(last_read + POLL_WITHOUT_COMMITS, end):
                     held, hold = hold, await self._hold_next_commit()
                     await self._read_and_release(held)
                     last_read = now()

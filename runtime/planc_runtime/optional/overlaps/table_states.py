@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import time
 from collections.abc import Awaitable, Callable, Sequence
 from itertools import count, zip_longest
@@ -13,9 +14,9 @@ from planc_runtime.optional.databases.contents import Contents, Counters, Databa
 from planc_runtime.optional.overlaps.bookkeeping import Bookkeeping
 from planc_runtime.optional.overlaps.changes import Aspect, change_between
 from planc_runtime.optional.overlaps.database_access import open_databases
-from planc_runtime.optional.overlaps.ledger import Ledger
+from planc_runtime.optional.overlaps.ledger import POLL_WITHOUT_COMMITS, Ledger
 from planc_runtime.optional.overlaps.mock_effects import MockEffects
-from planc_runtime.optional.overlaps.observer import Observer
+from planc_runtime.optional.overlaps.observer import LATE_WAIT, Observer
 from planc_runtime.optional.overlaps.relevance import Relevance
 from planc_runtime.optional.overlaps.services import Services
 from planc_runtime.optional.overlaps.ticks import Ticks
@@ -47,6 +48,8 @@ class TableStates:
             "spread_ids": self._spread_ids,
             "watch_idle_tables": self._watch_idle,
             "await_tables": self._await_changes,
+            "await_effect": self._await_effect,
+            "await_late_work": self._await_late_work,
         }
 
     async def _open(self) -> Databases:
@@ -76,6 +79,32 @@ class TableStates:
 
         await recording.follow(seconds, until=lambda: len(delays()) == len(tables))
         return delays()
+
+    async def _await_effect(self, before: int, touches: Sequence[Sequence[str]]) -> bool:
+        start, wanted = self._states[before].contents, {tuple(each) for each in touches}
+
+        def missing() -> set[tuple[str, ...]]:
+            return wanted.difference(_touches(start, recording.contents))
+
+        try:
+            recording = await (await self._ledger()).from_now()
+            # Most attempts that store nothing were refused, so they get only one more look.
+            await recording.follow(POLL_WITHOUT_COMMITS, until=lambda: not missing())
+            if missing() != wanted:
+                await recording.follow(LATE_WAIT, until=lambda: not missing())
+        except DatabaseError as error:
+            self._error = str(error)
+            return False
+        return not missing()
+
+    async def _await_late_work(self) -> bool:
+        """Return whether the tables could be watched. Otherwise only the time has passed."""
+        try:
+            await (await self._ledger()).observer.settle(LATE_WAIT)
+        except DatabaseError:
+            await asyncio.sleep(LATE_WAIT)
+            return False
+        return True
 
     async def _describe(self, cookies: Sequence[str]) -> dict[str, object]:
         try:
@@ -115,13 +144,7 @@ class TableStates:
         return len(self._states) - 1
 
     async def _compare(self, before: int, after: int) -> list[tuple[str, str, str]]:
-        change = change_between(self._states[before].contents, self._states[after].contents)
-        # A path into a document may have a typed text or a random id as a key.
-        return [
-            (place.table, place.aspect.name, place.column.partition(".")[0])
-            for place in change.facts
-            if place.aspect is not Aspect.VALUES
-        ]
+        return _touches(self._states[before].contents, self._states[after].contents)
 
     async def _restore(self, state: int) -> str:
         """Return the reason if that fails."""
@@ -151,3 +174,12 @@ class TableStates:
         except DatabaseError:
             return False  # The type of an id may be too small.
         return spread != list(after)
+
+
+def _touches(before: Contents, after: Contents) -> list[tuple[str, str, str]]:
+    # A path into a document may have a typed text or a random id as a key.
+    return [
+        (place.table, place.aspect.name, place.column.partition(".")[0])
+        for place in change_between(before, after).facts
+        if place.aspect is not Aspect.VALUES
+    ]

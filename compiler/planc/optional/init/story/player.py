@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import time
 from collections import defaultdict
 from collections.abc import Sequence
 from dataclasses import replace
@@ -21,8 +20,6 @@ from planc.optional.init.story.running_stack import Effect, RunningStack
 from planc.optional.init.story.story import Request, Story, words_of
 from planc_runtime.clients.http_cookies import CookieJar
 
-LATE_WORK = 1.0
-"""The seconds for which the work after a response is awaited."""
 _Jars = dict[tuple[int | None, Door], CookieJar]
 
 
@@ -67,7 +64,7 @@ class Player:
         """Return None if the response says what the recorded one said."""
         step = request.step
         if request.must_wait:
-            time.sleep(LATE_WORK)
+            self._stack.await_late_work()
         for slot in step.slots:
             self.bind(slot)
         jar = new_jar() if request.user is None else self._jars[request.user, step.door]
@@ -90,15 +87,7 @@ class Player:
         return Refusal(request.step, page, script=self._story.script)
 
     def _has_its_effect(self, request: Request, before: Moment) -> bool:
-        for pause in (0, LATE_WORK / 5):
-            time.sleep(pause)
-            if not (missing := request.effect - self.effect_since(before)):
-                return True
-        if missing == request.effect:
-            return False
-        # The write has begun, so its job may just be slower than in the reference.
-        time.sleep(LATE_WORK)
-        return request.effect <= self.effect_since(before)
+        return not request.effect or self._stack.await_effect(before.state, request.effect)
 
     def token_pages(self, request: Request) -> list[Request]:
         """Return the reads since the last write of its user that give a write its values."""

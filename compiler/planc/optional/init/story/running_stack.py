@@ -77,6 +77,14 @@ class RunningStack:
         touches = self._cluster.ask("compare_tables", before=before, after=after)
         return frozenset(Touch(*touch) for touch in touches)
 
+    def await_effect(self, before: int, effect: Effect) -> bool:
+        """Return whether the changes since a state come to include an effect, as by a job."""
+        return bool(self._cluster.ask("await_effect", before=before, touches=sorted(effect)))
+
+    def await_late_work(self) -> None:
+        """Wait for the jobs of earlier writes, whose effects are not known."""
+        self._cluster.ask("await_late_work")
+
     def changes_while_idle(self) -> dict[str, float]:
         """Return after how many seconds each table has last changed, except by a timer."""
         return dict(self._cluster.ask("watch_idle_tables"))
