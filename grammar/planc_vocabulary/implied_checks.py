@@ -187,7 +187,7 @@ HAS_EVIDENCE = ImpliedCheck(
     "the history has what they need, such as overlaps and data from before each fault",
     Has.CHECK_OF_DATA,
     (Kind.VACUOUS, Kind.NO_REPEAT),
-    "passes.md#reach",
+    "passes.md#what-makes-a-scenario-inconclusive",
     can_fail=False,
 )
 

@@ -1,7 +1,7 @@
 """Table of the cases in which planc does not require that a service works again after its faults.
 
 The runtime prints each exemption that applies, `planc diff` reports an edit that introduces one,
-and `planc show` and the manual list them. None knows one that is not a row here.
+and `planc show` and `planc explain` list them. None knows one that is not a row here.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ class Exemption:
     name: str
     """Its name in `planc show` and `planc explain`."""
     condition: str
-    """When it applies, in the words of the manual."""
+    """When it applies, as `planc explain` says it."""
     reason: str
     """The end of its remark. `{line}` and `{node}` stand for its cause."""
     scope: Scope

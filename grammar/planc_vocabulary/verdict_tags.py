@@ -24,7 +24,7 @@ _ACTIONS = "hunt-results.md#tags-of-actions-and-damage"
 VERDICT_TAGS = {
     hunt_faults.SERVES_AGAIN: VerdictTag(
         "each load goes on until all its requests work, with a shorter wait and fewer exemptions",
-        "recovery.md#lasting-errors",
+        "recovery.md#a-stricter-check",
         is_demanding=True,
     ),
     hunt_faults.EVERY_REPLICA: VerdictTag(

@@ -29,12 +29,15 @@ STORIES = {
     for page, blocks in pages().items()
     if any(block.language == "console" and block.is_run for block in blocks)
 }
-SLOW = {"docs/mutation.md"}
-"""The tutorial runs `planc mutate` too."""
+SLOW = {"docs/hunt.md", "docs/mutation.md"}
+"""The tutorial runs `planc mutate` too, and the page on the results of a hunt runs a hunt."""
 SIMULATED = {
     "README.md",
+    "docs/command-line.md",
+    "docs/gates.md",
     "docs/how-to/read-a-report.md",
     "docs/how-to/recipes.md",
+    "docs/hunt.md",
     "docs/mutation.md",
     "docs/reference/clients.md",
     "docs/reference/cross-service.md",
@@ -44,8 +47,11 @@ SIMULATED = {
     "docs/reference/faults.md",
     "docs/reference/grpc.md",
     "docs/reference/http.md",
+    "docs/reference/hunt-results.md",
     "docs/reference/libraries.md",
     "docs/reference/mocks.md",
+    "docs/reference/passes.md",
+    "docs/reference/recovery.md",
     "docs/reference/replies.md",
     "docs/reference/streams.md",
     "docs/reference/tcp.md",

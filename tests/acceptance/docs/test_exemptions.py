@@ -1,24 +1,22 @@
-"""The manual lists exactly the exemptions that the runtime and `planc diff` know."""
+"""The manual shows the common exemptions from recovery, and `planc explain` describes them all."""
 
-from pathlib import Path
+import pytest
 
-from planc_vocabulary.recovery_exemptions import EXEMPTIONS, Checked
-
-PAGE = Path(__file__).parents[3] / "docs/reference/recovery.md"
-NAMES = {
-    Checked.LOAD: "loads",
-    Checked.TAGGED_LOAD: "tagged loads",
-    Checked.FLOW: "stopped flows",
-    Checked.COMMAND: "test commands",
-}
+from planc.cli.output.word_help import explain_word
+from planc_vocabulary.recovery_exemptions import EXEMPTIONS, LEFT_DOWN, Exemption
+from support.documents.blocks import ROOT
 
 
-def rows():
-    for each in EXEMPTIONS:
-        covers = ", ".join(name for checked, name in NAMES.items() if checked in each.covers)
-        yield f"| {each.condition} | {each.scope} | {covers} |"
+@pytest.mark.parametrize("exemption", EXEMPTIONS, ids=lambda each: each.name)
+def test_explain_gives_the_condition_and_the_scope(exemption: Exemption) -> None:
+    text = " ".join(explain_word(exemption.name).split())
+
+    assert exemption.condition in text
+    assert exemption.scope in text
 
 
-def test_the_table_of_exemptions_is_current():
-    section = PAGE.read_text("utf-8").partition("## Lasting errors")[2].partition("\n## ")[0]
-    assert [line for line in section.splitlines() if line.startswith("|")][2:] == list(rows())
+def test_the_manual_quotes_the_note_of_a_node_that_stays_down() -> None:
+    page = (ROOT / "docs/reference/recovery.md").read_text("utf-8")
+
+    assert LEFT_DOWN.reason.format(line="locking.plan:21", node="n1") in page
+    assert f"`planc explain {LEFT_DOWN.name}`" in page

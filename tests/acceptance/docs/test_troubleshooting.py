@@ -31,6 +31,8 @@ GAP = "…"
 _CONSTRUCTORS = {"inconclusive", "Inconclusive", "no_measurement"}
 _MIN_WORDS = 4
 """Shorter strings are names and units, or only frame another message."""
+_REMEDY = re.compile(r"[:;.] (?:lengthen|make|move|put|use|wait) ")
+"""The start of a message's own advice. The page leaves such a message out."""
 
 
 @cache
@@ -80,9 +82,10 @@ def test_every_quoted_message_is_in_the_source() -> None:
     assert [message for message in messages if message not in source] == []
 
 
-def test_every_literal_reason_for_inconclusive_is_on_the_page() -> None:
+def test_every_literal_reason_for_inconclusive_has_a_remedy() -> None:
     specific = [each for each in quoted_messages() if len(re.findall(r"[a-z]+", each)) >= 3]
     reasons = set(literal_reasons())
 
     assert len(reasons) > 50
-    assert [each for each in sorted(reasons) if not any(m in each for m in specific)] == []
+    bare = [each for each in sorted(reasons) if not _REMEDY.search(each)]
+    assert [each for each in bare if not any(m in each for m in specific)] == []

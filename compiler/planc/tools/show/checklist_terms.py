@@ -98,7 +98,7 @@ def all_terms() -> Iterator[Term]:
         yield Term(f"{added.kind}s", text, "passes.md#how-planc-gathers-evidence")
     for each in EXEMPTIONS:
         text = f"{each.condition} The check of the recovery then leaves out {each.scope}."
-        yield Term(each.name, text, "recovery.md#lasting-errors")
+        yield Term(each.name, text, "recovery.md#when-recovery-is-not-checked")
     yield from _terms_of_tags(VERDICT_TAGS)
 
 
