@@ -27,6 +27,7 @@ from planc_vocabulary.scenario_runs import Run
 
 _DISCARDED, _EARLIER = "discarded", "earlier"
 _PATIENT_RUNS = 2
+"""How often a stress run is repeated with the whole wait, to meet the outage that it cut short."""
 _LEFTOVERS = (
     "the declared run found data of the stress run, and was repeated with new keys; keep the "
     "service's data in `{node.data}` to avoid that"

@@ -24,6 +24,7 @@ from planc_vocabulary.simulator_versions import BOTH_SIDES
 _RANGE = 1000
 """Key numbers that are set aside for each run of a load."""
 _MAX_KEYS = 200
+"""The most keys that a load reserves. Each of them costs a final read."""
 _MAX_BYTES = 4 << 20
 """The maximum number of bytes that one run writes to reserved keys. It is small because a plan may
 measure the store's memory or disk usage.

@@ -32,6 +32,7 @@ from planc_vocabulary.scenario_facts import Feature
 from planc_vocabulary.simulator_versions import PROVES_OPERATIONS
 
 _FEWEST_FAILURES = 3
+"""An operation that has failed less often is not judged, because a healthy start has errors too."""
 _PATIENCE, _PATIENCE_IF_REFUSED = 15.0, 5.0
 """Seconds for which an operation may fail. An election explains errors, but no refusal."""
 _REFUSALS = REFUSED | {ReplyClass.OK, ReplyClass.MISSING_COLUMN, ReplyClass.NOT_SENT}
