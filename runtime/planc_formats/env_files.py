@@ -16,6 +16,7 @@ from dotenv.parser import parse_stream
 from dotenv.variables import parse_variables
 
 MAX_BYTES = 2**20
+"""Each scenario reads the file again, and references can multiply its size."""
 _BARE_REFERENCE = re.compile(r"(?<![$\\])\$([A-Za-z_]\w*)", re.ASCII)
 _SYNTAX = "write one `NAME=value` per line, close each quote, and start a comment with `#`"
 

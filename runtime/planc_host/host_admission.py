@@ -32,6 +32,7 @@ _RUNS_TO_RECOVER, _SECONDS_TO_RECOVER = 10, 30.0
 """The number of runs, or their length, after which an overloaded host gets one more at once."""
 _MEMORY_RESERVE = 256 << 20
 _RUNS_PER_CORE = 4
+"""A cap for scenarios that look idle while they wait, and may all become busy at once."""
 
 
 class Priority(IntEnum):

@@ -15,7 +15,9 @@ from collections.abc import Iterable, Iterator, Mapping
 from functools import lru_cache
 
 MIN_SECRET_LENGTH = 4
+"""A shorter value, such as `1` or `yes`, would mask ordinary data."""
 MIN_OTHER_LENGTH = 8
+"""The same limit for a value of a dotenv file whose name does not mark it as a secret."""
 RECORDED_PREFIX = "RECORDED_"
 """The start of the variables in which `planc init` keeps the private values of a recording."""
 
@@ -64,6 +66,7 @@ _ORDINARY = re.compile(
 )
 """Values that logs are full of, such as a port, an address, a duration or a date."""
 _SHORT_WORD = re.compile(r"[A-Za-z][a-z]{0,6}|.{0,5}")
+"""An inherited value that stays readable under any name, because logs are full of such words."""
 _CERTAIN_NAME = re.compile(rf"(?i){SECRET_WORD}|(pass|pwd?|key|salt|auth|pin)$")
 _PROSE = re.compile(r"[A-Za-z][a-z]{0,15}([ _][A-Za-z][a-z]{0,15}){0,3}")
 _AMOUNT_NAME = re.compile(r"(?i)(.*_)?(port|ttl|timeout|expir\w+|lifetime|age|size|seconds|ms)")

@@ -56,6 +56,13 @@ SIMULATED = {
     "docs/reference/streams.md",
     "docs/reference/tcp.md",
     "docs/tutorial.md",
+    "docs/how-to/test-an-upgrade.md",
+    "docs/reference/backends.md",
+    "docs/reference/clusters.md",
+    "docs/reference/coverage.md",
+    "docs/reference/pytest.md",
+    "docs/reference/run-files.md",
+    "docs/reference/secrets.md",
 }
 """Pages that run scenarios, but only on the simulator."""
 MARKS = ((pytest.mark.nightly, SLOW), (pytest.mark.deterministic, SIMULATED))

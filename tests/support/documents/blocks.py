@@ -28,6 +28,8 @@ from planc_grammar.reference import read_pages
 ROOT = Path(__file__).parents[3]
 GENERATED = re.compile("<!-- Made from |This page is made from")
 """The marker of a generated page, whose examples its generator's tests run."""
+_WITH_A_RUN = {"docs/reference/backends.md"}
+"""Generated pages that begin with a run, which is tested like that of any other page."""
 
 _FOR_LOOK_UP = ("Look up a message", "For contributors")
 """The parts of the index that are outside the reading order."""
@@ -72,7 +74,7 @@ def pages() -> dict[str, list[Block]]:
     return {
         page: [block for block in read(page, text) if block.text not in examples]
         for page, text in texts.items()
-        if not GENERATED.search(text)
+        if page in _WITH_A_RUN or not GENERATED.search(text)
     }
 
 

@@ -29,20 +29,59 @@ OTHER_FEATURES = {
 """The plan features that require a capability that is not a fault."""
 _LOCAL_MODES = BACKENDS["local"].modes
 _MARKS = {"exact": "exact", "approximate": "approx.", "not possible": "-"}
+_EXAMPLE = """plan "A crash and a memory limit"
+
+use "systems/register.plan"
+
+scenario "a crash" {
+  crash register for 1s
+  eventually within 5s  ready(register)
+}
+
+scenario "little memory" {
+  limit memory of register to 64MiB
+  expect call kv.write("a", "1")
+}
+"""
 _PAGE = """# Backends
 
 <!-- Made from compiler/planc/vocabulary/backends: python -m planc.vocabulary.backends.reference -->
 
-A backend runs the nodes of a scenario. `--on` selects it, and `planc doctor` shows which ones are
-available on this host. A package can [add another](python-api.md#plug-ins).
+A backend runs the nodes of a scenario. `--on` selects it, and planc.yaml names the default.
 
 {backends}
 
+The same plan runs on each of them, but not every backend has every fault. The simulator can crash a
+node, and cannot limit its memory:
+
+<!-- before: planc init demo && cd demo && echo 'backend: sim' > planc.yaml -->
+```plan title="plans/memory.plan"
+{example}```
+
+```console
+$ planc run plans/memory.plan --on sim
+...
+1 passed, 1 skipped (1 unavailable) in 1.0 s on sim, seed 0
+warning: 1 of 2 scenarios did not run on sim, so nothing was checked there
+  unavailable: backend 'sim' cannot limit memory (in memory.plan:10)
+...
+```
+
+A skipped scenario fails the run only with `--fail-on-unavailable` or the [gate](../gates.md#gates)
+`unavailable-rate`, which `planc init` sets. `planc check --on sim` reports such scenarios before a
+run, and `planc doctor` shows which backends work on this host.
+
+Use `sim` for a Python service: it is fast, and a seed repeats a run exactly. A scenario fails there
+if its nodes exceed [their budget](../gates.md#the-budget-of-a-run), as in a livelock. Use `local`
+for any other program, and `docker` for images. A package can [add a
+backend](python-api.md#plug-ins).
+
 ## Capabilities
 
-*exact* means that the system cannot distinguish the fault from a real one, and *approx.* that there
-is [a difference](#edge-cases). A scenario that needs a capability marked *-* is skipped with the
-reason. `planc check --on BACKEND` lists such scenarios before a run.
+*exact* means that the system cannot distinguish the fault from a real one. *approx.* means that
+there is [a difference](#edge-cases), and *-* that the scenario is skipped. In the statements, `T`
+stands for nodes, `D` for a duration, `S` for a string, `R` for a bandwidth, and `N` and `P` for
+numbers.
 
 {capabilities}
 
@@ -76,6 +115,7 @@ with advice where it can see that a plan depends on one of these differences. On
 
 def render() -> str:
     return _PAGE.format(
+        example=_EXAMPLE,
         backends="\n".join(f"- `{name}`: {each.title}" for name, each in BACKENDS.items()),
         capabilities=_table(["capability", "statements", *BACKENDS], map(_fits, CAPABILITIES)),
         modes=_table(["mode", "mechanism", "needs", "lacks"], map(_mode, _LOCAL_MODES)),

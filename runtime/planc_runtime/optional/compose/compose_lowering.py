@@ -30,8 +30,11 @@ _SAME_NAME = (
 _LIMITS = {"cpus": "cpus", "memory": "mem_limit", "pids": "pids_limit"}
 _GRACE_SECONDS = 10.0
 _MIN_HEALTH_SECONDS = 30.0
+"""The least time for a health check. One with a short interval would give up on a busy host."""
 _LISTEN_SECONDS = 120.0
+"""The time for a published or well-known port to open. A database first initializes its data."""
 _OPTIONAL_LISTEN_SECONDS = 30.0
+"""The wait for any other port. The service may never open it, so the node then counts as ready."""
 _DATABASE_PORTS = [each.port for each in PRODUCTS if each.health_clients]
 _CLIENTS = "|".join(name for each in PRODUCTS for name in each.health_clients)
 _DATABASE_CLIENT = re.compile(rf"(?<![\w.-])({_CLIENTS}|clickhouse-client)(?![\w.:/-])")

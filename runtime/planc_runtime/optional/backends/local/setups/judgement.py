@@ -14,11 +14,13 @@ from planc_runtime.optional.backends.local.setups.store import MAX_BYTES, Record
 from planc_runtime.optional.linux.syscalls.access_observer import Report
 
 MAX_RESULT = MAX_BYTES // 2
+"""A larger result is not kept, because it would push most others out of the cache."""
 SHORTEST = 0.3
 """The seconds below which a copy gains nothing."""
 TICK = 1.0
 """The seconds between two runs after which a time in their results differs."""
 _HOUR, _DAY = 3600, 86400
+"""The lifetimes of a result of `setup` and of `setup once`, which may depend on the clock."""
 VARIES = (
     "leaves other bytes each time, such as a time or id; write `setup once` if that does no harm"
 )

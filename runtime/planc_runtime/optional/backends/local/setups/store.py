@@ -21,6 +21,7 @@ from pathlib import Path
 from planc_runtime.optional.backends.local.setups.packed_tree import Entry
 
 MAX_BYTES = 2 << 30
+"""The size of the whole cache, which is in the user's home directory."""
 MAX_FILES = 1000
 _PATIENCE = 120.0
 """Seconds to wait for another run. Two runs whose commands wait for other nodes could deadlock."""
