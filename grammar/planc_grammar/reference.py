@@ -7,6 +7,8 @@ indented example. PLACE names the context of the example, so that a test can par
 In a page of the manual that contains MARK, each section whose heading is the title of an entry is
 rewritten from that entry. The page decides the order, and its other sections are written by hand.
 A rewritten section says which extension it belongs to, or which of its words are outside the core.
+It leaves out each paragraph that starts with "In detail:",
+which only `planc explain` and hovers show.
 
     python -m planc_grammar.reference FOLDER
 """
@@ -29,6 +31,7 @@ _OPTIONAL = re.compile(r"\[[^]]*\]")
 _CODE = re.compile(r"`([^`]+)`")
 _STRING = re.compile(r'"[^"]*"')
 _WORD = re.compile(r"(?<![\w.-])[a-z]+(?![\w-])")
+_ONLY_EXPLAINED = "In detail:"
 
 MARK = "<!-- `make renew` rewrites the sections that plan.lark documents. -->"
 
@@ -100,7 +103,8 @@ def _add(entry: Entry, line: str) -> None:
 
 def render(entry: Entry) -> str:
     """Return an entry as Markdown: the rule and its example first, and then the details."""
-    rule, _, details = "\n".join(entry.prose).strip().partition("\n\n")
+    rule, *others = re.split(r"\n\n+", "\n".join(entry.prose).strip())
+    details = "\n\n".join(each for each in others if not each.startswith(_ONLY_EXPLAINED))
     example = "\n".join(["```plan", *entry.example, "```"])
     parts = [rule, example, "\n".join(entry.settings), details.strip()]
     if extension := entry.extension:

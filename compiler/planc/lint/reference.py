@@ -19,11 +19,34 @@ _INTRODUCTION = """\
 
 <!-- Made from compiler/planc/lint/rules: python -m planc.lint.reference docs/reference -->
 
-`planc lint` warns about plans that are valid but weak or suspicious. It never runs or imports
-anything that a plan names. Warnings make the exit status 1, but notes do not.
+`planc lint` warns about plans that are valid but weak, without running them. This plan is in
+[the project of `planc init`](../tutorial.md):
 
-This page is an index. `planc explain RULE` prints why a rule exists, a plan that it reports, and
-the corrected plan.
+<!-- brings: compiler/planc/optional/cli/starter as . -->
+```plan title="plans/weak.plan"
+plan "A weak plan"
+
+use "systems/register.plan"
+
+scenario "reads see the latest write" {
+  catches stale_read
+  run kv for 3s at 50/s
+  expect history is linearizable
+}
+```
+
+<!-- status: 1 -->
+```console
+$ planc lint plans/weak.plan
+warning[single-client]: `linearizable` is checked with one client, so no operations overlap
+ --> plans/weak.plan:8:3
+...
+  = help: declare `workload kv on register`, with the lines `client kv` and `clients 8`
+...
+```
+
+A warning makes the exit status 1. `planc explain single-client` prints why the rule exists, a plan
+that it reports, and the corrected plan.
 
 To accept a warning, add an `allow` with a reason to the scenario or to the top of the file. An
 `allow` that suppresses nothing is itself reported.

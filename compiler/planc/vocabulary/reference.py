@@ -15,17 +15,29 @@ _HEAD = f"""# Limits
 
 <!-- Made from grammar/planc_vocabulary/limits.py: python -m planc.vocabulary.reference -->
 
-Every amount has a limit far above realistic use. A value with a few extra zeros therefore causes
-an error instead of a run that consumes unbounded time and memory.
+Every amount has a limit far above realistic use, so that a few extra zeros cause an error instead
+of an endless run. This plan is in [the project of `planc init`](../tutorial.md):
 
-- `planc check` rejects a larger value with `PLC0360`, its location and a fix. It follows constants,
-  tables, loop variables, fault parameters and arithmetic. If a table or loop has more than 64
-  values, it checks the first 64 and those with the smallest and the largest numbers.
-  A constant that is outside the range of its own setting, as in `nodes 20000`, gets `PLC0310`.
-- A value that is known only at run time, such as a count in a response, is checked when it is used.
-  If it is too large, the scenario ends with an error.
-- A larger value on the command line or in planc.yaml is a usage error, with exit status 2.
-- A file has at most {MAX_BYTES // 2**20} MiB.
+<!-- brings: compiler/planc/optional/cli/starter as . -->
+```plan title="plans/many.plan"
+plan "Too many rounds"
+
+use "systems/register.plan"
+
+scenario "it restarts" {{
+  repeat 50_000_000 times {{ restart register }}
+}}
+```
+
+<!-- status: 1 -->
+```console
+$ planc check plans/many.plan
+error[PLC0360]: the number of repetitions is 50,000,000; the limit is 10,000,000
+...
+```
+
+A value that is known only at run time is checked then, and the verdict is *error* if it is too
+large. A file has at most {MAX_BYTES // 2**20} MiB.
 
 | amount | limit | applies to |
 | --- | --- | --- |

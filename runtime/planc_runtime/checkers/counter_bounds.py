@@ -18,6 +18,8 @@ from planc_runtime.history import Operation, Outcome
 
 COUNTS = frozenset({"increment", "decrement"})
 _MOST_SIZES = 128
+"""The search for a possible sum takes longer with each distinct amount. With more amounts, or with
+fractional ones, a read may return anything between the lowest and the highest possible value."""
 _LARGEST_SUM = 1 << 16
 """In multiples of the amounts' greatest common divisor. The search needs one bit for each."""
 _LARGEST_EXACT = 2**53

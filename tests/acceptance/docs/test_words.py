@@ -13,6 +13,7 @@ from planc.config.schema import File, Gates, Lint, Profile
 from planc.vocabulary import FUNCTIONS, HISTORY_PROPERTIES, MEASURES
 from planc.vocabulary.expectations import MODELS, WINDOWS
 from planc_runtime.checkers import HISTORY_CHECKS
+from planc_vocabulary.verdict_tags import VERDICT_TAGS
 
 PAGES = Path(__file__).parents[3] / "docs/reference"
 
@@ -61,6 +62,18 @@ def test_every_field_of_nodes_and_mocks_is_named() -> None:
 
     assert set(NODE_FIELDS) <= fields["| a node, `n1.role`"]
     assert set(MOCK_FIELDS) <= fields["| a mock, `billing.url`"]
+
+
+def test_the_manual_and_explain_list_each_tag_that_changes_a_verdict() -> None:
+    documented = first_cells("README.md", "Tags that change a verdict")
+    explained = re.findall(r"(?m)^- `(\S+)`", explain_word("tags"))
+
+    assert sorted(documented) == sorted(explained) == sorted([*VERDICT_TAGS, "failed-3-of-10"])
+
+
+def test_only_explain_has_the_details_of_a_keyword() -> None:
+    assert "In detail: `after scenario`" in explain_word("after scenario")
+    assert [page for page in PAGES.glob("*.md") if "In detail:" in page.read_text("utf-8")] == []
 
 
 def test_terms_of_the_output_are_explained() -> None:

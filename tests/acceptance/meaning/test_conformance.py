@@ -21,7 +21,9 @@ PAGE = "docs/reference/meaning.md"
 
 
 def cases():
-    for block in read(PAGE, (ROOT / PAGE).read_text("utf-8")):
+    blocks = read(PAGE, (ROOT / PAGE).read_text("utf-8"))
+    # The first example tests another system, and the tests of the manual run it.
+    for block in (each for each in blocks if each.language == "plan" and not each.title):
         title = re.search('scenario "(.*)"', block.text)[1]
         yield pytest.param(block.text, True, id="page-" + re.sub(r"\W+", "-", title))
     for file in sorted(Path(__file__).with_name("conformance").glob("*.toml")):

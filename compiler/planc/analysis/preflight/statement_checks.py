@@ -35,6 +35,8 @@ from planc_vocabulary.protocols import get_protocol
 BUDGET = 200_000
 """The work budget for one scenario. Statements beyond it are checked at run time."""
 _SAMPLE_SIZE = 64
+"""The rows of a table or a loop that are checked besides its extremes, so that large ones compile
+quickly. The runtime checks the limits of the others."""
 _MIN_REPEAT_INTERVAL = 0.001
 """The runtime pauses at least this long between two rounds of `repeat every`."""
 _HOOKS_ONLY = {kind for kind in kinds_of("byzantine") if not FAULTS[kind].fallback}

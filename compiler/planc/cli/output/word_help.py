@@ -22,6 +22,7 @@ from planc.vocabulary import FAULTS, FUNCTIONS, HISTORY_PROPERTIES, MEASURES
 from planc_grammar.core import extension_of
 from planc_grammar.keywords import load_keywords
 from planc_grammar.reference import Entry, read_pages
+from planc_vocabulary.verdict_tags import VERDICT_TAGS, verdict_tags_among
 
 PAGE = "language"
 _MAX_ENTRIES = 3
@@ -29,6 +30,8 @@ _MAX_LINES = 4
 _LINK = re.compile(r"\[([^\]]+)\]\([^)]*\)")
 _PERCENTILE = re.compile(r"p\d+(?:\.\d+)?")
 _STRING = re.compile(r'"[^"{]*"')
+_TAGS = VERDICT_TAGS | verdict_tags_among(["failed-3-of-10"])
+"""The tags of failure rates have no fixed name, so one example represents them."""
 
 _REACH = """\
 The line `reached:` after a pass counts the conditions that the run produced, such as operations
@@ -100,6 +103,9 @@ def _extension_note(phrase: str) -> Iterator[str]:
 
 
 def _definitions(word: str) -> Iterator[str]:
+    if word == "tags":
+        rows = (f"- `{name}`: {tag.effect}." for name, tag in _TAGS.items())
+        yield "\n".join(["These tags change a verdict:", "", *rows])
     if word in HISTORY_PROPERTIES:
         yield f"{describe_property(word)}\n\n{fenced(f'expect history is {word}')}"
     if word in FUNCTIONS:

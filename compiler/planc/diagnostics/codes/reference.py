@@ -18,12 +18,29 @@ _HEAD = """# Diagnostics
 
 <!-- Made from compiler/planc/diagnostics/codes: python -m planc.diagnostics.codes.reference -->
 
-Every diagnostic has a permanent code and a permanent name. Its message shows the location in the
-plan, the specific error and a suggested fix.
+`planc check` finds the errors of a plan without running it:
 
-This page is an index. `planc explain` prints the full explanation of a code, with its causes, an
-example and the remedy. It accepts the code or the name, as in `planc explain PLC0301` or `planc
-explain missing-unit`.
+<!-- brings: compiler/planc/optional/cli/starter as . -->
+```plan title="plans/unit.plan"
+plan "A mistake"
+
+scenario "it waits" {
+  wait 5
+}
+```
+
+<!-- status: 1 -->
+```console
+$ planc check plans/unit.plan
+error[PLC0301]: the duration of `wait` must be a duration, but this is a number
+ --> plans/unit.plan:4:8
+...
+  = help: did you mean `5s`?
+...
+```
+
+Each diagnostic has a permanent code and name, which this page lists. `planc explain PLC0301` or
+`planc explain missing-unit` prints its causes, an example and the remedy.
 """
 _RANGES = {
     "source": "Source files",

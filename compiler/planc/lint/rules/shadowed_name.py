@@ -28,7 +28,7 @@ _DECLARES = (
 
 @rule(
     "shadowed-name",
-    "A name that shadows a declaration, a node or an outer variable",
+    "A name that shadows a declaration, a node, a parameter or a column",
     bad="""
     fault crash_one(store) {
       crash any 1 of store for 2s
