@@ -31,8 +31,8 @@ _OPTIONAL = re.compile(r"\[[^]]*\]")
 _CODE = re.compile(r"`([^`]+)`")
 _STRING = re.compile(r'"[^"]*"')
 _WORD = re.compile(r"(?<![\w.-])[a-z]+(?![\w-])")
-_ONLY_EXPLAINED = "In detail:"
 
+DETAIL = "In detail:"
 MARK = "<!-- `make renew` rewrites the sections that plan.lark documents. -->"
 
 
@@ -104,7 +104,7 @@ def _add(entry: Entry, line: str) -> None:
 def render(entry: Entry) -> str:
     """Return an entry as Markdown: the rule and its example first, and then the details."""
     rule, *others = re.split(r"\n\n+", "\n".join(entry.prose).strip())
-    details = "\n\n".join(each for each in others if not each.startswith(_ONLY_EXPLAINED))
+    details = "\n\n".join(each for each in others if not each.startswith(DETAIL))
     example = "\n".join(["```plan", *entry.example, "```"])
     parts = [rule, example, "\n".join(entry.settings), details.strip()]
     if extension := entry.extension:

@@ -73,6 +73,7 @@ def test_the_manual_and_explain_list_each_tag_that_changes_a_verdict() -> None:
 
 def test_only_explain_has_the_details_of_a_keyword() -> None:
     assert "In detail: `after scenario`" in explain_word("after scenario")
+    assert "more than half of the watched time" in explain_word("always")
     assert [page for page in PAGES.glob("*.md") if "In detail:" in page.read_text("utf-8")] == []
 
 

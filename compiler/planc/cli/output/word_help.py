@@ -21,7 +21,7 @@ from planc.tools.show.checklist_terms import explain_term, name_in
 from planc.vocabulary import FAULTS, FUNCTIONS, HISTORY_PROPERTIES, MEASURES
 from planc_grammar.core import extension_of
 from planc_grammar.keywords import load_keywords
-from planc_grammar.reference import Entry, read_pages
+from planc_grammar.reference import DETAIL, Entry, read_pages
 from planc_vocabulary.verdict_tags import VERDICT_TAGS, verdict_tags_among
 
 PAGE = "language"
@@ -139,7 +139,8 @@ def _section(entry: Entry, word: str, uses: re.Pattern[str]) -> str:
     else:
         rows = [row for row in entry.settings[2:] if _mentions(row.split(" | ")[0], uses)]
         rows = rows or [row for row in entry.settings[2:] if _mentions(row, uses)]
-        prose = [each for each in paragraphs if _mentions(each, uses)][:2]
+        prose = [each for each in paragraphs if _mentions(each, uses)]
+        prose[2:] = [each for each in prose[2:] if each.startswith(DETAIL)]
         table = "\n".join([*entry.settings[:2], *rows]) if rows else ""
         lines = [_balanced(line.strip()) for line in _examples(entry, uses)[:_MAX_LINES]]
         parts = [*(prose or ([] if rows else paragraphs[:1])), table, fenced("\n".join(lines))]
