@@ -119,7 +119,7 @@ WITHIN_BUDGET = ImpliedCheck(
 )
 HEALTHY_AFTERWARDS = ImpliedCheck(
     "the release is healthy afterwards",
-    "on `kubernetes`, every pod is ready again",
+    "on `kubernetes`, every pod of an adopted release is ready again",
     Has.RELEASE,
     (Kind.HAND_BACK,),
     "kubernetes.md",
