@@ -9,6 +9,8 @@ import re
 from collections.abc import Sequence
 from itertools import groupby, takewhile
 
+from planc_runtime.checkers.log_levels import states_error, states_fatal_error, states_warning
+
 _KEPT_FRAMES = 3
 _FRAME = re.compile(
     r"""
@@ -29,15 +31,6 @@ _GO_LOCATION = re.compile(r"\t\S.*\.(go|s):\d+")
 _REPORT = re.compile(r"=== \w+ BUG REPORT START|(?=SUMMARY: \w+Sanitizer)")
 """Redis and sanitizers write long crash reports. The reason is at this mark, or just after it."""
 _JAVA_EXCEPTION = re.compile(r"([a-z]\w*\.)+[\w$]*(Exception|Error)[\w$]*(:|$)")
-_FATAL = re.compile(
-    r"""
-      \b(FATAL|PANIC|CRITICAL|EMERG)\b | ^F\d{4}\  | (?i:\[(fatal|ftl|crit|emerg)\])
-    | (?i:\blevel"?[=:]\ ?"?(fatal|panic)\b) | \b[Aa]ssertion\b.*\bfail
-    """,
-    re.VERBOSE,
-)
-_ERROR = re.compile(r'\bERROR\b|^E\d{4} |(?i:\[(error|err)\]|\blevel"?[=:] ?"?error\b)')
-_WARNING = re.compile(r"\bWARN(ING)?\b")
 _SHUTDOWN_LINES = 30
 """The most ordinary lines that a server is taken to log between the cause of its exit and that."""
 _COLOR = re.compile(r"\x1b\[[0-9;]*m")
@@ -69,10 +62,10 @@ def first_fatal_line(lines: Sequence[str]) -> str:
             break
         line, previous = messages[number], messages[number - 1] if number else ""
         # The line before an exception has the level at which it was logged.
-        is_exception = _JAVA_EXCEPTION.match(line) and not _WARNING.search(previous)
-        if is_exception or _FATAL.search(line):
+        is_exception = _JAVA_EXCEPTION.match(line) and not states_warning(previous)
+        if is_exception or states_fatal_error(line.strip()):
             fatal.append(earliest := number)
-        elif _ERROR.search(line):
+        elif states_error(line.strip()):
             errors.append(earliest := number)
     if not (fatal or errors):
         return ""

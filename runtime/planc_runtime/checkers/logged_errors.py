@@ -11,7 +11,6 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
-from enum import IntEnum
 from itertools import chain, pairwise
 from math import inf
 from pathlib import Path
@@ -21,6 +20,7 @@ from planc_runtime.checkers.log_exception_parser import (
     count_exceptions,
     only_among_first,
 )
+from planc_runtime.checkers.log_levels import Level, level_of
 from planc_runtime.checkers.log_patterns import Line, Log, lines_of
 from planc_runtime.checkers.operation_formatting import list_some, plural
 from planc_runtime.plan.excerpts import WIDTH, excerpt, shape_of
@@ -29,21 +29,6 @@ SHOWN = 3
 _MAX_KINDS = 2000
 _RESTARTS = 5
 """A line of the start is new only if it is repeated more often than restarts would explain."""
-_SEVERE = re.compile(
-    r"(?i:error\b|exception\b|\b(?:err|fatal|panic|crit(?:ical)?|severe|emerg|fail(?:ed|ure|s)?"
-    r"|refused|denied|corrupt\w*|cannot|can't|could(?: not|n't)|unable|unavailable|deadlock"
-    r"|(?:is|disk) (?:full|locked)|malformed|no such"
-    r"|exhausted|exceeded|read-?only|timed out|broken pipe|reset by|no space|out of memory|oom)\b)"
-    r"|\bE(?:OF|CONN\w+|PIPE|TIMEDOUT|NO[A-Z]{3,})\b|^[EF]\d{4} |\"level\": ?[56]0"
-)
-_MILD = re.compile(
-    r"(?i:\b(?:lost|unexpected|invalid|bad|too many|retry(?:ing)?|reconnect\w*"
-    r"|died|killed|stuck|giving up|rejected|not connected)\b|timeout\b(?![=\"]))"
-)
-_WARNING = re.compile(r"(?i:\bwarn(?:ing)?\b)|^W\d{4} ")
-_ROUTINE = re.compile(r"(?i:\b(?:info|debug|notice)\b)|\bLOG:|^I\d{4} |^\* | HTTP/\d")
-_NO_ERROR = re.compile(r"""(?i)\b(err|error|failed)"? ?[:=] ?(<nil>|nil|null|none|false|0\b|"")""")
-_CONTINUATION = re.compile(r"\s\s|\t|Traceback \(|During handling of|The above exception")
 _MESSAGE_FIELDS = ("msg", "message", "event", "err", "error", "exception", "reason", "detail")
 _LEADING_TIME = re.compile(
     r"^(\[)?(\d{4}[-/]\d\d[-/]\d\d|\d+:[A-Z] \d\d \w{3} \d{4})[T ]\d\d:\d\d:[\d.,]+"
@@ -51,16 +36,10 @@ _LEADING_TIME = re.compile(
 )
 
 
-class _Level(IntEnum):
-    ERROR = 0
-    WARNING = 1
-    UNMARKED = 2
-
-
 @dataclass(slots=True)
 class _Group:
     text: str
-    level: _Level = _Level.ERROR
+    level: Level = Level.ERROR
     first: float = inf
     last: float = -inf
     nodes: Counter[str] = field(default_factory=Counter)
@@ -108,20 +87,20 @@ def summarize_errors(
         groups = _with_exception(groups, raised, nodes)
         if all((node, shape_of(raised.message)) in expected for node in nodes):
             del groups[0]
-    if any(each.level is _Level.ERROR and each.last >= healed for each in groups):
-        groups = [each for each in groups if each.level is _Level.ERROR]
+    if any(each.level is Level.ERROR and each.last >= healed for each in groups):
+        groups = [each for each in groups if each.level is Level.ERROR]
     groups.sort(key=lambda e: (e.last < healed, e.level, e.first == inf, -e.nodes.total()))
     # One talkative service must not hide what the others said.
     turns, ranks = Counter[frozenset[str]](), []
     for place, each in enumerate(groups):
         turns[nodes_of := frozenset(each.nodes)] += 1
-        ranks.append((turns[nodes_of] >= (SHOWN if each.level is _Level.ERROR else 2), place))
+        ranks.append((turns[nodes_of] >= (SHOWN if each.level is Level.ERROR else 2), place))
     return [str(groups[place]) for *_, place in sorted(ranks)[:SHOWN]]
 
 
 def _within(
-    lines: Iterator[tuple[Line, _Level]], period: tuple[float, float], calm: float, shapes: set[str]
-) -> Iterator[tuple[Line, _Level]]:
+    lines: Iterator[tuple[Line, Level]], period: tuple[float, float], calm: float, shapes: set[str]
+) -> Iterator[tuple[Line, Level]]:
     """Keep the lines of a period and add their shapes. Those before `calm` show what is usual."""
     for line, level in lines:
         moment = inf if line.moment is None else line.moment
@@ -133,10 +112,10 @@ def _within(
 
 def _is_notable(group: _Group, healed: float) -> bool:
     count = max(group.nodes.values())
-    if group.level is _Level.UNMARKED:
+    if group.level is Level.UNMARKED:
         return group.last >= healed and count > _RESTARTS
     # Many servers warn about their settings just after they have opened their port.
-    return group.level is _Level.ERROR or count > 1 or healed > -inf
+    return group.level is Level.ERROR or count > 1 or healed > -inf
 
 
 def _with_exception(
@@ -152,7 +131,7 @@ def _with_exception(
     return [found, *others]
 
 
-def _new_errors(lines: Iterator[tuple[Line, _Level]], ready: float, since: float) -> list[_Group]:
+def _new_errors(lines: Iterator[tuple[Line, Level]], ready: float, since: float) -> list[_Group]:
     groups: dict[str, _Group] = {}
     at_start, usual = Counter[str](), set[str]()
     for line, level in lines:
@@ -174,36 +153,23 @@ def _new_errors(lines: Iterator[tuple[Line, _Level]], ready: float, since: float
     ]
 
 
-def _error_lines(logs: Sequence[Log], any_line: bool) -> Iterator[tuple[Line, _Level]]:
+def _error_lines(logs: Sequence[Log], any_line: bool) -> Iterator[tuple[Line, Level]]:
     for log in logs:
         with suppress(OSError):
             for line, following in pairwise(chain(lines_of(log), [Line("", 0, None, "")])):
                 if following.text.startswith("Traceback ("):
                     continue  # It only announces the exception.
                 text = _LEADING_TIME.sub("", line.text)
-                level = _level(text[: 4 * WIDTH])
-                if level is not None and (any_line or level is not _Level.UNMARKED):
+                level = level_of(text[: 4 * WIDTH])
+                if level is not None and (any_line or level is not Level.UNMARKED):
                     yield replace(line, text=_without_metadata(text)), level
 
 
 def first_error(lines: Iterable[str]) -> str:
     """Return the first line that reports an error, or "" if there is none."""
     texts = (_LEADING_TIME.sub("", line) for line in lines)
-    errors = (each for each in texts if _level(each[: 4 * WIDTH]) is _Level.ERROR)
+    errors = (each for each in texts if level_of(each[: 4 * WIDTH]) is Level.ERROR)
     return excerpt(_without_metadata(next(errors, "")))
-
-
-def _level(text: str) -> _Level | None:
-    if not text or _CONTINUATION.match(text):
-        return None
-    text = _NO_ERROR.sub("", text)
-    severe, mild, routine = (each.search(text) for each in (_SEVERE, _MILD, _ROUTINE))
-    stated = _WARNING.search(text) or routine
-    if severe:
-        return _Level.WARNING if stated and stated.start() < severe.start() else _Level.ERROR
-    if routine and stated is routine:
-        return None
-    return _Level.WARNING if mild or stated else _Level.UNMARKED
 
 
 def _without_metadata(text: str) -> str:

@@ -119,8 +119,9 @@ SHUTDOWN = "INFO auditing is off\nERROR leaving with code 1\n"
         ("ERROR slow\nPANIC:  no checkpoint\nFATAL:  startup failed\n", "PANIC:  no checkpoint"),
         ("[ERROR] InnoDB: bad page\n[ERROR] Aborting\n", "[ERROR] InnoDB: bad page"),
         ("FATAL: wrong password\n" + "INFO served\n" * 100, ""),
+        ("INFO will exit on a FATAL error\n[ERROR] bad page\n", "[ERROR] bad page"),
     ],
-    ids=["Java", "a fatal line", "only errors", "long ago"],
+    ids=["Java", "a fatal line", "only errors", "long ago", "a routine line"],
 )
 def test_the_cause_precedes_the_shutdown(tmp_path: Path, text: str, found: str) -> None:
     log = tmp_path / "log"
