@@ -8,6 +8,7 @@ import pytest
 
 from planc.cli.main import main
 from planc_runtime.engine.loads import operation_proof
+from planc_runtime.engine.loads.broken_loads import set_up_of
 from planc_runtime.engine.options import Options
 from planc_runtime.engine.options import Test as Identity
 from planc_runtime.engine.run import run_scenario
@@ -130,6 +131,28 @@ def test_a_broken_load_gets_no_fault_and_runs_once(
         assert part in failure_text(first)
     assert f"not started, because in the scenario at {first.line}" in same.because
     assert (bool(same.nodes), bool(other.nodes)) == (False, True)
+
+
+def test_a_load_is_the_same_only_after_the_same_statements(project: Project) -> None:
+    seed = "workload traffic_seed on store { client kv; clients 1; keys 3 uniform }"
+    before = [
+        "",
+        "always ready(store)",
+        "run traffic_seed for 1s",
+        "call kv.write(1, 2)",
+        "call kv.write(1,  2)  # as above",
+        "call kv.write(1, 3)",
+    ]
+    scenarios = "".join(f'scenario "s{i}" {{; {e}\n{PAUSE}; }}\n' for i, e in enumerate(before))
+    text = f'plan "Loads"\n{system(READ, WRITE)}\n{seed}\n{scenarios}'
+    (project.root / "plans/small.plan").write_text(text.replace("; ", "\n"))
+    assert main(["compile"]) == 0
+    tests = runpy.run_path("generated/test_small.py")
+
+    bodies = (tests[f"test_s{i}"].planc_scenario.body for i in range(len(before)))
+    set_ups = [set_up_of(body.__code__, "traffic") for body in bodies]
+
+    assert [set_ups.index(each) for each in set_ups] == [0, 0, 2, 3, 3, 5]
 
 
 @pytest.mark.system

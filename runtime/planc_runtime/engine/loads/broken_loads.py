@@ -6,21 +6,22 @@ is a folder, because the workers of pytest-xdist share it.
 
 from __future__ import annotations
 
+import ast
 import hashlib
+import linecache
 from collections.abc import Mapping
-from itertools import takewhile
 from pathlib import Path
+from types import CodeType
 from typing import Any
 
+from planc_host.python_syntax import syntax_tree
 from planc_runtime.engine.loads.operation_proof import proves_operations
 from planc_runtime.engine.scenario_config import ScenarioConfig
 from planc_runtime.engine.scenario_folder import writing
 from planc_runtime.engine.state.run_notes import RunNotes
 from planc_runtime.interfaces.exchange import NeverWorked
 from planc_runtime.results.summary import ScenarioSummary
-from planc_vocabulary.scenario_facts import Feature
-
-_INVARIANTS = ("always ", "never ", "invariant ")
+from planc_vocabulary.scenario_facts import Feature, facts_in
 
 
 def remember_broken_load(
@@ -29,7 +30,7 @@ def remember_broken_load(
     if notes.never_worked is None:
         return
     workload, text = notes.never_worked
-    if path := _file(config, parameters, summary, workload):
+    if path := _file(config, parameters, workload):
         with writing(path):
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_text(f"{summary.line}\n{text}", "utf-8", "replace")
@@ -40,7 +41,7 @@ def refuse_broken_load(
 ) -> None:
     """Raise NeverWorked if another scenario has shown that a load of this one does not work."""
     for workload in sorted(config.declaration.facts.workloads):
-        if (path := _file(config, parameters, summary, workload)) and path.exists():
+        if (path := _file(config, parameters, workload)) and path.exists():
             line, _, text = path.read_text("utf-8").partition("\n")
             if text and line != summary.line:
                 raise NeverWorked(f"not started, because in the scenario at {line}, {text}")
@@ -48,16 +49,40 @@ def refuse_broken_load(
             path.unlink(missing_ok=True)
 
 
-def _file(
-    config: ScenarioConfig, parameters: Mapping[str, Any], summary: ScenarioSummary, workload: str
-) -> Path | None:
+def _file(config: ScenarioConfig, parameters: Mapping[str, Any], workload: str) -> Path | None:
     declaration, folder = config.declaration, config.options.broken_loads
     has_own_cluster = Feature.OWN_CLUSTER in declaration.facts.features
     if folder is None or has_own_cluster or not proves_operations(config):
         return None
-    texts = (each.text for each in summary.statements)
-    before = takewhile(lambda text: not (text.startswith("run ") and workload in text), texts)
-    set_up = [text for text in before if not text.startswith(_INVARIANTS)]
+    if (set_up := set_up_of(declaration.body.__code__, workload)) is None:
+        return None
     clusters = [each.name for each in declaration.clusters]
     identity = (str(config.root), declaration.plan.source, clusters, workload, parameters, set_up)
     return folder / hashlib.sha256(repr(identity).encode()).hexdigest()
+
+
+def set_up_of(body: CodeType, workload: str) -> list[str] | None:
+    """Identify what a scenario does before it runs a workload, or return None without its source.
+
+    If that run is inside another statement, all statements count, so only a copy is the same.
+    """
+    lines = linecache.getlines(body.co_filename)
+    functions = (e for e in syntax_tree("".join(lines)).body if isinstance(e, ast.AsyncFunctionDef))
+    function = next((each for each in functions if each.name == body.co_qualname), None)
+    if function is None:
+        return None
+    set_up, previous_end = [], function.lineno
+    for statement in function.body:
+        if workload in facts_in(lines[previous_end : statement.lineno]).workloads:
+            break
+        if not _is_invariant(statement):
+            set_up.append(ast.dump(statement))
+        previous_end = statement.end_lineno or statement.lineno
+    return set_up
+
+
+def _is_invariant(statement: ast.stmt) -> bool:
+    match statement:
+        case ast.Expr(ast.Await(ast.Call(ast.Attribute(attr="always" | "never")))):
+            return True
+    return False
