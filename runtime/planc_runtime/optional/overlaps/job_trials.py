@@ -9,9 +9,9 @@ import asyncio
 from contextlib import suppress
 from dataclasses import replace
 
-from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.optional.overlaps.changes import Place
+from planc_runtime.optional.overlaps.held_calls import HeldCalls
 from planc_runtime.optional.overlaps.ledger import Kind
 from planc_runtime.optional.overlaps.observer import LATE_WAIT
 from planc_runtime.optional.overlaps.oracle import differing
@@ -19,15 +19,7 @@ from planc_runtime.optional.overlaps.overtaking import await_end_or_lock, undone
 from planc_runtime.optional.overlaps.points import Point, holds, points_of
 from planc_runtime.optional.overlaps.runs import Run, Runner
 from planc_runtime.optional.overlaps.stages import Entry, Start, Write
-from planc_runtime.optional.overlaps.trials import (
-    Alarm,
-    Method,
-    Rank,
-    Round,
-    Trial,
-    Void,
-    await_hold,
-)
+from planc_runtime.optional.overlaps.trials import Alarm, Method, Rank, Round, Trial, Void
 from planc_vocabulary.overlaps import Harm
 
 _SURE_HOLDS = 2
@@ -94,36 +86,34 @@ class JobAndCall:
         return own.is_embedded and Kind(cluster, "") in session.study.ticks.idle
 
     async def _attempt(self, trial: Trial, *, has_timer: bool) -> list[Alarm]:
-        runner, watch, (write, later) = self._runner, self._runner.observer.watch, self._writes
-        assert watch is not None
+        runner, observer, (write, later) = self._runner, self._runner.observer, self._writes
         assert trial.point is not None
         stage = await runner.session.stage(self._start)
-        calls: list[asyncio.Task[Reply]] = []
-        matches = trial.point.matcher()
+        calls, matches = HeldCalls(runner, stage), trial.point.matcher()
 
         def is_wanted(statement: SqlStatement) -> bool:
-            is_too_early = has_timer and not (calls and calls[0].done())
+            is_too_early = has_timer and not (calls.sent and calls.sent[0].done())
             return not is_too_early and matches(statement)
 
-        hold = await watch.hold(is_wanted)
-        calls.append(asyncio.create_task(runner.send(stage, write)))
         try:
-            held = await await_hold(hold, calls[0], write.entry.late.limit)
-            await asyncio.wait(calls, timeout=LATE_WAIT)
-            if not (calls[0].done() and write.entry.acknowledgement.matches(calls[0].result())):
-                raise Void
-            order = [(0, each) for each in watch.statements]
-            at_hold = await runner.reread(replace(self._alone, stage=stage))
-            await runner.session.bind_after(stage, write.entry, calls[0].result(), later.entry)
-            calls.append(asyncio.create_task(runner.send(stage, later, 1)))
-            await await_end_or_lock(runner.observer, calls[1], self._in_series)
-            order += [(1, each) for each in watch.statements[len(order) :]]
-            if has_timer and await self._ends_although_held(at_hold):
-                raise Void
-        finally:
-            await hold.release()
-            replies = await asyncio.gather(*calls)
-            run = await runner.conclude(stage, self._writes[: len(replies)], replies)
+            async with calls.holding(is_wanted) as hold:
+                held = await calls.send_until(hold, write, write.entry.late.limit)
+                (first,) = calls.sent
+                await asyncio.wait([first], timeout=LATE_WAIT)
+                if not (first.done() and write.entry.acknowledgement.matches(first.result())):
+                    raise Void
+                order = [(0, each) for each in observer.statements]
+                at_hold = await runner.reread(replace(self._alone, stage=stage))
+                await runner.session.bind_after(stage, write.entry, first.result(), later.entry)
+                await await_end_or_lock(observer, calls.send(later), self._in_series)
+                order += [(1, each) for each in observer.statements[len(order) :]]
+                if has_timer and await self._ends_although_held(at_hold):
+                    raise Void
+        except Void:
+            # The released job must end before the next trial restores the tables.
+            await runner.conclude(stage, self._writes[: len(calls.replies)], calls.replies)
+            raise
+        run = await runner.conclude(stage, self._writes, calls.replies)
         order += [(int(e.sender != held.sender), e) for e in run.statements[len(order) :]]
         references = {"A, then B": self._in_series}
         alarm = Alarm(Harm.LOST_UPDATE, write.entry, trial, run, (), references, order, held)

@@ -5,14 +5,14 @@ A read that saves the whole row undoes that write. What it counts itself is not 
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Sequence
 
+from planc_runtime.optional.overlaps.held_calls import HeldCalls
 from planc_runtime.optional.overlaps.overtaking import await_end_or_lock, undone
 from planc_runtime.optional.overlaps.points import Tier, holds
 from planc_runtime.optional.overlaps.runs import Run, Runner
 from planc_runtime.optional.overlaps.stages import Entry, Start, Write
-from planc_runtime.optional.overlaps.trials import Alarm, Method, Rank, Round, Trial, await_hold
+from planc_runtime.optional.overlaps.trials import Alarm, Method, Rank, Round, Trial
 from planc_vocabulary.overlaps import Harm
 
 
@@ -41,23 +41,16 @@ class SavingRead:
         return runner.has_worked(read_first) and runner.has_worked(write_first)
 
     async def attempt(self, trial: Trial) -> list[Alarm]:
-        runner, watch, (read, write) = self._runner, self._runner.observer.watch, self._writes
+        runner, observer, (read, write) = self._runner, self._runner.observer, self._writes
         alone, read_first, write_first = self._runs
-        assert watch is not None
         assert trial.point is not None
-        stage = await runner.session.stage(self._start)
-        hold = await watch.hold(trial.point.matcher())
-        calls = [asyncio.create_task(runner.send(stage, read))]
-        try:
-            held = await await_hold(hold, calls[0], 0.0)
-            order = [(0, each) for each in watch.statements]
-            calls.append(asyncio.create_task(runner.send(stage, write, 1)))
-            await await_end_or_lock(runner.observer, calls[1], read_first)
-            order += [(1, each) for each in watch.statements[len(order) :]]
-        finally:
-            await hold.release()
-            replies = await asyncio.gather(*calls)
-        run = await runner.conclude(stage, self._writes, replies)
+        calls = HeldCalls(runner, await runner.session.stage(self._start))
+        async with calls.holding(trial.point.matcher()) as hold:
+            held = await calls.send_until(hold, read, 0.0)
+            order = [(0, each) for each in observer.statements]
+            await await_end_or_lock(observer, calls.send(write), read_first)
+            order += [(1, each) for each in observer.statements[len(order) :]]
+        run = await runner.conclude(calls.stage, self._writes, calls.replies)
         # A counter that both change may lose either step, which is no undone write.
         own = runner.outcome(alone).all_facts
         lost = [e for e in undone(runner, run, alone, [read_first, write_first]) if e not in own]

@@ -8,22 +8,14 @@ from dataclasses import replace
 
 from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.optional.overlaps.changes import Place
+from planc_runtime.optional.overlaps.held_calls import HeldCalls
 from planc_runtime.optional.overlaps.oracle import differing, exceeds, is_missing
 from planc_runtime.optional.overlaps.points import Point, commits_of_records, points_of
 from planc_runtime.optional.overlaps.repeatability import repeatable_run
 from planc_runtime.optional.overlaps.runs import Run, Runner
 from planc_runtime.optional.overlaps.sql_traces import mentions
 from planc_runtime.optional.overlaps.stages import Start
-from planc_runtime.optional.overlaps.trials import (
-    Advisory,
-    Alarm,
-    Method,
-    Rank,
-    Round,
-    Trial,
-    Void,
-    await_hold,
-)
+from planc_runtime.optional.overlaps.trials import Advisory, Alarm, Method, Rank, Round, Trial, Void
 from planc_vocabulary.overlaps import Harm
 
 _SHORTEST_DELAY, _LONGEST_DELAY = 0.5, 3.0
@@ -50,23 +42,18 @@ class SlowCommits:
         return whole is not None
 
     async def attempt(self, trial: Trial) -> list[Alarm]:
-        runner, entry, watch = self._runner, self._entry, self._runner.observer.watch
-        assert watch is not None
+        runner, entry = self._runner, self._entry
         assert trial.point is not None
         stage = await runner.session.stage(Start(entry.home, entry.needs_fresh_records))
-        hold = await watch.hold(trial.point.matcher())
-        call = asyncio.create_task(runner.send(stage, self._whole.writes[0]))
-        try:
-            held = await await_hold(hold, call, 0.1)
+        calls = HeldCalls(runner, stage)
+        async with calls.holding(trial.point.matcher()) as hold:
+            held = await calls.send_until(hold, self._whole.writes[0], 0.1)
             delay = min(_SHORTEST_DELAY + 2 * entry.late.seconds, _LONGEST_DELAY)
             await hold.release(delay=delay)
             # Some frameworks answer before they commit, and no run awaits a very quick job.
             await asyncio.sleep(delay + _QUICK_JOB)
-        finally:
-            await hold.release()
-            reply = await call
-        run = await runner.conclude(stage, self._whole.writes, [reply])
-        if not entry.acknowledgement.matches(reply):
+        run = await runner.conclude(stage, self._whole.writes, calls.replies)
+        if not entry.acknowledgement.matches(calls.replies[0]):
             raise Void
         order = [(0, each) for each in run.statements]
         alarm = Alarm(
