@@ -43,13 +43,14 @@ scenario "overlaps" {{
 """
 
 
-def test_a_replay_copies_the_setup_until_a_migration_is_added(folder):
+def test_a_replay_copies_the_setup_until_a_migration_is_edited_or_added(folder):
     project, pair = folder / "project", ("--calls", "api.vote,api.vote")
+    # Like Django's `migrate`, the script also reads the code of the service.
     files = {
         "planc.yaml": "backend: local\n",
         "plans/office.plan": PLAN,
         "theatre.py": Path(__file__).with_name("theatre.py").read_text(),
-        "migrate.sh": "echo yes > migrated\n",
+        "migrate.sh": "cat theatre.py migrations/* > /dev/null; echo yes > migrated\n",
         "migrations/1.sql": "",
     }
     for name, text in files.items():
@@ -73,6 +74,9 @@ def test_a_replay_copies_the_setup_until_a_migration_is_added(folder):
     assert is_copied
     assert "although theatre.py changed" in remark
     assert Path(re.findall("`rm (.*)`", remark)[0]).is_file()
+
+    (project / "migrations/1.sql").write_text("create unique index one_vote on votes (show);")
+    assert run(*pair) == (False, [])
 
     (project / "migrations/2.sql").write_text("")
     assert run(*pair) == (False, [])

@@ -10,7 +10,7 @@ import contextvars
 import shutil
 import time
 from collections.abc import Collection, Mapping, Sequence
-from contextlib import AbstractContextManager, nullcontext
+from contextlib import AbstractContextManager, ExitStack, nullcontext
 from pathlib import Path
 from random import Random
 from typing import TYPE_CHECKING, Any
@@ -96,6 +96,7 @@ class LocalWorld(InterceptedWorld):
         self._cpu_meter = CpuWaitMeter()
         self._nodes: dict[str, LocalNode] = {}
         self._sandbox: LocalSandbox | None = None
+        self._until_end = ExitStack()
         self._inspectors: dict[str, str] = {}
         self._data = short_data_path(settings)
         self._loop = asyncio.get_running_loop()
@@ -246,7 +247,13 @@ class LocalWorld(InterceptedWorld):
         assert self._sandbox is not None
         has_left_process = self._commands.has_left_process
         await SharedRunner(
-            setup, self._settings, self._nodes, self._sandbox, self.calls, has_left_process
+            setup,
+            self._settings,
+            self._nodes,
+            self._sandbox,
+            self.calls,
+            has_left_process,
+            self._until_end,
         ).run()
 
     def open_socket_channel(self) -> int | None:
@@ -441,6 +448,7 @@ class LocalWorld(InterceptedWorld):
             self._control.drop()
             self._network.close()
             self._close_watches()
+            self._until_end.close()
             if self._sandbox is not None:
                 self._sandbox.close()
             node_coverage.tidy(self._settings.directory)

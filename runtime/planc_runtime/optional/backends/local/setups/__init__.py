@@ -26,7 +26,7 @@ serial.
 
 A node with a `sandbox` is not observed in this way. `shared_runner` passes the result of its
 `setup once`, such as a migration, to the other scenarios of the same run. Of the later runs, only a
-replay of `explore together` gets it, through `replay_copy`.
+replay of `explore together` gets it, through `replay_copy` and `opened_sources`.
 
 Containers prepare nothing. The entrypoint of a database's image initialises its volume and starts
 the server in one process, so no moment is known at which the volume is complete and still unused.

@@ -1,8 +1,10 @@
 """The copy of a sandboxed node's `setup once` that outlives its run, for `planc run --calls`.
 
-A developer repeats such a replay while editing the service, so an edit alone keeps the copy. What
-commands in a sandbox read is not observed. The replay therefore names the edited files, and no
-other run uses the copy.
+A developer repeats such a replay while editing the service, so an edit alone keeps the copy. The
+commands run again after an edit of a file that only they have opened, as a migration is. A file
+that the service opens too does not count, because a tool such as Django's `migrate` imports all of
+the service's code. Such a file may still define a table, so the replay names the edited files, and
+no other run uses the copy.
 """
 
 from __future__ import annotations
@@ -12,6 +14,7 @@ import re
 import shlex
 import shutil
 import time
+from collections.abc import Collection
 from contextlib import suppress
 from dataclasses import replace
 from functools import cached_property
@@ -33,10 +36,13 @@ class ReplayCopy:
         self._setup, self._key = setup, key
         self._store = Store.of_user()
         # A file that is edited while the commands run must count as changed.
-        self._sources = _sources(setup.steps[0].project, setup.modules)
+        self._sources = sources_of(setup)
 
-    def keep(self, store: Store, key: str) -> None:
-        """Keep the result that the store of this run has under `key`."""
+    def keep(self, store: Store, key: str, of_service: Collection[str]) -> None:
+        """Keep the result that the store of this run has under `key`.
+
+        `of_service` has the sources that were opened after the commands.
+        """
         with suppress(OSError), store.reading(key) as found:
             if self._store is None or found is None:
                 return
@@ -48,7 +54,8 @@ class ReplayCopy:
                 with open(draft.pack, "wb", closefd=False) as target:
                     source.seek(0)
                     shutil.copyfileobj(source, target)
-                draft.publish(self._key, replace(record, inputs=self._sources))
+                own = [name for name in record.sources if name not in of_service]
+                draft.publish(self._key, replace(record, inputs=self._sources, sources=own))
 
     def unpack(self, folder: Path) -> Record | None:
         """Put the kept result into `folder`, unless the commands must run again."""
@@ -67,7 +74,8 @@ class ReplayCopy:
             more = f" and {len(edited) - _LISTED} more" if len(edited) > _LISTED else ""
             self._setup.steps[0].remark(
                 f"this replay copied the `setup` of an earlier run, although "
-                f"{', '.join(edited[:_LISTED])}{more} changed since; if that affects the `setup`, "
+                f"{', '.join(edited[:_LISTED])}{more} changed since; if that changes the tables or "
+                "other results of the `setup`, the verdict is about the old ones: "
                 f"replay after `rm {shlex.quote(str(self._store.path_of(self._key)))}`"
             )
         return record
@@ -75,11 +83,12 @@ class ReplayCopy:
     def _is_usable(self, record: Record) -> bool:
         # Migration tools find a new migration by listing its folder.
         moved = (name for name in record.inputs.keys() ^ self._sources.keys() if "/" in name)
-        changed = (PurePosixPath(name).name for name in self._changed_since(record))
-        is_fresh = 0 <= time.time() - record.started < _DAY
-        return (
-            bool(record.entries) and is_fresh and not any(moved) and self._words.isdisjoint(changed)
+        has_other_input = any(
+            name in record.sources or PurePosixPath(name).name in self._words
+            for name in self._changed_since(record)
         )
+        is_fresh = 0 <= time.time() - record.started < _DAY
+        return bool(record.entries) and is_fresh and not any(moved) and not has_other_input
 
     def _changed_since(self, record: Record) -> list[str]:
         return sorted({name for name, _ in record.inputs.items() ^ self._sources.items()})
@@ -90,9 +99,10 @@ class ReplayCopy:
         return set(re.findall(r"[\w.+-]+", " ".join(self._setup.arguments)))
 
 
-def _sources(project: Path, modules: Path) -> dict[str, str]:
+def sources_of(setup: SharedSetup) -> dict[str, str]:
     """Return an id of the content of each source file. The key covers what the plans say."""
-    snapshot = SourceSnapshot.take(project, os.path.relpath(modules, project))
+    project = setup.steps[0].project
+    snapshot = SourceSnapshot.take(project, os.path.relpath(setup.modules, project))
     files = (snapshot.committed or {}) | snapshot.edited | snapshot.untracked
     return {
         name: content

@@ -13,8 +13,8 @@ import os
 import stat
 import tempfile
 import time
-from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequence
-from contextlib import AsyncExitStack, asynccontextmanager, suppress
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping, Sequence
+from contextlib import AsyncExitStack, ExitStack, asynccontextmanager, contextmanager, suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -28,8 +28,9 @@ from planc_runtime.optional.backends.local.sandbox import LocalSandbox
 from planc_runtime.optional.backends.local.setups import packed_tree, view_changes
 from planc_runtime.optional.backends.local.setups.configuration import Configuration
 from planc_runtime.optional.backends.local.setups.judgement import MAX_RESULT
+from planc_runtime.optional.backends.local.setups.opened_sources import opened_sources
 from planc_runtime.optional.backends.local.setups.packed_tree import Entry, NotCopyable
-from planc_runtime.optional.backends.local.setups.replay_copy import ReplayCopy
+from planc_runtime.optional.backends.local.setups.replay_copy import ReplayCopy, sources_of
 from planc_runtime.optional.backends.local.setups.runner import in_thread, log
 from planc_runtime.optional.backends.local.setups.store import Record, Store
 from planc_runtime.optional.backends.local.setups.write_back import write_back
@@ -46,6 +47,8 @@ class SharedRunner:
     sandbox: LocalSandbox
     calls: Callable[[], list[tuple[str, str]] | None]
     has_left_process: Callable[[str], Awaitable[bool]]
+    until_end: ExitStack
+    """It is closed after the scenario's nodes have ended."""
 
     async def run(self) -> None:
         if obstacle := self.setup.obstacle or self._obstacle():
@@ -64,11 +67,20 @@ class SharedRunner:
             async with store.turn(key, _PATIENCE):
                 if (record := await in_thread(_unpack, store, key, copy)) is None:
                     await self._prepare(store, key, scratch)
-            if for_replays:
-                await in_thread(for_replays.keep, store, key)
             if record is not None:
                 await self._use(record, copy, "another scenario of this run")
+        if for_replays:
+            await in_thread(self.until_end.enter_context, self._keeping(for_replays, store, key))
         return None
+
+    @contextmanager
+    def _keeping(self, for_replays: ReplayCopy, store: Store, key: str) -> Iterator[None]:
+        """Keep the result once the scenario has shown which of its sources the service opens."""
+        with store.reading(key) as found:
+            sources = found[0].sources if found else []
+        with opened_sources(self._project, sources) as of_service:
+            yield
+        for_replays.keep(store, key, of_service)
 
     async def _use(self, record: Record, copy: Path, origin: str) -> None:
         if record.objection:
@@ -82,6 +94,11 @@ class SharedRunner:
     def _data(self) -> Path:
         """The folder that has the directory of each node, under the name of its host."""
         return self.setup.launch.info.data.parent.resolve()
+
+    @property
+    def _project(self) -> Path:
+        """The project as the sandbox shows it."""
+        return Path(f"{self.sandbox.root}{self.setup.steps[0].project.resolve()}")
 
     def _obstacle(self) -> str:
         if self.calls() is None:
@@ -115,9 +132,13 @@ class SharedRunner:
     async def _prepare(self, store: Store, key: str, scratch: Path) -> None:
         """Run the commands, and publish their result or the reason why there is none."""
         changes = await in_thread(view_changes.ViewChanges, self.sandbox.layers)
-        started = time.time()
-        await self.setup.execute()
-        record = Record(started, time.time(), {}, {}, {})
+        # Another scenario may be the one that keeps this result for its replays.
+        sources = await in_thread(sources_of, self.setup)
+        with ExitStack() as stack:
+            opened = await in_thread(stack.enter_context, opened_sources(self._project, sources))
+            started = time.time()
+            await self.setup.execute()
+        record = Record(started, time.time(), {}, {}, {}, sources=sorted(opened))
         try:
             with store.drafting() as draft:
                 try:

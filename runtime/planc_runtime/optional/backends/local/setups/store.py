@@ -45,6 +45,8 @@ class Record:
     objection: str = ""
     entries: list[Entry] = field(default_factory=list)
     """The result. It is empty unless it may be reused."""
+    sources: list[str] = field(default_factory=list)
+    """The project's files that commands in a sandbox have opened; see `replay_copy`."""
 
 
 class Store:
