@@ -251,6 +251,19 @@ def test_a_failure_at_a_point_is_replayed_even_if_it_is_never_reduced(recurs, ta
     assert ("It is unconfirmed" in hunt.notices[-1]) != recurs
 
 
+@pytest.mark.parametrize(("replayed", "is_confirmed"), [("lost", True), ("unready", False)])
+def test_a_replay_that_ends_at_another_check_of_the_history_confirms_a_point(
+    replayed: str, is_confirmed: bool
+) -> None:
+    hunt = Hunt(lambda *_: failing(getattr(hunt, replayed)))
+    hunt.submit(hunt.point("wal"), hunt.stale, is_schedule=False, confirm=False)
+
+    hunt.finish()
+
+    text = Path("plans/found/history_is_linearizable.plan").read_text()
+    assert ("hunt-unconfirmed" not in text) == is_confirmed
+
+
 def test_a_reduced_failure_at_a_point_replaces_its_draft_under_the_same_path() -> None:
     hunt = Hunt()
     hunt.submit(draft := hunt.point("wal"), NOT_SERVING, confirm=False)

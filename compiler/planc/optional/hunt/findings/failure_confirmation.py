@@ -164,8 +164,19 @@ class Confirmation(ABC):
         plan = self._confirmer.store.unsaved(seeded)
         result = self._attempt(seeded, plan, reserve, is_required=is_required)
         if result.verdict not in UNFINISHED:
-            outcomes.append(self._recurrence(trial, result) is not None)
+            has_recurred = self._recurrence(trial, result) is not None
+            outcomes.append(has_recurred or self._ends_at_wrong_history(trial, result))
         return result
+
+    def _ends_at_wrong_history(self, trial: Trial, result: TrialResult) -> bool:
+        """Return whether another check of the history has ended a replay before the wanted one.
+
+        A run at a point ends at its first violation. Its saved text also checks durability before
+        it overwrites the data, so that check can fail first where the trial saw a stale read.
+        """
+        others = failures_of(trial, result)
+        is_possible = trial.is_at_points and self.failure.is_of_history
+        return is_possible and any(each.is_of_history for each in others)
 
     def _recurrence(self, trial: Trial, result: TrialResult) -> Failure | None:
         """Return the failure of another run, if it has the same symptom."""

@@ -48,6 +48,10 @@ class Failure:
         return symptom_of(self.violation, self.trial.base)
 
     @property
+    def is_of_history(self) -> bool:
+        return _checks_history(self.violation)
+
+    @property
     def of_history(self) -> tuple[TrialViolation, ...]:
         """Those of `others` that say something about data, so that a scenario must keep them."""
         return () if is_outage(self.violation) else self.others
@@ -95,8 +99,7 @@ def failures_of(trial: Trial, result: TrialResult) -> Iterator[Failure]:
             yield Failure(trial, result, first, tuple(others), advisory)
     groups: dict[object, list[TrialViolation]] = {}
     for each in rest:
-        is_of_history = each.check is not None and is_history_check(each.check)
-        symptom = None if is_of_history else symptom_of(each, trial.base)
+        symptom = None if _checks_history(each) else symptom_of(each, trial.base)
         groups.setdefault((symptom, advisory_of(trial, result, each)), []).append(each)
     for first, *others in groups.values():
         yield Failure(trial, result, first, tuple(others), advisory_of(trial, result, first))
@@ -104,6 +107,10 @@ def failures_of(trial: Trial, result: TrialResult) -> Iterator[Failure]:
 
 def has_symptom(violations: Sequence[TrialViolation], symptom: Symptom, base: BaseScenario) -> bool:
     return any(symptom_of(each, base) == symptom for each in violations)
+
+
+def _checks_history(violation: TrialViolation) -> bool:
+    return violation.check is not None and is_history_check(violation.check)
 
 
 def _outages(
