@@ -20,11 +20,13 @@ class Incident(StrEnum):
     """The faults that a block may have. Each write meets each of them in a trial of its own."""
 
     CRASH = "crash"
-    """The nodes crash right after the write is answered."""
+    """The nodes crash right after the write is answered, and a worker during its job."""
+    ISOLATE = "isolate"
+    """The nodes keep their data, but all that other nodes send them during the write is lost."""
     PAUSE = "pause"
     """The nodes stall while the write is sent."""
     RESTART = "restart"
-    """The nodes are down while the write is sent."""
+    """The nodes are down while the write is sent. A worker is also stopped during its job."""
     UPGRADE = "upgrade"
     """The nodes are replaced after the write is answered."""
 
@@ -59,7 +61,7 @@ class Harm(StrEnum):
     REPEATED_EFFECT = "repeated-effect"
     """A write stops half-way, and its retry sends a request to a mock again."""
     STALE_READ = "stale-read"
-    """A cached read keeps its old answer after an overlap."""
+    """A cached read keeps its old answer after an overlap or an incident."""
 
     @property
     def needs_decision(self) -> bool:

@@ -68,7 +68,7 @@ def test_the_tools_accept_and_describe_it(project: Path, planc: Planc) -> None:
     ("old", "new", "message"),
     [
         (MARK, "wait 1s\n", "only `call`, `let`, `expect`, `allow`, `xfail` and faults"),
-        (MARK, "isolate n1\n", "cannot meet this fault"),
+        (MARK, "cut connections of n1\n", "cannot meet this fault"),
         (MARK, "pause n1\n", "cannot meet this fault"),
         (MARK, "crash n1 for 1s\n", "cannot meet this fault"),
         (MARK, "expect error rate < 1%\n", "can only check the state after a trial"),

@@ -76,6 +76,7 @@ def _check_incident(
         fault.name not in tuple(Incident)
         or fault.every
         or fault.trigger
+        or fault.port
         or uses_result
         or not has_right_time
     ):
@@ -83,7 +84,7 @@ def _check_incident(
             "misplaced-step",
             fault.span,
             "the writes of `explore together` cannot meet this fault",
-            help="write `crash NODES`, `restart NODES`, `pause NODES for 3s` or "
+            help="write `crash NODES`, `restart NODES`, `isolate NODES`, `pause NODES for 3s` or "
             "`upgrade NODES ...`, or put it before or after the block",
         )
 

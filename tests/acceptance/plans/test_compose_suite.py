@@ -56,10 +56,48 @@ def test_the_healthy_stack_passes(stack: Path) -> None:
 
 @pytest.mark.system
 @pytest.mark.nightly
-def test_the_generated_plan_finds_a_pool_that_never_reconnects(stack: Path) -> None:
-    override = "services: {api: {environment: {NEVER_RECONNECT: '1'}}}\n"
+def test_the_healthy_stack_passes_its_recording_and_gets_no_load(stack: Path) -> None:
+    planc(stack, "init", "--record", "./use_shop.sh")
+    output, verdicts = planc(stack, "run", "plans/stack.plan")
+    assert verdicts == ["passed"], output
+    assert not (stack / "plans/stack_load.plan").exists()
+    manual = (ROOT / "docs/reference/learned-plans.md").read_text()
+    assert (stack / "plans/stack.plan").read_text() in manual
+
+
+@pytest.mark.system
+@pytest.mark.nightly
+@pytest.mark.parametrize(
+    ("service", "bug", "call", "incident", "harm"),
+    [
+        ("api", "NO_OUTBOX", "create_order", "restart cache", "partial-write"),
+        ("gateway", "RETRY_WITHOUT_KEY", "create_order", "pause api for 6s", "double-write"),
+        ("api", "NEVER_RECONNECT", "create_order", "restart db", "no-recovery"),
+        ("api", "STALE_CACHE", "set_price_again", "isolate cache", "stale-read"),
+    ],
+)
+def test_an_incident_of_the_recording_finds_each_bug(
+    stack: Path, service: str, bug: str, call: str, incident: str, harm: str
+) -> None:
+    override = f"services: {{{service}: {{environment: {{{bug}: '1'}}}}}}\n"
     (stack / "compose.override.yaml").write_text(override)
     planc(stack, "init", "--record", "./use_shop.sh")
+    plan = stack / "plans/stack.plan"
+    text = plan.read_text()
+    assert incident in text
+    # The other incidents would only add minutes.
+    plan.write_text(re.sub(r"(?s)crash gateway.*new container\.", incident, text))
+    output, verdicts = planc(stack, "run", "plans/stack.plan", "--calls", f"gateway_client.{call}")
+    assert verdicts == ["failed"], output
+    assert f"xfail {harm} by" in output
+
+
+@pytest.mark.system
+@pytest.mark.nightly
+def test_a_learned_load_finds_a_pool_that_never_reconnects(stack: Path) -> None:
+    override = "services: {api: {environment: {NEVER_RECONNECT: '1'}}}\n"
+    (stack / "compose.override.yaml").write_text(override)
+    planc(stack, "init", "--load", "--record", "./use_shop.sh")
     # Each incident that the stack does not recover from costs a whole bound, so one must do.
     plan = stack / "plans/stack_load.plan"
     text = re.sub(r"for incident in \[.*\]", "for incident in [brief_outage]", plan.read_text())

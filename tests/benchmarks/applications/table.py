@@ -35,11 +35,10 @@ def measure(variant: Variant, output: Path, cache: Path) -> Iterator[Row]:
         yield Row(cells | {"verdict": "no plan"})
         return
     cells["plan lines"] = len(learned.plan.splitlines())
+    # The recording's plan alone must find a planted bug. A load is left only for other stores.
     load = "plans/stack_load.plan"
-    verdict = run(project, load).verdict if (project / load).exists() else "passed"
-    if variant.bug and verdict == "failed":
-        yield Row(cells | {"verdict": verdict}, is_expected=True)
-        return
+    has_load = (project / load).exists() and not variant.bug
+    verdict = run(project, load).verdict if has_load else "passed"
     exploration = explore(project)
     # A real race must not count as a planted bug, whose wrapper can also add or hide one.
     if any(finding.incident for finding in exploration.findings):

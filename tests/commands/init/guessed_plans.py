@@ -17,8 +17,8 @@ from planc.optional.init.printing.stack_plan import StackPlan
 from planc.optional.init.recording.exchanges import Answer, Door, Recording, SentRequest
 from planc.optional.init.recording.plan_client import Send, send_to
 from planc.optional.init.recording.survey.entries import Entry, Guesses
-from planc.optional.init.recording.survey.node_networks import NodeNetworks, RunningNode
 from planc_formats.optional.compose.loader import load_stack
+from planc_host.node_networks import NodeNetworks, RunningNode
 
 LOOPBACK = "127.0.0.1"
 

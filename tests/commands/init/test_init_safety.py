@@ -109,7 +109,8 @@ def test_destructive_commands_change_nothing(folder, user, seed):
 
         ended = subprocess.run(
             [
-                *(sys.executable, "-m", "planc", "init", "--env", f"NOTES_FILE={databases[-1]}"),
+                *(sys.executable, "-m", "planc", "init", "--load"),
+                *("--env", f"NOTES_FILE={databases[-1]}"),
                 *("--build", f"{harm} build", "--setup", f"{harm} setup"),
                 *("--command", f"{harm} web && exec python3 notes.py"),
                 *("--command", f"{harm} worker && exec sleep 1000"),

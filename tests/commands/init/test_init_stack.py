@@ -316,6 +316,7 @@ def test_no_http_goes_to_a_database(store: object, capsys: pytest.CaptureFixture
         (["--har", "a.har"], "needs a container engine"),
         (["--record", "true"], "needs a container engine"),
         (["--example", "--record", "true"], "against your own service"),
+        (["--no-start", "--load"], "your own running service"),
     ],
 )
 def test_a_recording_is_never_replaced_by_a_guess(

@@ -13,6 +13,7 @@ from planc_runtime.clients.exchange_text import exchange_of
 from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.optional.overlaps.cell_values import WithPresentTime
 from planc_runtime.optional.overlaps.changes import Aspect, Place
+from planc_runtime.optional.overlaps.incidents import LONGEST_REPAIR
 from planc_runtime.optional.overlaps.invariants import Violation
 from planc_runtime.optional.overlaps.lost_jobs import abandoned
 from planc_runtime.optional.overlaps.runs import Run
@@ -51,6 +52,7 @@ _INCIDENT_REMEDIES = {
     Harm.PARTIAL_WRITE: "answer only after a commit that is durable",
     Harm.LOST_DATA: "keep the data where a restart finds it, and let no start delete it",
     Harm.NO_RECOVERY: "connect again after an error, or exit so that the service is restarted",
+    Harm.STALE_READ: "put the row's version into the cache's key, or let its entries expire soon",
 }
 _EVENTS = {
     Method.HOLD: "(held here, so that the other request overtakes it)",
@@ -81,6 +83,8 @@ def _occasion(alarm: Alarm) -> str:
     if name not in alarm.calls:
         name = alarm.calls[0]
     if (fault := alarm.trial.incident) is not None:
+        if alarm.trial.is_of_worker:
+            return f"when `{fault.describe()}` interrupts the job of {name}"
         if fault.kind in (Incident.CRASH, Incident.UPGRADE):
             return f"when `{fault.describe()}` follows the answer to {name}"
         start = " and its service starts meanwhile" if alarm.trial.is_thorough else ""
@@ -125,7 +129,12 @@ def _consequence(alarm: Alarm) -> str:
                 f"it changes {place} without the rest of the write, and a retry does not undo that"
             )
         case Harm.STALE_READ:
-            return f"{read} keeps returning the old data for 5 s"
+            seconds = LONGEST_REPAIR if alarm.trial.incident else 5
+            return f"{read} keeps returning the old data for {seconds:g} s"
+        case Advisory.REPAIRED if alarm.trial.incident and alarm.telltale:
+            return f"{read} returns the old data until that expires"
+        case Harm.NO_RECOVERY if not alarm.broken:
+            return f"the jobs of later calls no longer change {place}"
         case Harm.REPEATED_EFFECT:
             return f"a retry sends its request to {place} again"
         case Harm.LOST_UPDATE if alarm.telltale:
@@ -269,8 +278,15 @@ def rows(alarm: Alarm) -> Iterator[str]:
 
 
 def _remedy(alarm: Alarm, harm: Harm) -> str:
-    if alarm.trial.incident is not None and harm in _INCIDENT_REMEDIES:
-        return _INCIDENT_REMEDIES[harm]
+    if alarm.trial.incident is not None:
+        is_missing = harm in (Harm.PARTIAL_WRITE, Harm.UNFINISHED_WRITE) and not alarm.retry
+        if is_missing and alarm.trial.is_of_worker:
+            return "keep a job in its queue until it is done, and deliver it again after a timeout"
+        is_of_job = alarm.culprit.late.tables.issuperset(alarm.tables)
+        if is_missing and is_of_job and alarm.culprit.prompt.facts:
+            return "store the job in the write's transaction, as in an outbox, until it is done"
+        if harm in _INCIDENT_REMEDIES:
+            return _INCIDENT_REMEDIES[harm]
     remedy = _REMEDIES[harm]
     if harm is Harm.LOST_UPDATE and _outlives_deletion(alarm):
         remedy = "add a foreign key, or read the record {lock} before the write"

@@ -17,14 +17,18 @@ from planc_runtime.interfaces.client import Reply
 from planc_runtime.optional.databases.contents import DatabaseError
 from planc_runtime.optional.overlaps.answers import is_broken, is_throttled
 from planc_runtime.optional.overlaps.broken_reads import distinct
-from planc_runtime.optional.overlaps.incidents import Incidents
+from planc_runtime.optional.overlaps.changes import Place, tables_at
+from planc_runtime.optional.overlaps.incident_timing import OUTAGE, IncidentTiming
+from planc_runtime.optional.overlaps.incidents import LONGEST_REPAIR, Incidents
 from planc_runtime.optional.overlaps.interruption_trials import Interruptions
+from planc_runtime.optional.overlaps.lost_jobs import undone
 from planc_runtime.optional.overlaps.oracle import Difference, Outcome
-from planc_runtime.optional.overlaps.points import Point, commits_of_records, points_of, tables_of
+from planc_runtime.optional.overlaps.points import tables_of
 from planc_runtime.optional.overlaps.repeatability import repeatable_run
 from planc_runtime.optional.overlaps.runs import Run, Runner
 from planc_runtime.optional.overlaps.sql_traces import named_in
 from planc_runtime.optional.overlaps.stages import Entry, Stage
+from planc_runtime.optional.overlaps.stale_reads import StaleReads
 from planc_runtime.optional.overlaps.trials import (
     Advisory,
     Alarm,
@@ -35,16 +39,16 @@ from planc_runtime.optional.overlaps.trials import (
     Trial,
     Void,
 )
+from planc_runtime.optional.overlaps.views import View
 from planc_runtime.plan.actions import Fault
-from planc_runtime.plan.upgrades import Upgrade
 from planc_vocabulary.overlaps import Harm, Incident
 
-_OUTAGE = 1.0
-"""The most seconds for which an outage awaits the answer to its write."""
 _PATIENCE, _POLL = 30.0, 0.1
 """Seconds in which a write must work again, in addition to the time for some starts."""
 _SUCCESSES = 2
 """Each worker of a service may have to notice a broken connection of its own."""
+_LAST_ATTEMPT = 0.75
+"""The share of its time after which a caller that makes several attempts has sent a retry."""
 
 
 class IncidentTrials(Interruptions):
@@ -53,30 +57,46 @@ class IncidentTrials(Interruptions):
     ) -> None:
         super().__init__(runner, incidents.services, tally, whole)
         self._incidents = incidents
-        self._was_disturbed = self._is_polled = False
+        self._stale_reads = StaleReads(runner, incidents, self._write)
+        self._was_disturbed = False
         self._sound_reads: list[Entry] = []
+        self._running: list[ClusterNode] = []
+        """The services that were up before the incident. One may exit because of it."""
         self.pending = [
             trial
             for turn, fault in enumerate(incidents.faults)
-            for trial in _trials(fault, turn, is_witness=is_witness)
+            for trial in self._trials(fault, turn, is_witness=is_witness)
             if trial.is_thorough or not incidents.is_slow(fault)
         ]
 
-    @property
-    def _servers(self) -> list[ClusterNode]:
-        return list(self._entry.call.nodes)
+    def _trials(self, fault: Fault, turn: int, *, is_witness: bool) -> Iterator[Trial]:
+        """Those that restart the service come last, because they may end its sessions."""
+        trial = Trial(Method.INCIDENT, Rank(Round.INCIDENTS, turn=turn), incident=fault)
+        if fault.kind != Incident.UPGRADE and self._incidents.hits_worker(fault, self._entry):
+            # Only a write with a job reaches a worker, unless the block has no such write.
+            has_job = bool(self._entry.late.places)
+            is_stand_in = is_witness and not any(e.late.places for e in self._runner.session.writes)
+            if has_job and fault.kind in (Incident.CRASH, Incident.RESTART):
+                yield trial._replace(is_of_worker=True)
+            if is_stand_in or (has_job and fault.kind != Incident.CRASH):
+                yield trial
+            return
+        yield trial
+        if fault.kind not in (Incident.PAUSE, Incident.ISOLATE):
+            rank = Rank(Round.RESTARTS if is_witness else Round.MORE_RESTARTS, turn=turn)
+            yield trial._replace(rank=rank, is_thorough=True)
 
     async def attempt(self, trial: Trial) -> list[Alarm]:
         try:
             return await self._attempt(trial)
         except Void:
             # The late work of the last run may have held a lock, or the hold caused a timeout.
-            await asyncio.sleep(_OUTAGE)
+            await asyncio.sleep(OUTAGE)
             assert trial.incident is not None
-            is_crash = trial.incident.kind == Incident.CRASH
+            is_crash = trial.incident.kind == Incident.CRASH and not trial.is_of_worker
             return await self._attempt(trial._replace(is_thorough=trial.is_thorough or is_crash))
 
-    async def _attempt(self, trial: Trial) -> list[Alarm]:
+    async def _attempt(self, trial: Trial, stall: float | None = None) -> list[Alarm]:
         runner, fault = self._runner, trial.incident
         assert fault is not None
         nodes = self._incidents.nodes_of(fault)
@@ -84,119 +104,65 @@ class IncidentTrials(Interruptions):
             raise Void
         if trial.is_thorough and (runner.is_patient or not self._sound_reads):
             self._sound_reads = await self._working_reads()
-        stage, starts = await runner.session.stage(self._start), self._services.starts
-        self._was_disturbed, self._is_polled = (
-            fault.kind in (Incident.PAUSE, Incident.RESTART),
-            False,
-        )
-        if fault.kind == Incident.PAUSE:
-            reply = await self._send_in_stall(stage, nodes, self._incidents.seconds_of(fault))
+        stage, old_view = await self._prepare(trial, fault)
+        starts, failed_after = self._services.starts, None
+        self._running = [each for each in self._services.nodes if each.running]
+        timing = IncidentTiming(runner, self._incidents, self._whole, stage, nodes)
+        self._was_disturbed = not trial.is_of_worker
+        if trial.is_of_worker:
+            reply = await timing.before_end_in_job(fault.kind)
+        elif fault.kind == Incident.PAUSE:
+            reply, failed_after = await timing.in_stall(stall or self._incidents.seconds_of(fault))
+        elif fault.kind == Incident.ISOLATE:
+            reply = await timing.in_isolation()
         elif fault.kind == Incident.RESTART:
-            reply = await self._send_in_outage(stage, nodes, trial)
-        elif (answer := await self._send_before_end(stage, nodes, trial)) is None:
+            reply = await timing.in_outage(trial)
+        elif (answer := await timing.before_end(trial)) is None:
             return []
         else:
-            reply = answer
+            reply, self._was_disturbed = answer, False
         if starts != self._services.starts:
             await runner.sender.close()
         run = await self._read_outcome(stage, reply, fault)
         alarm = Alarm(Advisory.REMAINDER, self._entry, trial, run, (), {"whole": self._whole})
+        alarms = await self._judge_and_recover(alarm, nodes, old_view)
+        if failed_after and stall is None and self._difference(run):
+            # The caller has given up its retries. A shorter stall lets the last of them succeed.
+            shorter = await self._attempt(trial, _LAST_ATTEMPT * failed_after)
+            return shorter if any(each.fails for each in shorter) else alarms
+        return alarms
+
+    async def _prepare(self, trial: Trial, fault: Fault) -> tuple[Stage, View]:
+        """Also return the answers of the reads that have filled a cache, if one may be hit."""
+        may_be_stale = not trial.is_thorough and self._incidents.may_hit_cache(fault, self._entry)
+        if may_be_stale and await self._stale_reads.study(self._start):
+            return await self._stale_reads.fill(self._start)
+        return await self._runner.session.stage(self._start), {}
+
+    async def _judge_and_recover(
+        self, alarm: Alarm, nodes: Sequence[ClusterNode], old_view: View
+    ) -> list[Alarm]:
+        runner, run = self._runner, alarm.run
         alarms = await self._judge(alarm)
-        remainder = next((each for each in alarms if self._needs_retry(each)), None)
         if self._incidents.unrecoverable.intersection(nodes):
             # That is reported already, and waiting for it again would cost a minute per write.
-            await self._services.restart(self._servers)
-            await runner.sender.close()
-        if failure := await self._await_recovery(self._sound_reads if trial.is_thorough else ()):
+            await self._restart_all()
+        if old_view and self._is_acknowledged(run) and not any(each.fails for each in alarms):
+            alarms += await self._judge_cache(alarm, old_view)
+        remainder = next((e for e in alarms if e.kind is Advisory.REMAINDER), None)
+        view = await self._view_of_job(remainder) if remainder else {}
+        if failure := await self._await_recovery(alarm):
             if runner.is_patient:
                 self._incidents.unrecoverable.update(nodes)
-            await self._services.restart(self._servers)
-            await runner.sender.close()
-            return [*alarms, replace(alarm, kind=Harm.NO_RECOVERY, broken=failure)]
+            await self._restart_all()
+            return [*alarms, failure]
         if remainder and (difference := self._difference(remainder.run)):
-            await self._return_to(remainder.run)
-            alarms = await self._judge_retry(remainder, difference)
-        if runner.invariants.checks and not stage.start.is_fresh:
+            alarms.remove(remainder)
+            alarms += await self._judge_remainder(remainder, difference, view)
+        if runner.invariants.checks and not run.stage.start.is_fresh:
             await runner.session.return_to(run.end)
             alarms += alarm.of_violations(await runner.violations(run))
         return alarms
-
-    async def _send_in_stall(
-        self, stage: Stage, nodes: Sequence[ClusterNode], seconds: float
-    ) -> Reply:
-        async with self._incidents.paused(nodes):
-            call = asyncio.create_task(self._runner.send(stage, self._write))
-            await asyncio.wait([call], timeout=seconds)
-        reply = await call
-        # An attempt that the service has given up may still be on its way.
-        await asyncio.sleep(self._runner.session.quiet)
-        return reply
-
-    async def _send_in_outage(
-        self, stage: Stage, nodes: Sequence[ClusterNode], trial: Trial
-    ) -> Reply:
-        """A service that acknowledges a write without its database has it only in memory."""
-        await self._incidents.stop(nodes)
-        call = asyncio.create_task(self._runner.send(stage, self._write))
-        await asyncio.wait([call], timeout=_OUTAGE + self._whole.answered - self._whole.began)
-        is_acknowledged = call.done() and self._entry.acknowledgement.matches(call.result())
-        crashed = []
-        if is_acknowledged or trial.is_thorough:
-            crashed = [node for node in self._mortal_servers() if node not in nodes]
-            await self._incidents.crash(crashed)
-        if crashed and trial.is_thorough:
-            await self._services.start_alone(crashed)
-            crashed = []
-        await self._services.restart(nodes)
-        await self._services.restart(crashed)
-        return await call
-
-    def _mortal_servers(self) -> list[ClusterNode]:
-        """Return the nodes of the write that the block allows to crash."""
-        crashes = [fault for fault in self._incidents.faults if fault.kind == Incident.CRASH]
-        mortal = [node for fault in crashes for node in self._incidents.nodes_of(fault)]
-        return [node for node in self._servers if node in mortal]
-
-    async def _send_before_end(
-        self, stage: Stage, nodes: Sequence[ClusterNode], trial: Trial
-    ) -> Reply | None:
-        """Return None if the answer waits for the last commit, so that no crash can precede it."""
-        runner, watch = self._runner, self._runner.observer.watch
-        point = None if trial.is_thorough else self._before_last_commit(nodes)
-        hold = await watch.hold(point.matcher()) if watch and point else None
-        call = asyncio.create_task(runner.send(stage, self._write))
-        try:
-            await asyncio.wait(
-                [call], timeout=_POLL + 2 * (self._whole.answered - self._whole.began)
-            )
-            is_early = call.done() if hold else self._commits_late()
-            if hold and not is_early:
-                await hold.release()
-            if not self._entry.acknowledgement.matches(reply := await call):
-                raise Void
-            if not (trial.is_thorough or is_early or self._entry.late.tables):
-                return None
-            if isinstance(trial.incident, Upgrade):
-                await self._incidents.replace(nodes, trial.incident)
-            else:
-                await self._incidents.crash(nodes)
-        finally:
-            if hold:
-                await hold.release()
-        await self._services.restart(nodes)
-        return reply
-
-    def _before_last_commit(self, nodes: Sequence[ClusterNode]) -> Point | None:
-        machines = {node.machine for node in nodes}
-        points = [e for e in points_of(self._whole.trace) if e.statement.sender in machines]
-        if not (commits := list(commits_of_records(points, self._entry))):
-            return None
-        earlier, connection = points[: points.index(commits[-1])], commits[-1].statement.connection
-        return next((e for e in reversed(earlier) if e.statement.connection == connection), None)
-
-    def _commits_late(self) -> bool:
-        whole = self._whole
-        return not whole.trace or any(e.commits and e.time > whole.answered for e in whole.trace)
 
     async def _read_outcome(self, stage: Stage, reply: Reply, fault: Fault) -> Run:
         """A database without a readiness probe may still be starting. Raises StepFailed."""
@@ -223,34 +189,102 @@ class IncidentTrials(Interruptions):
         facts = {place: fact for place, fact in outcome.facts.items() if place.table in records}
         return replace(outcome, facts=facts, all_facts=facts)
 
+    def _is_acknowledged(self, run: Run) -> bool:
+        return self._entry.acknowledgement.matches(run.replies[0])
+
+    def _is_of_job(self, run: Run, difference: Difference) -> bool:
+        is_late = self._entry.late.tables.issuperset(tables_at(difference.places))
+        return is_late and self._is_acknowledged(run)
+
+    def _difference(self, run: Run) -> Difference | None:
+        """A job that is done again may leave traces of that, which count if a read shows them."""
+        found = super()._difference(run)
+        if not (found and found.harm is Harm.UNFINISHED_WRITE and self._is_of_job(run, found)):
+            return found
+        outcomes = self._outcome(run), self._outcome(self._whole)
+        if not found.needs_read and (places := undone(self._entry, found.places, *outcomes)):
+            return Difference(Harm.PARTIAL_WRITE, places)
+        return replace(found, needs_read=True)
+
+    def _undone_job(self, run: Run) -> Sequence[Place]:
+        # A write that has just turned to fresh records has no run to be compared with yet.
+        found = self._difference(run) if run.stage.start == self._whole.stage.start else None
+        is_missing = found and found.harm is Harm.PARTIAL_WRITE and self._is_of_job(run, found)
+        return found.places if found and is_missing else ()
+
+    async def _after_job(self, run: Run, seconds: float) -> Run:
+        """Wait for a job, which may be delivered again once its lease has ended."""
+        now = self._runner.observer.now
+        deadline = now() + seconds
+        while self._undone_job(run) and now() < deadline:
+            await self._start_exited()
+            await asyncio.sleep(2 * _POLL)
+            if not self._undone_job(run := await self._runner.reread(run)):
+                return await self._runner.later(run)
+        return run
+
+    async def _start_exited(self) -> None:
+        if exited := [each for each in self._running if each.killed or not each.running]:
+            await self._services.restart_in_order(exited)
+            await self._runner.sender.close()
+
     async def _judge(self, alarm: Alarm) -> list[Alarm]:
         """Reads and the retry have to wait, because the service may not have recovered yet."""
         run, observer = alarm.run, self._runner.observer
         if (first := self._difference(run)) is None:
             return []
+        # A job that is left behind would disturb the next trial, so no attempt may be hasty.
+        may_come = bool(self._services.uncalled_by([self._entry.call]))
+        job = self._entry.late.tables, _crashes_worker(alarm.trial)
         if self._runner.is_patient:
             observer.clear()
             run = await self._after_repairs(run, first)
-            self._is_polled = bool(named_in(observer.statements, run.change.tables))
+            may_come |= bool(named_in(observer.statements, run.change.tables))
+        if may_come and self._undone_job(run):
+            is_known = job in self._incidents.lost_jobs
+            run = await self._after_job(run, OUTAGE if is_known else LONGEST_REPAIR)
+            if self._undone_job(run):
+                self._incidents.lost_jobs.add(job)
         if (difference := self._difference(run)) is None:
-            return [replace(alarm, kind=Advisory.REPAIRED, places=first.places)]
+            repaired = replace(alarm, kind=Advisory.REPAIRED, places=first.places)
+            return [repaired] if self._runner.is_patient else []
         alarm = replace(alarm, run=run, places=difference.places)
-        has_failed = not self._outcome(run).acknowledged[0]
+        has_failed = not self._is_acknowledged(run)
         if difference.harm.needs_decision and (has_failed or difference.needs_read):
             return [alarm]
+        if _crashes_worker(alarm.trial) and self._undone_job(run):
+            # Many queues drop such a job on purpose, because it may not be safe to run it twice.
+            return [replace(alarm, kind=Harm.UNFINISHED_WRITE)]
         return [replace(alarm, kind=self._kind_of(run, difference))]
 
-    def _needs_retry(self, alarm: Alarm) -> bool:
-        """Fresh records cannot be brought back once the service has recovered."""
-        has_failed = not self._outcome(alarm.run).acknowledged[0]
-        return alarm.kind is Advisory.REMAINDER and has_failed and not self._start.is_fresh
+    async def _judge_cache(self, alarm: Alarm, old_view: View) -> list[Alarm]:
+        if (lag := await self._stale_reads.lag(alarm.run.stage, old_view)) is None:
+            return []
+        if lag.has_ended:
+            return [replace(alarm, kind=Advisory.REPAIRED, telltale=lag.telltale)]
+        read = lag.telltale.read
+        return [replace(alarm, kind=Harm.STALE_READ, culprit=read, telltale=lag.telltale)]
+
+    async def _view_of_job(self, remainder: Alarm) -> View:
+        difference = self._difference(remainder.run)
+        is_of_job = difference and self._is_of_job(remainder.run, difference)
+        return await self._views.read(remainder.run.stage) if is_of_job else {}
+
+    async def _judge_remainder(self, alarm: Alarm, found: Difference, view: View) -> list[Alarm]:
+        if view:
+            return await self._judge_as_it_is(alarm, found, view)
+        # Fresh records cannot be brought back once the service has recovered.
+        if self._is_acknowledged(alarm.run) or self._start.is_fresh:
+            return [alarm]
+        await self._return_to(alarm.run)
+        return await self._judge_retry(alarm, found)
 
     def _kind_of(self, run: Run, difference: Difference) -> Harm | Advisory:
-        is_late = self._entry.late.tables.issuperset(place.table for place in difference.places)
-        is_unfinished = difference.harm in (Harm.PARTIAL_WRITE, Harm.UNFINISHED_WRITE)
-        if is_unfinished and is_late and (self._is_polled or self._services.workers):
-            # The job may be delivered again once its lease has ended.
-            return Advisory.DOUBTFUL_ACKNOWLEDGEMENT
+        """A worker that does each job at least once may count its deliveries."""
+        is_repeated = difference.harm is Harm.DOUBLE_WRITE and self._is_of_job(run, difference)
+        is_own = not self._entry.prompt.tables.isdisjoint(tables_at(difference.places))
+        if is_repeated and not is_own and self._is_unread(difference):
+            return Harm.UNFINISHED_WRITE
         return super()._kind_of(run, difference)
 
     def _may_tell(self, run: Run) -> bool:
@@ -267,37 +301,39 @@ class IncidentTrials(Interruptions):
         replies = {read: await self._runner.sender.send(stage.call_of(read)) for read in reads}
         return {read: reply for read, reply in replies.items() if is_broken(reply)}
 
-    async def _await_recovery(self, reads: Sequence[Entry]) -> dict[Entry, Reply]:
-        """Repeat the write until it works, and return what keeps failing. Raises Void."""
+    async def _await_recovery(self, alarm: Alarm) -> Alarm | None:
+        """Repeat the write until it and its job work, or return what keeps failing. Raises Void."""
         runner, now = self._runner, self._runner.observer.now
+        reads = self._sound_reads if alarm.trial.is_thorough else ()
         deadline = now() + _PATIENCE + 3 * self._services.longest_start
         successes, pause = 0, _POLL / 4
         while successes < _SUCCESSES:
-            for node in self._servers:
-                await self._start_if_down(node)
-            run = await runner.alone(self._start, self._write)
+            await self._start_exited()
+            run = await self._after_job(await runner.alone(self._start, self._write), _PATIENCE / 2)
             is_refused = not (runner.has_worked(run) or is_broken(run.replies[0]))
             if is_refused and self._starts != self._services.starts:
                 # The restart may have ended the login.
                 run = await repeatable_run(runner, self._entry) or run
-            failure = {self._entry: run.replies[0]}
-            if runner.has_worked(run):
-                failure = {} if successes else await self._broken(run.stage, reads)
+            broken = {self._entry: run.replies[0]}
+            places = self._undone_job(run)
+            if places:
+                broken = {}
+            elif runner.has_worked(run):
+                broken = {} if successes else await self._broken(run.stage, reads)
             elif is_throttled(run.replies[0]):
                 raise Void
-            successes = 0 if failure else successes + 1
-            if failure and now() > deadline:
+            successes = 0 if broken or places else successes + 1
+            if not successes and now() > deadline:
                 if is_refused and self._starts != self._services.starts:
                     raise Void
-                return failure
-            if failure:
-                await asyncio.sleep(pause := min(2 * pause, _OUTAGE))
-        return {}
+                failure = replace(alarm, kind=Harm.NO_RECOVERY, broken=broken)
+                return replace(failure, run=run, places=places) if places else failure
+            if not successes:
+                await asyncio.sleep(pause := min(2 * pause, OUTAGE))
+        return None
 
 
-def _trials(fault: Fault, turn: int, *, is_witness: bool) -> Iterator[Trial]:
-    """Those that restart the service come last, because they may end its sessions."""
-    yield Trial(Method.INCIDENT, Rank(Round.INCIDENTS, turn=turn), incident=fault)
-    if fault.kind != Incident.PAUSE:
-        rank = Rank(Round.RESTARTS if is_witness else Round.MORE_RESTARTS, turn=turn)
-        yield Trial(Method.INCIDENT, rank, incident=fault, is_thorough=True)
+def _crashes_worker(trial: Trial) -> bool:
+    return (
+        trial.is_of_worker and trial.incident is not None and trial.incident.kind == Incident.CRASH
+    )

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Sequence
+from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, field
 
@@ -14,10 +14,17 @@ from planc_runtime.engine.state.eval_context import EvalContext
 from planc_runtime.engine.upgrades.version_builder import VersionBuilder
 from planc_runtime.errors import Inconclusive
 from planc_runtime.faults import process_faults
+from planc_runtime.faults.capability_checks import require
+from planc_runtime.faults.link_faults import CUT, both_ways, hosts_of, rule_for
+from planc_runtime.interfaces.backend import HasLinks
 from planc_runtime.optional.overlaps.services import Services
+from planc_runtime.optional.overlaps.stages import Entry
 from planc_runtime.plan.actions import Fault
 from planc_runtime.plan.upgrades import Upgrade
 from planc_vocabulary.overlaps import Incident
+
+LONGEST_REPAIR = 90.0
+"""Seconds in which a job must be done again, or a cache expire. Many leases last a minute."""
 
 
 @dataclass(slots=True)
@@ -28,6 +35,12 @@ class Incidents:
     context: EvalContext
     unrecoverable: set[ClusterNode] = field(default_factory=set)
     """The nodes after whose absence the service is known to stay broken."""
+    lost_jobs: set[tuple[frozenset[str], bool]] = field(default_factory=set)
+    """The tables of the jobs that have been awaited in vain, and whether their worker crashed."""
+    stale_reads: set[Entry] = field(default_factory=set)
+    """The same for reads. Such a wait is too long to be repeated in each trial."""
+    expiring_reads: set[Entry] = field(default_factory=set)
+    """The reads whose old answer is known to expire."""
 
     _nodes: dict[int, list[ClusterNode]] = field(default_factory=dict)
 
@@ -51,6 +64,30 @@ class Incidents:
     def ends_service(self, fault: Fault) -> bool:
         return any(node in self.services.nodes for node in self.nodes_of(fault))
 
+    def hits_worker(self, fault: Fault, write: Entry) -> bool:
+        """Return whether its nodes serve nobody. One that does the job may listen for a probe."""
+        services, doers = self.services, {kind.cluster for kind in write.late.commits}
+        needed = {cluster for _, cluster in services.topology.dependencies}
+        return all(
+            node in services.nodes
+            and node not in write.call.nodes
+            and (node.cluster in doers - needed or not services.listens(node))
+            for node in self.nodes_of(fault)
+        )
+
+    def may_hit_cache(self, fault: Fault, write: Entry) -> bool:
+        """Return whether the write may go on without its nodes, and leave old answers in them."""
+        is_sql = any(node.machine in self.services.sql_servers for node in self.nodes_of(fault))
+        is_called = any(node in write.call.nodes for node in self.nodes_of(fault))
+        is_during_write = fault.kind in (Incident.PAUSE, Incident.RESTART, Incident.ISOLATE)
+        return is_during_write and not (is_sql or is_called or self.hits_worker(fault, write))
+
+    def mortal_for(self, write: Entry) -> list[ClusterNode]:
+        """Return the servers of a write that the block allows to crash."""
+        crashes = (each for each in self.faults if each.kind == Incident.CRASH)
+        faults = [each for each in crashes if not self.hits_worker(each, write)]
+        return [e for e in self.services.nodes if any(e in self.nodes_of(each) for each in faults)]
+
     def is_slow(self, fault: Fault) -> bool:
         """Return whether each of its trials waits for a new version or a database's recovery."""
         is_crash_of_store = fault.kind == Incident.CRASH and not self.ends_service(fault)
@@ -66,6 +103,34 @@ class Incidents:
                 handle = await process_faults.pause(node, self.services.topology)
                 healing.push_async_callback(handle.heal)
             yield
+
+    @property
+    def can_isolate(self) -> bool:
+        return {"partition", "cut"} <= set(self.services.topology.world.capabilities)
+
+    @asynccontextmanager
+    async def isolated(
+        self, nodes: Sequence[ClusterNode], others: Collection[str] | None = None
+    ) -> AsyncIterator[Callable[[], Awaitable[None]]]:
+        """Drop the packets between some nodes and others, by default all.
+
+        TCP would send them again afterwards, unless the yielded function resets the connections.
+        """
+        topology, world = self.services.topology, self.services.topology.world
+        for kind in ("isolate", "cut"):
+            require(kind, world)
+        assert isinstance(world, HasLinks)
+        peers = hosts_of(topology.nodes()) if others is None else others
+        pairs = frozenset(both_ways(hosts_of(nodes), peers))
+
+        async def reset_connections() -> None:
+            await (await world.impair(pairs, rule_for("cut", {}))).heal()
+
+        handle = await world.impair(pairs, CUT)
+        try:
+            yield reset_connections
+        finally:
+            await handle.heal()
 
     async def stop(self, nodes: Sequence[ClusterNode]) -> None:
         await asyncio.gather(*(node.stop() for node in nodes))

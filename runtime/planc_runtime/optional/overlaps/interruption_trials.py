@@ -74,12 +74,12 @@ class Interruptions:
         self._entry = self._write.entry
         self._orders: Sequence[tuple[Write, ...]] = [(), (self._write,)]
         workers = services.workers
-        # A job may be delivered again minutes later, so a worker's statements are left alone.
+        # A job may be delivered again minutes later, so only an incident interrupts a worker.
         own = [
             point
             for point in points_of(whole.trace)
-            if not self._entry.late.tables
-            or (point.statement.time <= whole.answered and point.statement.sender not in workers)
+            if point.statement.sender not in workers
+            and (point.statement.time <= whole.answered or not self._entry.late.tables)
         ]
         losable = [each for each in own if not each.statement.is_embedded]
         commits = [each for each in losable if each.statement.commits]
@@ -102,7 +102,12 @@ class Interruptions:
         return Start(self._entry.home, self._entry.needs_fresh_records)
 
     async def study(self) -> bool:
-        if (whole := await repeatable_run(self._runner, self._entry)) is None:
+        whole = await repeatable_run(self._runner, self._entry)
+        if whole is None and self._tally.done[Method.LOST_ANSWER]:
+            # An earlier trial may have left a broken connection in a pool.
+            await self._restart_all()
+            whole = await repeatable_run(self._runner, self._entry)
+        if whole is None:
             self._tally.unrepeatable.append(self._entry)
             return False
         if whole.stage.start == self._whole.stage.start:
@@ -110,6 +115,14 @@ class Interruptions:
         self._whole, self._starts, self._twice = whole, self._services.starts, []
         await self._reads.prepare(self._start, self._orders)
         return True
+
+    async def _has_server_error(self) -> bool:
+        return is_broken((await self._runner.alone(self._start, self._write)).replies[0])
+
+    async def _restart_all(self) -> None:
+        """The node that is broken may be behind the one that gets the call."""
+        await self._services.restart_in_order([e for e in self._services.nodes if not e.killed])
+        await self._runner.sender.close()
 
     async def attempt(self, trial: Trial) -> list[Alarm]:
         runner, watch = self._runner, self._runner.observer.watch
@@ -181,7 +194,7 @@ class Interruptions:
         for pause in _RECONNECTION_PAUSES:
             await asyncio.sleep(pause)
             await self._start_if_down(node)
-            if not is_broken((await self._runner.alone(self._start, self._write)).replies[0]):
+            if not await self._has_server_error():
                 return True
         return False
 
@@ -252,13 +265,15 @@ class Interruptions:
             return difference.harm
         if not self._outcome(run).facts:
             return Advisory.DOUBTFUL_ACKNOWLEDGEMENT if self._may_tell(run) else difference.harm
-        # A service may keep statistics as best it can, in a table that none of its requests reads.
+        return Harm.UNFINISHED_WRITE if self._is_unread(difference) else difference.harm
+
+    def _is_unread(self, difference: Difference) -> bool:
+        """A service may keep statistics as best it can, in a table that no request reads."""
         session, tables = self._runner.session, tables_at(difference.places)
         statements = (each for entry in session.entries.values() for each in entry.statements)
         is_read = any(mentions(each, tables) for each in statements if not each.changes)
         is_log = self._runner.observer.relevance.bookkeeping.logs.issuperset(tables)
-        is_unread = (is_log or bool(session.reads)) and not is_read
-        return Harm.UNFINISHED_WRITE if is_unread else difference.harm
+        return (is_log or bool(session.reads)) and not is_read
 
     def _may_tell(self, run: Run) -> bool:
         """Return whether the words of the response may report an error that its status does not."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from planc_runtime.optional.overlaps.changes import Aspect, Change, Place
-from planc_runtime.optional.overlaps.oracle import Outcome, Serial
+from planc_runtime.optional.overlaps.oracle import Outcome, Serial, is_missing
 from planc_runtime.optional.overlaps.scripts import new_values
 from planc_runtime.optional.overlaps.stages import Entry
 
@@ -20,6 +20,26 @@ def lost_jobs(writes: Sequence[Entry], trial: Outcome, serial: Serial) -> list[P
         return []
     places = abandoned(writes, trial.change, [each.change for each in serial])
     return sorted(each for each in places if is_lost(each, serial.ab) and is_lost(each, serial.ba))
+
+
+def undone(write: Entry, places: Sequence[Place], trial: Outcome, whole: Outcome) -> list[Place]:
+    """Return those of some differences that show a job which has not come to its end.
+
+    A job that was done at its second attempt differs too, as in its count of attempts.
+    """
+    early = abandoned([write], trial.change, [whole.change]) | {
+        Place(Aspect.VALUES, cell.table, column=cell.column)
+        for cell, value in write.late.unfinished
+        if value in new_values(trial.change, cell.table, cell.column)
+    }
+
+    def is_undone(place: Place) -> bool:
+        if place.aspect is Aspect.SENT:
+            return trial.sent[place] < whole.sent[place]
+        is_absent = is_missing(place, trial.facts, whole.facts)
+        return is_absent or place.aspect is Aspect.CELL or place in early
+
+    return [each for each in places if each.table in write.late.tables and is_undone(each)]
 
 
 def abandoned(writes: Sequence[Entry], trial: Change, serial: Sequence[Change]) -> set[Place]:

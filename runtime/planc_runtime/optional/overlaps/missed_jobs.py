@@ -49,9 +49,12 @@ class MissedJobs:
         known = parts_of([*write.change.facts, *write.sent, *write.late.places])
         # Workers of several clusters may share a queue.
         known_sql = {kind.sql for kind in write.late.commits}
+        # A server behind a gateway gets no call either, but its commits are those of the request.
+        first = self.study.ledger.kinds_of(each for each in write.statements if each.sql)
+        of_request = first.keys() - self.study.ticks.idle
 
         def is_further(posting: Posting) -> bool:
-            kinds = [kind for kind in posting.kinds if kind.cluster in silent]
+            kinds = [kind for kind in posting.kinds - of_request if kind.cluster in silent]
             if posting.part in known:
                 return posting.is_late and any(kind.sql not in known_sql for kind in kinds)
             # A known job may take another path after a restore, as when its file is gone.

@@ -14,6 +14,7 @@ from planc_runtime.engine.nodes.probe_client import ProbeClient, ProbeFailed
 from planc_runtime.engine.nodes.topology import Topology
 from planc_runtime.engine.startup.start_waiter import StartWaiter
 from planc_runtime.errors import CannotRun, StepFailed
+from planc_runtime.interfaces.backend import ReportsListeners
 from planc_runtime.optional.overlaps.sender import Call
 
 _PROBE = HttpRequest("GET", "/planc-probe")
@@ -27,6 +28,7 @@ class Services:
     factory: ClientFactory
     waiter: StartWaiter
     stores: Collection[str]
+    sql_servers: Collection[str]
     longest_start: float = 0.0
     """The most seconds that a restart has taken."""
 
@@ -38,12 +40,22 @@ class Services:
 
     @property
     def starts(self) -> int:
-        return sum(each.starts for each in self.nodes)
+        """It counts the starts that may end a login. A cache may hold the sessions."""
+        caches = set(self.stores).difference(self.sql_servers)
+        nodes = (*self.nodes, *(each for each in self.topology.nodes() if each.machine in caches))
+        return sum(each.starts for each in nodes)
 
     @property
     def workers(self) -> set[str]:
         """The machines of the nodes without ports."""
         return {e.machine for e in self.nodes if not e.placement.ports and len(self.nodes) > 1}
+
+    def listens(self, node: ClusterNode) -> bool:
+        """A server may declare no port, and a worker may share its image's."""
+        world = self.topology.world
+        if node.running and isinstance(world, ReportsListeners):
+            return bool(world.listeners(node.machine))
+        return bool(node.placement.ports)
 
     def cluster_of(self, machine: str) -> str:
         return self.topology.node_on(machine).cluster
@@ -83,6 +95,12 @@ class Services:
             message = f"after a write was interrupted, {error.message}"
             raise StepFailed(message, help=error.help) from None
         self.longest_start = max(self.longest_start, time.monotonic() - began)
+
+    async def restart_in_order(self, nodes: Collection[ClusterNode]) -> None:
+        """Start each cluster after those that it depends on."""
+        clusters = dict.fromkeys(node.cluster for node in nodes)
+        for name in sorted(clusters, key=lambda each: -len(self.topology.dependants_of(each))):
+            await self.restart([node for node in nodes if node.cluster == name])
 
     async def start_alone(self, nodes: Collection[ClusterNode]) -> None:
         """Start nodes, and let them get far enough to miss a database that is down."""

@@ -5,11 +5,15 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Awaitable, Callable, Sequence
+from contextlib import closing
 from itertools import count, zip_longest
 from typing import NamedTuple
 
+from planc_host.node_networks import NodeNetworks, RunningNode
 from planc_runtime.engine.clients.factory import ClientFactory
+from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.startup.start_waiter import StartWaiter
+from planc_runtime.interfaces.node import HasPid
 from planc_runtime.optional.databases.contents import Contents, Counters, DatabaseError, Databases
 from planc_runtime.optional.overlaps.bookkeeping import Bookkeeping
 from planc_runtime.optional.overlaps.changes import Aspect, change_between
@@ -40,6 +44,7 @@ class TableStates:
         self._databases: Databases | None = None
         self._states: list[_State] = []
         self._error: str | None = None
+        self._links: dict[tuple[str, str], None] = {}
         self.requests: dict[str, Callable[..., Awaitable[object]]] = {
             "describe_tables": self._describe,
             "save_tables": self._save,
@@ -50,6 +55,7 @@ class TableStates:
             "await_tables": self._await_changes,
             "await_effect": self._await_effect,
             "await_late_work": self._await_late_work,
+            "describe_links": self._describe_links,
         }
 
     async def _open(self) -> Databases:
@@ -60,7 +66,9 @@ class TableStates:
     async def _ledger(self) -> Ledger:
         """A held cluster reports no SQL, so each poll of the tables stands for a commit."""
         databases, clients = await self._open(), self._clients
-        services = Services(clients.topology, clients, self._waiter, databases.nodes)
+        services = Services(
+            clients.topology, clients, self._waiter, databases.nodes, databases.servers
+        )
         observer = Observer(databases, None, Relevance(), MockEffects([]), time.monotonic)
         return Ledger(observer, services.cluster_of, services.workers)
 
@@ -132,6 +140,24 @@ class TableStates:
             "session_tables": sorted(bookkeeping.keyed_by_credential),
         }
 
+    async def _describe_links(self) -> dict[str, object]:
+        """Return which clusters have connected to which so far, and which have an open port."""
+        clusters = self._clients.topology.clusters
+        # The sockets of a shared network count for its first cluster, which should be its server.
+        names = sorted(
+            clusters, key=lambda name: not any(e.placement.ports for e in clusters[name])
+        )
+        nodes = [
+            RunningNode(name, _addresses(node), node.node.pid)
+            for name in names
+            for node in clusters[name]
+            if node.running and isinstance(node.node, HasPid)
+        ]
+        with closing(NodeNetworks(nodes)) as networks:
+            networks.sample()
+            self._links |= networks.links
+            return {"links": list(self._links), "listeners": list(filter(networks.ports, names))}
+
     async def _save(self) -> int:
         try:
             databases = await self._open()
@@ -183,3 +209,7 @@ def _touches(before: Contents, after: Contents) -> list[tuple[str, str, str]]:
         for place in change_between(before, after).facts
         if place.aspect is not Aspect.VALUES
     ]
+
+
+def _addresses(node: ClusterNode) -> tuple[str, ...]:
+    return tuple(filter(None, (node.placement.address, node.placement.address6)))

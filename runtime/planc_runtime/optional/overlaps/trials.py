@@ -135,6 +135,8 @@ class Alarm:
 
     @property
     def is_undecided(self) -> bool:
+        if self.kind is Harm.STALE_READ and self.trial.incident is not None:
+            return False  # The entry has had its time to expire.
         return isinstance(self.kind, Harm) and self.kind.needs_decision and not self.is_forbidden
 
     @property

@@ -139,19 +139,19 @@ class Views:
 
 def telltale_among(view: View, equal_runs: Sequence[View]) -> Telltale | None:
     """Return a read that differs in a value on which some equal runs agree."""
-    return next(_telltales(view, equal_runs), None)
+    return next(telltales(view, equal_runs), None)
 
 
 def _values_unlike(view: View, equal_runs: Sequence[View]) -> set[_Value]:
     """These runs are too close together to show which values follow the clock."""
     return {
         (each.read, each.path)
-        for each in _telltales(view, equal_runs)
+        for each in telltales(view, equal_runs)
         if sorted(map(masked, each.now)) != sorted(map(masked, each.in_series))
     }
 
 
-def _telltales(view: View, equal_runs: Sequence[View]) -> Iterator[Telltale]:
+def telltales(view: View, equal_runs: Sequence[View]) -> Iterator[Telltale]:
     for read, reply in view.items():
         stable, leaves = _stable_leaves(each[read] for each in equal_runs), _shown_by(reply)
         for path, values in stable.items():

@@ -56,7 +56,9 @@ async def explore_together(
             mocks = [each for each in run.topology.mocks.values() if isinstance(each, MockServer)]
             effects = stack.enter_context(closing(MockEffects(mocks)))
             observer = Observer(databases, watch, Relevance(), effects, run.context.now)
-            services = Services(run.topology, factory, statements.waiter, databases.nodes)
+            services = Services(
+                run.topology, factory, statements.waiter, databases.nodes, databases.servers
+            )
             ledger = Ledger(observer, services.cluster_of, services.workers)
             session = Session(block, earlier, sender, ledger)
             evaluate = partial(evaluator.evaluate_expectation, window=None)

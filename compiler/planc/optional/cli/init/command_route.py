@@ -39,6 +39,7 @@ def command_line(folder: Path, proposal: Proposal | None, given: Namespace) -> s
     words = options.words()
     words += [] if given.record is None else ["--record", given.record]
     words += (word for each in given.har or () for word in ("--har", each))
+    words += ["--load"] * given.load
     return printable(init_command(folder, *words))
 
 
@@ -82,7 +83,7 @@ def init_service(folder: Path, options: StartOptions, given: Namespace) -> int:
     try:
         sessions = service.start(NoticeDisplay(), announce, session.attend if session else None)
         writer = PlanWriter(folder, sessions, project, {}, service)
-        writer.write(session)
+        writer.write(session, with_load=given.load)
     except NotObserved as error:
         problem = str(error).replace("\n", "\n    ")
         raise UsageError(

@@ -130,7 +130,7 @@ def _observe(
     writer = PlanWriter(folder, sessions, project, missing)
     try:
         with naming_drivers(root, project.config) as config, place.sessions(root, config):
-            writer.write(session)
+            writer.write(session, with_load=given.load)
     except UsageError as error:
         if given.record is not None or writer.plans:
             raise

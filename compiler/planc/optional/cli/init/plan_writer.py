@@ -1,4 +1,4 @@
-"""The plans of `planc init`: first that of the recording, and then a load where one is needed."""
+"""The plans of `planc init`: that of the recording, and then a load if one is needed or wanted."""
 
 from __future__ import annotations
 
@@ -48,10 +48,10 @@ class PlanWriter:
         self.plans: list[str] = []
         """The paths of the plans that have been saved."""
 
-    def write(self, session: StorySession | None) -> None:
+    def write(self, session: StorySession | None, *, with_load: bool) -> None:
         """Raises NotObserved as long as nothing is saved, and UsageError."""
         try:
-            if session is None or not self._from_recording(session):
+            if session is None or not self._from_recording(session, with_load=with_load):
                 self._from_guesses()
         except NotObserved as error:
             if not self.plans:
@@ -61,7 +61,7 @@ class PlanWriter:
                 "fix that, and run the command again",
             ) from error
 
-    def _from_recording(self, session: StorySession) -> bool:
+    def _from_recording(self, session: StorySession, *, with_load: bool) -> bool:
         if (plan := self._story_plan(session)) is None:
             return False
         if not plan.story.requests:
@@ -71,10 +71,9 @@ class PlanWriter:
             plan, may_take_main=plan.story.stores.has_tables and not self._main_must_stay
         )
         path = load_path(self._root, self._main)
-        if plan.blind_spot or (self._root / path).exists():
-            announce(
-                printable(f"learning a load for {path}, because {plan.blind_spot or 'it has one'}")
-            )
+        if with_load or plan.blind_spot or (self._root / path).exists():
+            reason = "" if with_load else f", because {plan.blind_spot or 'it has one'}"
+            announce(printable(f"learning a load for {path}{reason}"))
             self._save_load(plan)
             self._accept_loaded_writes(plan, files)
         KeptRecording(self._root).mark_used()
@@ -155,7 +154,6 @@ class PlanWriter:
             story_text = beside.text(project.use) if beside else ""
             record_again(self._sessions, project, announce, story_text)
         elif beside and beside.can_stand_alone and project.plan.gaps == [NO_WRITE]:
-            beside.has_load = False
             note = (
                 f"{path} is not written, because a load could check none of these writes; "
                 "only the incidents in the first plan are tested"

@@ -94,6 +94,11 @@ def main(arguments: Sequence[str]) -> int:
         action="store_true",
         help="write the plan for a stack from its files alone, without starting it",
     )
+    parser.add_argument(
+        "--load",
+        action="store_true",
+        help="also learn a second plan, in which many clients repeat the writes under faults",
+    )
     engine_options.add_option(parser)
     parser.add_argument(
         "--nodes",
@@ -133,6 +138,11 @@ def main(arguments: Sequence[str]) -> int:
     if is_asked and is_bundled:
         raise UsageError(
             "a recording is replayed against your own service", "leave out --example or --system"
+        )
+    if given.load and (is_bundled or given.no_start or given.nodes is not None):
+        raise UsageError(
+            "--load learns from your own running service",
+            "leave out --load, or else --example, --system, --no-start and --nodes",
         )
     if given.nodes is not None:
         return _init_cluster(folder, given)

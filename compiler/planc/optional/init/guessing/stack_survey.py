@@ -25,12 +25,12 @@ from planc.optional.init.guessing.path_search import (
 from planc.optional.init.guessing.source_hints import read_source_hints
 from planc.optional.init.guessing.visitor import Sender, Visitor
 from planc.optional.init.recording.survey.entries import MAX_ENTRIES, NEEDS_LOGIN, Entry, Guesses
-from planc.optional.init.recording.survey.node_networks import NodeNetworks, running_nodes
 from planc.optional.init.recording.survey.open_doors import STARTS_WITHIN, open_ports, responding
 from planc.optional.init.recording.survey.openapi_requests import Api
 from planc.optional.init.starting.survey_exchange import dumps
 from planc_formats.json_schema import Document
 from planc_formats.optional.compose.stack import plan_name
+from planc_host.node_networks import NodeNetworks, running_nodes
 
 _SECONDS_PER_ENTRY = 240.0
 """The time after which a sender gives up. The trials end sooner by themselves."""

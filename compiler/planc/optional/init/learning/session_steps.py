@@ -22,11 +22,11 @@ from planc.optional.init.learning.stores.system_stores import SystemStores
 from planc.optional.init.recording.exchanges import GRPC, Answer, Door, SentRequest
 from planc.optional.init.recording.plan_client import send_to
 from planc.optional.init.recording.survey.entries import Entry
-from planc.optional.init.recording.survey.node_networks import NodeNetworks, running_nodes
 from planc.optional.init.recording.survey.open_doors import STARTS_WITHIN, responding
 from planc.optional.init.starting.stack_facts import has_containers
 from planc.optional.init.starting.survey_exchange import dumps, progress_file
 from planc_formats.optional.compose.stack import Stack
+from planc_host.node_networks import NodeNetworks, running_nodes
 
 _QUIET_SECONDS = 1.0
 """Seconds without requests, after which only lasting connections are still open."""

@@ -20,8 +20,8 @@ from planc.optional.init.guessing.path_search import PathProbe
 from planc.optional.init.guessing.visitor import Visitor
 from planc.optional.init.recording.exchanges import Door, SentRequest
 from planc.optional.init.recording.plan_client import ask
-from planc.optional.init.recording.survey.node_networks import NodeNetworks, running_nodes
 from planc.optional.init.recording.survey.open_doors import STARTING
+from planc_host.node_networks import NodeNetworks, running_nodes
 from planc_runtime.clients.errors import NoResponse, NotSent
 
 OPENS_WITHIN = 120

@@ -45,6 +45,10 @@ class Stores:
     session_tables: Sequence[str] = ()
     has_sql: bool = True
     has_workers: bool = False
+    links: Sequence[tuple[str, str]] = ()
+    """The pairs of a service and one that it has connected to."""
+    listeners: Sequence[str] = ()
+    """The services that have an open port."""
 
 
 class NotRestored(Exception):
@@ -106,4 +110,11 @@ class RunningStack:
         """Look for databases. A table that has held one of the cookies is one of sessions."""
         found: dict[str, Any] = self._cluster.ask("describe_tables", cookies=list(cookies))
         servers = (service_of(self._cluster.on_host(host)) for host in found.pop("servers"))
-        return Stores(sql_servers=list(dict.fromkeys(servers)), **found)
+        network: dict[str, Any] = self._cluster.ask("describe_links")
+        names = {node["cluster"]: service_of(node) for node in self._cluster.nodes}
+        return Stores(
+            sql_servers=list(dict.fromkeys(servers)),
+            links=[(names[client], names[server]) for client, server in network["links"]],
+            listeners=[names[each] for each in network["listeners"]],
+            **found,
+        )

@@ -14,6 +14,7 @@ from planc.optional.init.binding.steps import Fixed, MadeUp, Step
 from planc.optional.init.starting.stack_facts import has_containers, long_running
 from planc.optional.init.starting.stack_names import StackNames
 from planc.optional.init.story.call_printer import CallPrinter
+from planc.optional.init.story.reach import reach_of
 from planc.optional.init.story.story import Purpose, Request, Story
 from planc.syntax.printer import comment, literal
 from planc.tools.format import NotFormatted, format_source
@@ -65,17 +66,15 @@ class StoryPlan:
         self._others = [
             name for name in map(plan_name, long_running(stack, jobs)) if name not in judged
         ]
+        self._reach = reach_of(self._doors, self._others, story.stores)
         self.blind_spot = self._find_blind_spot()
         """Why the trials cannot judge the whole stack, so that it needs a load. It may be empty."""
-        self.has_load = bool(self.blind_spot)
         self._exemptions = self._find_exemptions()
 
     def _find_blind_spot(self) -> str:
         stores = self.story.stores
         if not stores.has_tables:
             return "planc found no table to compare"
-        if self._others:
-            return f"no incident of the trials hits {', '.join(self._others)}"
         if self._is_guessed:
             return "its requests are guessed"
         if stores.restore_obstacle:
@@ -151,16 +150,24 @@ class StoryPlan:
         stores, group = self.story.stores, self._names.group
         if not stores.has_tables or stores.restore_obstacle or self._is_guessed:
             return
-        yield from (f"crash {group(service)}" for service in self._doors)
-        if self.has_load:
-            return  # A worker may take minutes to repeat a job, for which the load's checks wait.
         writes = sum(request.purpose is Purpose.WRITE for request in self.story.writes)
         seconds = min(max(_ALL_STALLS // max(writes, 1), _SHORTEST_STALL), _LONGEST_STALL)
         servers = [each for each in stores.sql_servers if each not in self._doors]
-        for server in map(group, servers):
-            if FAULTS["pause"].capability not in self._missing:
-                yield f"pause {server} for {seconds}s"
-            yield from (f"restart {server}", f"crash {server}")
+        reach, missing = self._reach, self._missing.keys()
+        can_pause = FAULTS["pause"].capability not in missing
+        can_isolate = missing.isdisjoint(FAULTS[each].capability for each in ("isolate", "cut"))
+        yield from (f"crash {group(service)}" for service in self._doors)
+        for worker in map(group, reach.workers):
+            yield from (f"restart {worker}", f"crash {worker}")
+        for service in (*reach.relays, *reach.ends, *servers):
+            if can_pause:
+                yield f"pause {group(service)} for {seconds}s"
+            yield f"restart {group(service)}"
+            # Many caches and brokers keep nothing in a crash, and their users accept that.
+            if service not in reach.ends:
+                yield f"crash {group(service)}"
+            elif can_isolate:
+                yield f"isolate {group(service)}"
         if has_containers(self._stack):
             for service in map(group, servers or self._doors):
                 yield f'upgrade {service} with env PLANC_REPLACED = "1"  # It gets a new container.'
@@ -229,9 +236,11 @@ class StoryPlan:
             for request in self._printed.writes
             for slot, given in request.guessed_ids.items()
         ]
+        unreached = self._reach.unreached if any(self._incidents()) else []
         sections = {
             "the plan tests these writes:": tested,
             "it also sends:": others,
+            "no incident hits these services, because the writes did not reach them:": unreached,
             "these requests did not replay; correct their lines, or each run names them:": refused,
             "it takes these ids from a response with an equal number, so check them:": guesses,
             "it keeps these recorded values, so check them before a commit:": [*self._remaining()],

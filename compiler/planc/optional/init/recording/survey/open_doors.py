@@ -8,8 +8,8 @@ from collections.abc import Sequence
 from planc.optional.init.recording.exchanges import SentRequest
 from planc.optional.init.recording.plan_client import send_to
 from planc.optional.init.recording.survey.entries import Entry
-from planc.optional.init.recording.survey.node_networks import NodeNetworks
 from planc_formats.optional.compose.ports import WELL_KNOWN_NAMES
+from planc_host.node_networks import NodeNetworks
 
 STARTS_WITHIN = 60.0
 """The seconds in which a published port must open."""

@@ -1,0 +1,94 @@
+"""Detection of a read that keeps its old answer, because an incident has hit its cache."""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import dataclass, field, replace
+from typing import NamedTuple
+
+from planc_runtime.optional.overlaps.broken_reads import distinct
+from planc_runtime.optional.overlaps.incidents import LONGEST_REPAIR, Incidents
+from planc_runtime.optional.overlaps.runs import Runner
+from planc_runtime.optional.overlaps.stages import Entry, Stage, Start, Write
+from planc_runtime.optional.overlaps.views import Telltale, View, Views, telltales
+
+_POLL, _BRIEF = 0.5, 5.0
+"""Seconds between two reads, and those for which a read may lag without a word."""
+
+
+class Lag(NamedTuple):
+    telltale: Telltale
+    has_ended: bool
+
+
+@dataclass(slots=True)
+class StaleReads:
+    """The detector for one write. No restore reaches a cache, so all of its runs fill it alike."""
+
+    runner: Runner
+    incidents: Incidents
+    write: Write
+    _after: list[View] = field(default_factory=list)
+    """The views after the write without a fault."""
+    _changed: set[tuple[Entry, tuple[str, ...]]] = field(default_factory=set)
+    """The values that the write changes each time."""
+
+    async def study(self, start: Start) -> bool:
+        """Return whether a read shows the write, also if it has been sent just before."""
+        session = self.runner.session
+        reads = [each for each in distinct(session.reads) if each.is_view]
+        if self._after or not reads:
+            return bool(self._changed)
+        changes, views = [], []
+        for _ in range(2):
+            stage, before = await self._filled(start, reads)
+            reply = await self.runner.send(stage, self.write)
+            await self.runner.conclude(stage, [self.write], [reply])
+            views.append(await self._view(stage, reads))
+            changes.append({(each.read, each.path) for each in telltales(before, views[-1:])})
+        self._after, self._changed = views, changes[0] & changes[1]
+        return bool(self._changed)
+
+    async def fill(self, start: Start) -> tuple[Stage, View]:
+        """Prepare a start at which the cache has the answers from before the write."""
+        return await self._filled(start, [read for read, _ in self._changed])
+
+    async def lag(self, stage: Stage, before: View) -> Lag | None:
+        """Wait until the reads show the write, as they do when an entry expires."""
+        incidents, now = self.incidents, self.runner.observer.now
+        began, last = now(), None
+        old = {(each.read, each.path): each.now for each in telltales(before, self._after)}
+        while True:
+            view = await self._view(stage, list(before))
+            stale = [
+                each
+                for each in telltales(view, self._after)
+                if (value := (each.read, each.path)) in self._changed and old.get(value) == each.now
+                if each.read not in incidents.expiring_reads
+            ]
+            if not stale:
+                break
+            last = stale[0]
+            if now() > began + (_BRIEF if last.read in incidents.stale_reads else LONGEST_REPAIR):
+                incidents.stale_reads.add(last.read)
+                return Lag(last, has_ended=False)
+            await asyncio.sleep(_POLL)
+        if last is None or now() < began + _BRIEF:
+            return None
+        incidents.expiring_reads.add(last.read)
+        return Lag(last, has_ended=True)
+
+    async def _filled(self, start: Start, reads: list[Entry]) -> tuple[Stage, View]:
+        runner, observer = self.runner, self.runner.observer
+        if not start.is_fresh:
+            # The write removes the entries of the last run, and no restore brings them back.
+            await runner.alone(start, self.write)
+        stage = await runner.session.stage(start)
+        view = await self._view(stage, reads)
+        # What the reads change, such as a count of views, is no effect of the write.
+        stage = replace(stage, contents=await observer.read(), sent=observer.effects.count())
+        observer.clear()
+        return stage, view
+
+    async def _view(self, stage: Stage, reads: list[Entry]) -> View:
+        return await Views(self.runner).read(stage, among=reads)
