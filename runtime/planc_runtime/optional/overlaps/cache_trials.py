@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 from dataclasses import replace
 
+from planc_runtime.optional.overlaps.incidents import LONGEST_REPAIR
 from planc_runtime.optional.overlaps.observer import LATE_WAIT
 from planc_runtime.optional.overlaps.points import before_commits, points_of, tables_of
 from planc_runtime.optional.overlaps.relevance import CLOCK_STEP
@@ -16,6 +17,7 @@ from planc_runtime.optional.overlaps.runs import Run, Runner
 from planc_runtime.optional.overlaps.sql_traces import mentions
 from planc_runtime.optional.overlaps.stages import Entry, Stage, Start, Write
 from planc_runtime.optional.overlaps.trials import (
+    Advisory,
     Alarm,
     Method,
     Rank,
@@ -82,7 +84,8 @@ class CacheFill:
         alarm = Alarm(Harm.STALE_READ, self._read, trial, run, (), {}, order, held)
         alarms = alarm.of_violations(await runner.violations(run))
         if not alarms and (telltale := await self._lasting_telltale(run)):
-            alarms.append(replace(alarm, telltale=telltale))
+            kind = Advisory.REPAIRED if await self._expires(run) else alarm.kind
+            alarms.append(replace(alarm, kind=kind, telltale=telltale))
         await self._empty_cache()
         return alarms
 
@@ -93,6 +96,15 @@ class CacheFill:
 
     async def _view(self, stage: Stage) -> View:
         return {self._read: await self._runner.sender.send(stage.call_of(self._read))}
+
+    async def _expires(self, run: Run) -> bool:
+        """A block with incidents gives an entry the same time here as after one of those."""
+        runner, now = self._runner, self._runner.observer.now
+        end = now() + LONGEST_REPAIR * (runner.is_patient and runner.session.has_incidents)
+        while not self._read.expires and now() < end:
+            await asyncio.sleep(LATE_WAIT)
+            self._read.expires = not telltale_among(await self._view(run.stage), self._views)
+        return self._read.expires
 
     async def _lasting_telltale(self, run: Run) -> Telltale | None:
         if not self._runner.has_worked(run):

@@ -131,7 +131,7 @@ def _consequence(alarm: Alarm) -> str:
         case Harm.STALE_READ:
             seconds = LONGEST_REPAIR if alarm.trial.incident else 5
             return f"{read} keeps returning the old data for {seconds:g} s"
-        case Advisory.REPAIRED if alarm.trial.incident and alarm.telltale:
+        case Advisory.REPAIRED if alarm.telltale:
             return f"{read} returns the old data until that expires"
         case Harm.NO_RECOVERY if not alarm.broken:
             return f"the jobs of later calls no longer change {place}"

@@ -39,8 +39,6 @@ class Incidents:
     """The tables of the jobs that have been awaited in vain, and whether their worker crashed."""
     stale_reads: set[Entry] = field(default_factory=set)
     """The same for reads. Such a wait is too long to be repeated in each trial."""
-    expiring_reads: set[Entry] = field(default_factory=set)
-    """The reads whose old answer is known to expire."""
 
     _nodes: dict[int, list[ClusterNode]] = field(default_factory=dict)
 

@@ -63,7 +63,7 @@ class Session:
         self._is_whole_session = block.is_whole_session
         self._may_be_untested = block.calls_with(UNTESTED)
         self._has_invariants = bool(block.invariants)
-        self._has_incidents = bool(block.incidents)
+        self.has_incidents = bool(block.incidents)
         self._must_work_in_order: set[Entry] = set()
         """The calls with a server error after a job or in a recording, which no order excuses."""
         self.before_jobs: list[Entry] = []
@@ -248,7 +248,7 @@ class Session:
         self.entries[position] = entry
         await self._sender.log_in(call)
         await self._observe(entry, await self._remember(position), self.quiet)
-        if is_broken(entry.reply) and (self._before_slow_work or self._has_incidents):
+        if is_broken(entry.reply) and (self._before_slow_work or self.has_incidents):
             self._must_work_in_order.add(entry)
         elif is_refusal(entry.reply) and self._before_slow_work and self.may_restore:
             with suppress(RestoreFailed):

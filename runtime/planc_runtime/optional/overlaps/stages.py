@@ -60,6 +60,8 @@ class Entry:
     """Whether it executes a write statement that changes no record when it runs alone."""
     is_cached: bool = False
     """Whether it is a read that needs fewer statements when it is repeated."""
+    expires: bool = False
+    """Whether it is a read whose old answer has been seen to expire, which is slow to await."""
     is_link: bool = False
     """Whether it is a `GET` that is answered like a write. It is one if it changes a record."""
     is_read: bool = False

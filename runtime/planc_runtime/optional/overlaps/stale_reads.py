@@ -64,7 +64,7 @@ class StaleReads:
                 each
                 for each in telltales(view, self._after)
                 if (value := (each.read, each.path)) in self._changed and old.get(value) == each.now
-                if each.read not in incidents.expiring_reads
+                if not each.read.expires
             ]
             if not stale:
                 break
@@ -75,7 +75,7 @@ class StaleReads:
             await asyncio.sleep(_POLL)
         if last is None or now() < began + _BRIEF:
             return None
-        incidents.expiring_reads.add(last.read)
+        last.read.expires = True
         return Lag(last, has_ended=True)
 
     async def _filled(self, start: Start, reads: list[Entry]) -> tuple[Stage, View]:
