@@ -165,6 +165,8 @@ def _consequence(alarm: Alarm) -> str:
             return f"its response looks as usual, but its change of {place} is missing"
         case Advisory.NEEDS_RESTART:
             return "it keeps failing for 3 s, so planc restarted the service"
+        case Advisory.REMAINDER if alarm.trial.is_of_worker:
+            return f"{place} does not end as usual, which no read of the block shows"
         case Advisory.REMAINDER:
             return "it leaves a part of its rows, which breaks no read of the block"
 
