@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import asyncio
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from planc_runtime.optional.overlaps.broken_reads import distinct
+from planc_runtime.optional.overlaps.changes import change_between
 from planc_runtime.optional.overlaps.incidents import LONGEST_REPAIR, Incidents
 from planc_runtime.optional.overlaps.runs import Runner
 from planc_runtime.optional.overlaps.stages import Entry, Stage, Start, Write
@@ -84,9 +85,13 @@ class StaleReads:
             # The write removes the entries of the last run, and no restore brings them back.
             await runner.alone(start, self.write)
         stage = await runner.session.stage(start)
+        state = runner.session.state_with(stage.contents)
         view = await self._view(stage, reads)
-        # What the reads change, such as a count of views, is no effect of the write.
-        stage = replace(stage, contents=await observer.read(), sent=observer.effects.count())
+        # A read may count its views, or add a row that the write would have added.
+        if runner.session.may_restore:
+            await runner.session.return_to(state)
+        elif observer.changed(change_between(stage.contents, await observer.read()), stage.sent):
+            return await runner.session.stage(start), {}
         observer.clear()
         return stage, view
 
