@@ -39,6 +39,8 @@ class Application:
     """Shell commands that complete the installation, in its folder."""
     races: list[Race] | None = None
     """What overlapping the recorded requests must find. None means that it was not examined."""
+    fatal_incidents: list[str] = field(default_factory=list)
+    """The lines that its team would delete from the plan, because it is not built for them."""
 
     @property
     def name(self) -> str:

@@ -7,6 +7,7 @@ import os
 import subprocess
 import sys
 import time
+from collections.abc import Collection
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -32,6 +33,12 @@ def learn(project: Path) -> Learned:
     status, seconds = _planc(project, "init", "init", "--record", RECORDING)
     plan = project / "plans/stack.plan"
     return Learned(status, seconds, plan.read_text() if plan.exists() else "")
+
+
+def delete_lines(project: Path, unwanted: Collection[str]) -> None:
+    plan = project / "plans/stack.plan"
+    lines = plan.read_text().splitlines(keepends=True)
+    plan.write_text("".join(line for line in lines if line.strip() not in unwanted))
 
 
 def run(project: Path, *options: str, step: str = "run") -> Run:

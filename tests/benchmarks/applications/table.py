@@ -8,7 +8,7 @@ from pathlib import Path
 
 from .images import InstallationError
 from .manifest import Application, Race, Variant
-from .measurement import learn, run
+from .measurement import delete_lines, learn, run
 from .overlaps import Exploration, explore, replay_with_fix
 from .project import prepare
 
@@ -35,6 +35,7 @@ def measure(variant: Variant, output: Path, cache: Path) -> Iterator[Row]:
         yield Row(cells | {"verdict": "no plan"})
         return
     cells["plan lines"] = len(learned.plan.splitlines())
+    delete_lines(project, application.fatal_incidents)
     # The recording's plan alone must find a planted bug. A load is left only for other stores.
     load = "plans/stack_load.plan"
     has_load = (project / load).exists() and not variant.bug

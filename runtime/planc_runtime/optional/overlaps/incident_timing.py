@@ -11,7 +11,7 @@ from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.optional.overlaps.incidents import Incidents
-from planc_runtime.optional.overlaps.job_claims import claim_matcher, has_claim
+from planc_runtime.optional.overlaps.job_claims import begun_job_matcher
 from planc_runtime.optional.overlaps.points import Point, commits_of_records, points_of
 from planc_runtime.optional.overlaps.runs import Run, Runner
 from planc_runtime.optional.overlaps.stages import Entry, Stage
@@ -131,16 +131,17 @@ class IncidentTiming:
     async def before_end_in_job(self, kind: str) -> Reply:
         """End a worker that has taken the job, and has not done it yet.
 
-        One that claims the job in a table is held at that commit. Any other gets it from a broker,
-        and is kept from its database.
+        One that claims the job in a table is held right afterwards. Any other gets it from a
+        broker, and is kept from its database.
         """
         incidents, job, watch = self.incidents, self._entry.late, self.runner.observer.watch
         machines = {node.machine for node in self.nodes}
+        has_begun = begun_job_matcher(self.whole, machines, self.runner.session.ledger)
         reset_connections = None
         taken: asyncio.Future[SqlStatement]
         async with AsyncExitStack() as obstacle:
-            if watch and has_claim(self.whole, machines, self.runner.session.ledger):
-                hold = await watch.hold(claim_matcher(machines, self.stage.contents))
+            if watch and has_begun:
+                hold = await watch.hold(has_begun)
                 obstacle.push_async_callback(hold.release)
                 taken, seconds = asyncio.ensure_future(hold.reached()), job.limit
             else:

@@ -1,9 +1,10 @@
-"""Recognition of the commit by which a worker takes a job from a table."""
+"""Recognition of the moment at which a worker has taken a job from a table."""
 
 from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Collection
+from itertools import dropwhile
 
 from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.optional.overlaps.ledger import Ledger
@@ -32,10 +33,32 @@ def claim_matcher(
     return is_claim
 
 
-def has_claim(whole: Run, workers: Collection[str], ledger: Ledger) -> bool:
-    """Return whether such a commit comes before the rest of the job."""
-    is_claim, job = claim_matcher(workers, whole.end.contents), whole.writes[0].entry.late
-    claims = (at for at, each in enumerate(whole.statements) if is_claim(each))
-    if (first := next(claims, None)) is None:
+def begun_job_matcher(
+    whole: Run, workers: Collection[str], ledger: Ledger
+) -> Callable[[SqlStatement], bool] | None:
+    """Match the beginning of a job's work, or return None if its worker claims it in no table.
+
+    A worker may defer its stop signal only once the work has begun, so the statement after the
+    claim is preferred. That is too late if it commits.
+    """
+    tables, job = whole.end.contents, whole.writes[0].entry.late
+
+    def is_work(statement: SqlStatement) -> bool:
+        return statement.sender in workers and bool(named_in([statement], tables))
+
+    was_claim = claim_matcher(workers, tables)
+    rest = list(dropwhile(lambda each: not was_claim(each), whole.statements))[1:]
+    if not ledger.kinds_of(rest) & job.commits:
+        return None
+    is_claim, has_claimed = claim_matcher(workers, tables), False
+    if (work := next(filter(is_work, rest), None)) is None or work.commits:
+        return is_claim
+
+    def follows_claim(statement: SqlStatement) -> bool:
+        nonlocal has_claimed
+        if has_claimed:
+            return is_work(statement)
+        has_claimed = is_claim(statement)
         return False
-    return bool(ledger.kinds_of(whole.statements[first + 1 :]) & job.commits)
+
+    return follows_claim

@@ -1,7 +1,11 @@
 """A worker is held at the commit by which it takes a job, and at none of its other polls."""
 
+from unittest.mock import Mock
+
 from planc_runtime.interfaces.sql_statements import SqlStatement
-from planc_runtime.optional.overlaps.job_claims import claim_matcher
+from planc_runtime.optional.overlaps.job_claims import begun_job_matcher, claim_matcher
+from planc_runtime.optional.overlaps.ledger import Ledger
+from planc_runtime.optional.overlaps.scripts import Script
 
 
 def statement(sender, sql, *, commits=True):
@@ -28,3 +32,25 @@ def test_a_claim_in_a_transaction_is_held_at_its_commit():
         statement("worker", "update jobs set taken = true", commits=False),
         statement("worker", "COMMIT"),
     ) == [3]
+
+
+def held_at(*work):
+    """Return the SQL at which a job is interrupted, whose last statement is in its script."""
+    start = ["insert into jobs values (1)", "update jobs set taken = true"]
+    statements = [*map(statement, ("web", "worker"), start), *work]
+    ledger = Ledger(Mock(), lambda machine: machine, {"worker"})
+    script = Script(commits=ledger.kinds_of(work[-1:]))
+    whole = Mock(statements=statements, writes=[Mock(entry=Mock(late=script))])
+    whole.end.contents = ["jobs", "pages"]
+    matches = begun_job_matcher(whole, {"worker"}, ledger)
+    return matches and next(each.sql for each in statements if matches(each))
+
+
+def test_a_job_is_interrupted_when_its_work_has_begun_and_stored_nothing():
+    setting = statement("worker", "set autocommit = 1", commits=False)
+    read = statement("worker", "select * from pages", commits=False)
+    effect = statement("worker", "update pages set indexed = true")
+
+    assert held_at(setting, read, effect) == read.sql
+    assert held_at(setting, effect) == "update jobs set taken = true"
+    assert held_at() is None
