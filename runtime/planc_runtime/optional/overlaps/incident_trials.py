@@ -75,10 +75,12 @@ class IncidentTrials(Interruptions):
         if fault.kind != Incident.UPGRADE and self._incidents.hits_worker(fault, self._entry):
             # Only a write with a job reaches a worker, unless the block has no such write.
             has_job = bool(self._entry.late.places)
-            is_stand_in = is_witness and not any(e.late.places for e in self._runner.session.writes)
+            is_substitute = is_witness and not any(
+                e.late.places for e in self._runner.session.writes
+            )
             if has_job and fault.kind in (Incident.CRASH, Incident.RESTART):
                 yield trial._replace(is_of_worker=True)
-            if is_stand_in or (has_job and fault.kind != Incident.CRASH):
+            if is_substitute or (has_job and fault.kind != Incident.CRASH):
                 yield trial
             return
         yield trial
