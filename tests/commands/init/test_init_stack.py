@@ -328,6 +328,15 @@ def test_a_recording_is_never_replaced_by_a_guess(
     assert list(files()) == [Path("compose.yaml")]
 
 
+def test_a_stack_with_its_own_code_says_how_to_get_containers(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    Path("compose.yaml").write_text("services: {web: {build: ., ports: ['80:80']}}\n")
+    Path("Dockerfile").write_text("FROM scratch\n")
+    main(["init"])
+    assert "to use containers: start an engine" in capsys.readouterr().out
+
+
 def observed(
     monkeypatch: pytest.MonkeyPatch, exits: dict[str, int], missing: dict[str, str]
 ) -> str:

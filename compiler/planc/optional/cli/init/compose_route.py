@@ -32,13 +32,16 @@ from planc.optional.init.story.story_session import StorySession
 from planc.project.host_capabilities import HostCapabilities, missing_on_engine
 from planc.project.init_command import init_command
 
+# The engine may be missing, or only the package that talks to it. The remedy says which.
+NO_ENGINE = "planc cannot use a container engine"
+
 
 def init_stack(folder: Path, compose_files: Sequence[str], again: str, given: Namespace) -> int:
     """`again` is the command that generates the plan from the running stack."""
     root = Path(os.path.abspath(folder))
     project = stack_project(root, *compose_files)
     place, remedies = (engine_options.Place(), []) if project.errors else _docker(root, given)
-    failure = "there is no container engine" if remedies else "of --no-start" * given.no_start
+    failure = NO_ENGINE if remedies else "of --no-start" * given.no_start
     is_asked = bool(given.har) or given.record is not None
     offer = "" if given.no_start else _obstacle(root, project, remedies)
     proposal = proposal_for(root) if offer else None
@@ -46,6 +49,8 @@ def init_stack(folder: Path, compose_files: Sequence[str], again: str, given: Na
         option = ["--no-start"] if remedies else ["-f", compose_files[0]]
         own = init_command(folder, *option)
         print(f"{offer}; for a plan of {compose_files[0]} all the same, run `{own}`")
+        for remedy in remedies:
+            print(f"to use containers: {remedy}")
         return command_route.propose(folder, proposal, given)
     if is_asked and remedies:
         other = command_route.command_line(folder, proposal, given)
@@ -94,7 +99,7 @@ def _obstacle(root: Path, project: StackProject, remedies: Sequence[str]) -> str
         return ""
     if project.plan and all(map(is_database, project.plan.stack.services.values())):
         return "the Compose file has only databases"
-    return "there is no container engine" if remedies else ""
+    return NO_ENGINE if remedies else ""
 
 
 def _has_own_code(root: Path, project: StackProject) -> bool:
