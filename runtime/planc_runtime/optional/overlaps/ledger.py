@@ -19,7 +19,7 @@ from planc_runtime.interfaces.sql_statements import AnswerHold, SqlStatement
 from planc_runtime.optional.databases.contents import Contents
 from planc_runtime.optional.overlaps.changes import Aspect, Change, Place, change_between, parts_of
 from planc_runtime.optional.overlaps.observer import Observer
-from planc_runtime.optional.overlaps.sql_traces import mentions, without_literals
+from planc_runtime.optional.overlaps.sql_traces import mentions, named_in, without_literals
 
 STEP = 0.01
 """Seconds between two looks at the reported statements, which cost no query."""
@@ -192,6 +192,7 @@ class Recording:
         sent = observer.effects.count()
         renewals = (place for place in change.times if place.row)
         places = [*change.facts, *renewals, *(sent - self._sent)]
+        places += self._unseen_removals(statements, change)
         self._sent, self._unread = sent, []
         self.renewed |= change.stamped
         idle = set(statements)
@@ -210,6 +211,13 @@ class Recording:
             )
             self.postings.append(posting)
         self.without_effect.update(self._ledger.kinds_of(idle))
+
+    def _unseen_removals(self, statements: Sequence[SqlStatement], change: Change) -> list[Place]:
+        """A quick job deletes the row of its request from a queue before any read has seen it."""
+        inserts = [e for e in statements if e.label.startswith("INSERT") and not self._is_of_job(e)]
+        deletes = [e for e in statements if e.label.startswith("DELETE") and self._is_of_job(e)]
+        queues = named_in(deletes, named_in(inserts, self.contents.keys() - change.added.keys()))
+        return [Place(Aspect.REMOVED, table) for table in queues]
 
     def _can_change(self, statement: SqlStatement, part: Place) -> bool:
         """Simultaneous commits share a read, so their SQL has to tell their changes apart."""

@@ -54,8 +54,8 @@ class Ticks:
         part, marks = posting.part, self.marks.get(posting.part.table)
         if marks and marks.values and part.aspect in (Aspect.CELL, Aspect.REMOVED):
             # The later states of a timer's own rows may be too brief to show in the control.
-            rows = (posting.change.rows[part.table, place.row][0] for place in posting.places)
-            if all(map(marks.match, rows)):
+            rows = [posting.change.rows[part.table, e.row][0] for e in posting.places if e.row]
+            if rows and all(map(marks.match, rows)):
                 return True
         if not _is_made_like(posting, self._postings.get(part, ())):
             return False

@@ -245,3 +245,25 @@ def test_an_update_is_lost_only_if_the_next_poll_does_not_make_it(service, delay
     pair._serial = [run_with(1)] * 4
 
     assert asyncio.run(pair._after_delayed_jobs(run_with(0))).facts == {SOLD: sold}
+
+
+def test_a_job_that_has_emptied_its_queue_before_the_first_read_is_awaited(service):
+    def deliver(_):
+        post(MAIL)(service)
+        service.tables["events"].clear()
+        service.log("DELETE from events where id = 1")
+
+    def take_order(job, delay):
+        sent_by("web", insert("orders", item="tea"))(service)
+        sent_by("web", insert("events", item="tea"))(service)
+        if service.sent:
+            service.after(delay, job)
+        else:  # The first order happens to meet a poll of the worker.
+            job(service)
+
+    service.take_order = take_order
+
+    script = studied(service, deliver, delay=0.5).late
+
+    assert [kind.sql.split()[0] for kind in script.commits] == ["DELETE"]
+    assert script.seconds == pytest.approx(0.5, abs=0.1)
