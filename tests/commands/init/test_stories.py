@@ -24,6 +24,7 @@ from planc.optional.init.recording.exchanges import Recording
 from planc.optional.init.recording.kept_recording import KeptRecording
 from planc.optional.init.story.dates import relative_date
 from planc.optional.init.story.running_stack import Stores, Touch
+from planc.optional.init.story.slow_jobs import find_slow_jobs
 from planc.optional.init.story.story import Purpose, Request, Story
 from planc.optional.init.story.story_plan import StoryPlan
 from planc.optional.init.story.telling import _find_purposes, tell
@@ -556,3 +557,15 @@ def test_a_slow_job_gets_its_line(monkeypatch, delay, lines):
     assert len(re.findall(r'expect job by \S+ in "receipts" within 20s', text)) == lines
     assert [each for each in writes if each.slow_jobs] == writes[1 : 1 + lines]
     assert len(followed) == 2 * lines
+
+
+def test_a_slow_job_may_belong_to_a_link():
+    page, export = (
+        Mock(refusal="", purpose=Purpose.READ, effect=effect, slow_jobs={})
+        for effect in (set(), {Touch("tasks", "ADDED", "")})
+    )
+    stack = Mock(changes_while_idle=lambda: {"tasks": 7.0}, await_changes=lambda *_: {"tasks": 7.0})
+
+    find_slow_jobs(Mock(requests=[page, export]), stack, Mock(send=lambda _: None), None, print)
+
+    assert (page.slow_jobs, export.slow_jobs) == ({}, {"tasks": 20})

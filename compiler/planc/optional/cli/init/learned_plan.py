@@ -64,7 +64,7 @@ def suggest_runs(folder: Path, options: str) -> None:
     next_steps(
         folder,
         {
-            f"planc run{options}": "injects these faults, and checks the writes",
+            f"planc run{options}": "runs the plan, and checks the writes",
             f"planc hunt{options} --for 5m": "tries many more faults",
         },
     )

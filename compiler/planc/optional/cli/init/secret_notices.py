@@ -51,7 +51,7 @@ def keep_variables(root: Path, variables: Mapping[str, str], places: Mapping[str
     else:
         print(f"the secrets are kept in {file}, which only you can read; elsewhere, as in CI:")
     for name in variables:
-        origin = "as the options that start the service spell it"
+        origin = "the value that you gave on the command line"
         if places.get(name):
             origin = f"the recorded secret: {printable(places[name])}"
         print(f"  export {name}=...  # {origin}")

@@ -88,8 +88,9 @@ def button_name(script: Script, step: Step, label: str) -> str:
     name = snake_case(label.lower())
     if not label.isascii() or not 0 < len(name) <= _MAX_LENGTH:
         return ""
-    if "_" not in name:
-        name += f"_{'account' if step.index in script.account else noun_of(step)}"
+    noun = "account" if step.index in script.account else noun_of(step)
+    if "_" not in name and name != noun:
+        name += f"_{noun}"
     return name if name not in names_of(*CHECKED_VERBS) else ""
 
 

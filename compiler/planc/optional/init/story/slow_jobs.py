@@ -34,7 +34,8 @@ def find_slow_jobs(
     for request in requests:
         if not missing or player.send(request):
             break
-        if request.purpose is Purpose.WRITE:
+        # A link can start a job too, as "Export" does, which then has a row of its own.
+        if request.purpose is Purpose.WRITE or any(touch.adds_rows for touch in request.effect):
             for table, delay in stack.await_changes(missing, longest).items():
                 missing.remove(table)
                 request.slow_jobs[table] = _ROUNDING * ceil(2 * delay / _ROUNDING)
