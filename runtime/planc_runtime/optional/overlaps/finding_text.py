@@ -118,6 +118,9 @@ def _consequence(alarm: Alarm) -> str:
             return f"{place} and the response of {read} are as after neither serial order"
         case Harm.NOT_SERIAL if alarm.telltale:
             return f"the response of {read} is as in neither serial order"
+        case Harm.NOT_SERIAL if alarm.counterparts:
+            other = _name_of(alarm.counterparts[0])
+            return f"{place} is as after one serial order, and {other} as after the other"
         case Harm.NOT_SERIAL | Advisory.BOOKKEEPING:
             return f"{place} is as after neither serial order"
         case Advisory.MIXED_ANSWERS:
@@ -254,7 +257,7 @@ def _in_order(lines: Sequence[Line]) -> list[str]:
 
 def rows(alarm: Alarm) -> Iterator[str]:
     """Yield the damaged row after each serial order and now, the broken read, and the remedy."""
-    for place in (*alarm.places[:1], *alarm.missing[:1]):
+    for place in (*alarm.places[:1], *alarm.counterparts[:1]):
         runs = {**alarm.references, "now": alarm.run}
         # The damaged columns come first, and then the others that the calls change.
         changed = (*alarm.places, *(e for run in runs.values() for e in run.change.facts))

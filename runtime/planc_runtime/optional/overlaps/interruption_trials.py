@@ -324,7 +324,7 @@ class Interruptions:
             runs = (retried, self._whole, self._twice[-1])
             found = judge_retry(*(self._outcome(e).with_bookkeeping() for e in runs)) or found
         if lost:
-            return [replace(alarm, kind=Harm.LOST_AMOUNT, places=lost, missing=before.places)]
+            return [replace(alarm, kind=Harm.LOST_AMOUNT, places=lost, counterparts=before.places)]
         alarm = replace(alarm, kind=found.harm, places=found.places, retry=retried.replies[-1])
         if outcome.acknowledged[-1] and self._are_notes(found) and not found.needs_read:
             return [replace(alarm, kind=Advisory.MISSING_NOTE)]

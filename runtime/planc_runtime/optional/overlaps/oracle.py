@@ -72,6 +72,8 @@ class Difference:
     """The call that has overwritten the other's effect, if the tables show that."""
     needs_read: bool = False
     """Whether it counts only if a read shows it: bookkeeping, or spare rows of a failed call."""
+    counterparts: Sequence[Place] = ()
+    """If all `places` are as after one serial order, these are as after the other."""
 
 
 def judge_overlap(
@@ -210,7 +212,13 @@ def _named(places: Sequence[Place], trial: Outcome, serial: Serial) -> Differenc
     if now in (ab, ba):
         # This is the order in which one of the calls is refused.
         return Difference(Harm.LOST_UPDATE, places, int(now != ab))
-    return Difference(Harm.BOTH_SUCCEED if is_refused else Harm.NOT_SERIAL, places)
+    if is_refused:
+        return Difference(Harm.BOTH_SUCCEED, places)
+    if unexplained:
+        return Difference(Harm.NOT_SERIAL, places)
+    # Each place alone looks right, so the evidence needs one from each order.
+    counterparts = [each for each in differing(ab, ba) if each not in places]
+    return Difference(Harm.NOT_SERIAL, places, counterparts=counterparts)
 
 
 def judge_interruption(trial: Outcome, whole: Outcome) -> Difference | None:

@@ -82,7 +82,12 @@ class PairJudge:
             await self.study_again()
             difference = self._difference(run)
         if difference is not None:
-            alarm = replace(alarm, kind=difference.harm, places=difference.places)
+            alarm = replace(
+                alarm,
+                kind=difference.harm,
+                places=difference.places,
+                counterparts=difference.counterparts,
+            )
             if difference.culprit is not None:
                 alarm = replace(alarm, culprit=run.writes[difference.culprit].entry)
         if alarm.broken and is_open:

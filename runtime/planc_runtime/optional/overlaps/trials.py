@@ -123,8 +123,8 @@ class Alarm:
     broken: Mapping[Entry, Reply] = field(default_factory=dict)
     retry: Reply | None = None
     telltale: Telltale | None = None
-    missing: Sequence[Place] = ()
-    """What a lost amount should have gone to."""
+    counterparts: Sequence[Place] = ()
+    """What does not fit `places`, such as the row that a lost amount should have gone to."""
     is_forbidden: bool = False
     """Whether a line of the plan makes an advisory or an undecided harm a failure."""
 

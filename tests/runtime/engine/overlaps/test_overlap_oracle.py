@@ -375,6 +375,27 @@ def test_a_difference_without_a_name_of_its_own_counts():
     assert harms(number, number) == {Harm.NOT_SERIAL}
 
 
+def test_a_mix_of_both_orders_names_a_place_of_each():
+    def top_up(db):
+        yield
+        if db["accounts"][0]["name"] == "old":
+            db["accounts"][0]["balance"] += 10
+        return True
+
+    def close(db):
+        balance = db["accounts"][0]["balance"]
+        yield
+        db["accounts"][0]["name"] = "closed"
+        db["archive"].append({"id": next(IDS), "paid_out": balance})
+        return True
+
+    found = judge_overlap(outcome([top_up, close], (1, 0, 0, 1)), serial_runs(top_up, close))
+
+    assert found.harm is Harm.NOT_SERIAL
+    columns = {found.places[0].column, found.counterparts[0].column}
+    assert columns == {"balance", "paid_out"}
+
+
 MAIL = Place(Aspect.SENT, "mail", column="POST /mails")
 
 
