@@ -183,7 +183,10 @@ def test_redis_on_a_full_disk_takes_no_writes_until_healed(tmp_path: Path) -> No
         await redis.start()
         assert await redis.request("SET k 1") == ["+OK"]
         lease = await world.set_disk("r1", DiskRule(full=True))
-        answers = await redis.request("SET k 2", "SET k 3", "GET k")
+        # Redis postpones its write to the log while an earlier fsync is running.
+        async with asyncio.timeout(20):
+            while (answers := await redis.request("SET k 2")) == ["+OK"]:  # noqa: ASYNC110
+                await asyncio.sleep(0.05)
         assert answers is not None
         assert (await lease.heal()).hold is InjectionStatus.INSTALLED
         async with asyncio.timeout(20):
