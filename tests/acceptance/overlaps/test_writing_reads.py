@@ -80,7 +80,8 @@ def test_a_first_visit_a_log_and_a_count_of_views_are_no_writes(tmp_path):
 
     assert summary.verdict == "passed"
     assert set(summary.expectations[-1].data["writes"]) == {"member.publish", "member.ticket"}
-    assert any("member.enter, member.away, member.profile;" in each for each in summary.remarks)
+    printed = [each for each in summary.remarks if not summary.is_routine(each)]
+    assert any("member.enter, member.away, member.profile;" in each for each in printed)
 
 
 def test_two_requests_without_a_cookie_may_get_a_cart_each(tmp_path):

@@ -277,6 +277,8 @@ class Conclusion:
         reads = (each.call.name for each in session.reads if each.call.may_write)
         if idle := [name for name in reads if all(gap.call != name for gap in gaps)]:
             yield f"taken for reads, because they changed no record: {_listed(idle)}"
+        if saving := [each.entry.call.name for each in tally.writing_reads if not each.is_write]:
+            yield f"taken for reads, but they change a table: {_listed(saving)}; {DECLARE_WRITE}"
         if timed := sorted(map(_timed_text, observer.relevance.timed)):
             yield f"not tested: what a timer or an unknown job does to {_listed(timed)}"
         if silent := sorted(self.workers.silent):
@@ -295,8 +297,6 @@ class Conclusion:
         if tally.left_out and self.config.options.overlap_seconds is None:
             total = plural(tally.left_out + tally.done.total() + tally.void, "trial")
             yield f"left out: the last {tally.left_out} of {total}; `planc hunt` runs them"
-        if reads := [each.entry.call.name for each in tally.writing_reads if not each.is_write]:
-            yield f"taken for reads, but they change a table: {_listed(reads)}; {DECLARE_WRITE}"
         yield from observer.databases.unread
         if prompt := sorted(session.study.unfollowed):
             yield f"no job was awaited, because the last run showed none: {_listed(prompt)}"
