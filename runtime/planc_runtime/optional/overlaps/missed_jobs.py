@@ -56,7 +56,9 @@ class MissedJobs:
         def is_further(posting: Posting) -> bool:
             kinds = [kind for kind in posting.kinds - of_request if kind.cluster in silent]
             if posting.part in known:
-                return posting.is_late and any(kind.sql not in known_sql for kind in kinds)
+                # A script does not count the statements that the idle system sends too.
+                new = (kind for kind in kinds if kind not in first and kind.sql not in known_sql)
+                return posting.is_late and any(new)
             # A known job may take another path after a restore, as when its file is gone.
             is_unseen_job = posting.is_late and not (posting.kinds or write.late.places)
             return bool(kinds) or is_unseen_job or posting.part.aspect is Aspect.SENT

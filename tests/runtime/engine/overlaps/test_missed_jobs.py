@@ -74,6 +74,31 @@ def test_a_known_job_is_not_named(service, job, first_delay, visibility):
     assert not search(service, write, job).tables
 
 
+def pack_what_is_new(service):
+    for each in service.tables["orders"]:
+        if each["item"] == "tea":
+            each["item"] = "packed"
+    service.log("UPDATE orders set item = ? where item = ?")
+
+
+def count_runs_from_none(service):
+    """Each restore removes the timer's row, so its next upsert follows the write like a job."""
+    rows = service.tables["scheduler"]
+    if len(rows) == 1:
+        rows.append({"id": 2, "runs": 0})
+    rows[1]["runs"] += 1
+    service.log("INSERT into scheduler values (2) on conflict do update set runs = runs + 1")
+
+
+@pytest.mark.parametrize("tick", [pack_what_is_new, count_runs_from_none])
+def test_a_known_job_may_consist_of_a_statement_that_the_idle_system_sends(service, tick):
+    service.every(1.0, tick)
+    write = asyncio.run(service.studied(None))
+
+    assert write.late.places
+    assert not search(service, write, None).tables
+
+
 def test_no_write_is_sent_again_if_each_worker_has_done_a_job(service):
     write = asyncio.run(service.studied(PACK))
 
