@@ -41,6 +41,8 @@ class Application:
     """What overlapping the recorded requests must find. None means that it was not examined."""
     fatal_incidents: list[str] = field(default_factory=list)
     """The lines that its team would delete from the plan, because it is not built for them."""
+    decisions: list[str] = field(default_factory=list)
+    """The lines that its team would add, for differences that planc leaves to the plan."""
 
     @property
     def name(self) -> str:

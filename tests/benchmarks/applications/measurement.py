@@ -41,6 +41,12 @@ def delete_lines(project: Path, unwanted: Collection[str]) -> None:
     plan.write_text("".join(line for line in lines if line.strip() not in unwanted))
 
 
+def add_lines(project: Path, lines: Collection[str]) -> None:
+    plan, opening = project / "plans/stack.plan", "explore together {\n"
+    added = "".join(f"    {line}\n" for line in lines)
+    plan.write_text(plan.read_text().replace(opening, opening + added, 1))
+
+
 def run(project: Path, *options: str, step: str = "run") -> Run:
     """Each step has its own log and reports, so that it inherits no verdict."""
     reports = reports_of(project, step)

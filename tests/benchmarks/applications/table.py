@@ -8,7 +8,7 @@ from pathlib import Path
 
 from .images import InstallationError
 from .manifest import Application, Race, Variant
-from .measurement import delete_lines, learn, run
+from .measurement import add_lines, delete_lines, learn, run
 from .overlaps import Exploration, explore, replay_with_fix
 from .project import prepare
 
@@ -36,6 +36,9 @@ def measure(variant: Variant, output: Path, cache: Path) -> Iterator[Row]:
         return
     cells["plan lines"] = len(learned.plan.splitlines())
     delete_lines(project, application.fatal_incidents)
+    # Such a line could also accept the planted bug.
+    if not variant.bug:
+        add_lines(project, application.decisions)
     # The recording's plan alone must find a planted bug. A load is left only for other stores.
     load = "plans/stack_load.plan"
     has_load = (project / load).exists() and not variant.bug

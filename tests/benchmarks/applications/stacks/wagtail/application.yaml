@@ -4,3 +4,5 @@ then: ["mkdir site && PYTHONPATH=. bin/wagtail start mysite site"]
 writes: [publish a page, edit the page, delete the page]
 # Its queue never takes up a job that a killed worker has left as RUNNING.
 fatal_incidents: [crash worker]
+decisions:
+  - allow unfinished-write by web_client.publish_homepage "the page is stored before it is published, and its slug is then taken"
