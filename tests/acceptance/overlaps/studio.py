@@ -59,7 +59,7 @@ def touch(video):
     save_state(video, "raw")
 
 
-def watch(video):
+def play(video):
     for title, views in sql("select title, views from videos where id = ?", video):
         if BUGGY:
             sql("update videos set title = ?, views = ? where id = ?", title, views + 1, video)
@@ -75,8 +75,8 @@ def beat():
 
 class Handler(BaseHTTPRequestHandler):
     def do_GET(self):
-        if self.path.startswith("/watch/"):
-            watch(int(self.path.rpartition("/")[2]))
+        if self.path.startswith("/play/"):
+            play(int(self.path.rpartition("/")[2]))
         self.reply({"length": 90})
 
     def do_POST(self):

@@ -28,7 +28,7 @@ client api over http on port 8000 {
   upload()      POST "/upload" returns json.value
   rename(video) POST "/rename/{video}"
   touch(video)  POST "/touch/{video}"
-  watch(video)  GET "/watch/{video}"
+  play(video)   GET "/play/{video}"
 }
 scenario "overlaps" {
   explore together {
@@ -57,7 +57,7 @@ def test_a_job_that_undoes_the_next_call_fails_although_a_timer_has_its_table(tm
 @pytest.mark.nightly
 @pytest.mark.parametrize("product", ["sqlite", "postgres", "mariadb"])
 def test_its_fix_passes(tmp_path, product):
-    assert explore(tmp_path, "timer", ["call api.watch(video)"], product).verdict == "passed"
+    assert explore(tmp_path, "timer", ["call api.play(video)"], product).verdict == "passed"
 
 
 @pytest.mark.nightly
@@ -76,7 +76,7 @@ def test_a_declared_job_that_never_comes_is_inconclusive(tmp_path):
 
 
 @pytest.mark.parametrize("product", products("sqlite"))
-@pytest.mark.parametrize("name", ["touch", pytest.param("watch", marks=pytest.mark.nightly)])
+@pytest.mark.parametrize("name", ["touch", pytest.param("play", marks=pytest.mark.nightly)])
 def test_a_request_that_saves_the_same_values_meets_the_writes(tmp_path, name, product):
     block, arguments = [f"call api.{name}(video)"], ("run", "--calls", f"api.rename,api.{name}")
 

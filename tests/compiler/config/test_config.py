@@ -17,7 +17,7 @@ from planc.config.validation import read
 
 
 def load(tmp_path: Path, text: str) -> Config:
-    (tmp_path / "planc.yaml").write_text(text)
+    (tmp_path / "planc.yaml").write_text(text, "utf-8")
     return load_config(tmp_path)
 
 
