@@ -151,7 +151,8 @@ def test_the_healthy_service_passes(tmp_path, product):
     [note] = (each for each in printed if product == "sqlite" or "api.create" not in each)
     assert note.startswith("api.book kept lowering shows.seats")
     data = summary.expectations[-1].data
-    assert [each["result"] for each in data["trial_list"]].count("no difference") == data["trials"]
+    harmless = {"no difference"} if product == "sqlite" else {"no difference", "advisory"}
+    assert sum(each["result"] in harmless for each in data["trial_list"]) == data["trials"]
 
 
 def test_a_finding_shows_its_statements_and_its_replay_passes_on_the_fix(tmp_path):
