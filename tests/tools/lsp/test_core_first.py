@@ -22,9 +22,13 @@ async def offered(editor: Editor, lines: str) -> list[str]:
 async def test_the_core_comes_first_and_other_spellings_are_left_out(editor: Editor) -> None:
     for lines, core, extensions in (
         ("HERE", ["scenario", "workload"], ["machine", "mock"]),
-        ("service s {\nHERE\n}", ["command", "ports"], ["setup", "image"]),
-        ('scenario "s" {\nHERE\n}', ["always CONDITION", "wait"], ["never CONDITION", "repeat"]),
-        ('scenario "s" {\nexpect HERE\n}', ["history", "availability"], ["goodput"]),
+        ("service s {\nHERE\n}", ["command", "ports"], ["arg", "setup", "image"]),
+        (
+            'scenario "s" {\nHERE\n}',
+            ["stop T", "wait", "always CONDITION", "isolate T"],
+            ["never CONDITION", "repeat"],
+        ),
+        ('scenario "s" {\nexpect HERE\n}', ["history", "availability", "p99 latency"], ["goodput"]),
     ):
         labels = await offered(editor, lines)
         assert max(map(labels.index, core)) < min(map(labels.index, extensions))
