@@ -11,7 +11,7 @@ PLAN = planc.plan(
     tags=["mariadb", "isolation"],
     severity="medium",
     about="MariaDB's repeatable read reads a snapshot but writes to the newest rows, so it loses updates.",
-    version=6,
+    version=7,
 )
 
 mariadb = planc.library("@planc/mariadb.plan")

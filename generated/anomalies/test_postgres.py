@@ -10,7 +10,7 @@ PLAN = planc.plan(
     source="plans/anomalies/postgres.plan",
     tags=["postgres", "isolation"],
     severity="medium",
-    version=6,
+    version=7,
 )
 
 postgres = planc.library("@planc/postgres.plan")

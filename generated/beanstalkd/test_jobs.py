@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["queue", "disk"],
     severity="high",
     about="With -f 0, beanstalkd syncs its log before it responds. With its defaults, a power loss drops the latest jobs.",
-    version=6,
+    version=7,
 )
 
 beanstalkd = planc.library("systems/beanstalkd.py")

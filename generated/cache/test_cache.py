@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="cache team",
     tags=["cache", "measures"],
     severity="low",
-    version=6,
+    version=7,
 )
 
 cache = planc.library("systems/cache.py")

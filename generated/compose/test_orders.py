@@ -9,7 +9,7 @@ PLAN = planc.plan(
     "The order service survives the failure of its dependencies",
     source="plans/compose/orders.plan",
     severity="medium",
-    version=6,
+    version=7,
 )
 
 # > client shop over http {

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="consensus team",
     tags=["consensus"],
     severity="critical",
-    version=6,
+    version=7,
 )
 
 raft = planc.library("systems/raft.py")

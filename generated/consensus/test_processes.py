@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["consensus", "quickstart"],
     severity="critical",
     about="Uses only kills, pauses and restarts, so it runs on both the simulator and real processes.",
-    version=6,
+    version=7,
 )
 
 raft = planc.library("systems/raft.py")

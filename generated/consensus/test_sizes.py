@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["consensus", "exclusive"],
     severity="medium",
     about="Measures throughput and latency at several cluster sizes, with some members on slow links.",
-    version=6,
+    version=7,
 )
 
 raft = planc.library("systems/raft.py")

@@ -10,7 +10,7 @@ PLAN = planc.plan(
     source="plans/counter/counter.plan",
     severity="medium",
     about="With --coverage, the report shows the lines that only the crash makes run.",
-    version=6,
+    version=7,
 )
 
 counter = planc.library("systems/counter.py")

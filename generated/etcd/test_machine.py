@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["consensus", "etcd", "machine"],
     severity="high",
     about="Injects clock skew, slow and failing disks, and file descriptor exhaustion into unmodified processes.",
-    version=6,
+    version=7,
 )
 
 etcd = planc.library("@planc/etcd.plan")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["etcd", "metrics"],
     severity="medium",
     about="Scrapes the Prometheus metrics twice a second and checks the log.",
-    version=6,
+    version=7,
 )
 
 etcd = planc.library("@planc/etcd.plan")

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="storage team",
     tags=["consensus", "etcd", "grpc"],
     severity="high",
-    version=6,
+    version=7,
 )
 
 etcd = planc.library("@planc/etcd.plan")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["consensus", "etcd", "network"],
     severity="critical",
     about="Every member has its own address and network namespace. Neither root nor containers are needed.",
-    version=6,
+    version=7,
 )
 
 etcd = planc.library("@planc/etcd.plan")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["consensus", "etcd", "machine"],
     severity="critical",
     about="Acknowledged writes are on disk, and a member that cannot write does no harm.",
-    version=6,
+    version=7,
 )
 
 etcd = planc.library("@planc/etcd.plan")

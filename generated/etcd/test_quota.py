@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["consensus", "etcd", "machine"],
     severity="high",
     about="Under the NOSPACE alarm, etcd refuses writes and serves reads until an operator frees space.",
-    version=6,
+    version=7,
 )
 
 etcd = planc.library("@planc/etcd.plan")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["consensus", "etcd", "security"],
     severity="high",
     about="Uses TLS for peers and clients, with a certificate authority created for the run, and a token for each client.",
-    version=6,
+    version=7,
 )
 
 secured_etcd = planc.library("systems/secured_etcd.py")

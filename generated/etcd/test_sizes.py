@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["consensus", "etcd", "exclusive"],
     severity="medium",
     about="Measures etcd at several cluster sizes, on disks that take 3 ms to sync, and with remote members.",
-    version=6,
+    version=7,
 )
 
 growing_etcd = planc.library("systems/growing_etcd.py")

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="trust team",
     tags=["byzantine"],
     severity="medium",
-    version=6,
+    version=7,
 )
 
 jury_2 = planc.library("systems/jury.py")

@@ -14,7 +14,7 @@ PLAN = planc.plan(
     about="A tour of the faults that the simulator can inject, on a store that tolerates them.",
     seed=11,
     simulator=1,
-    version=6,
+    version=7,
 )
 
 raft = planc.library("../consensus/systems/raft.py")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["gateway", "failover"],
     severity="high",
     about="Tests four recovery policies: immediate, backoff, gradual and health-based.",
-    version=6,
+    version=7,
 )
 
 gateway = planc.library("systems/gateway.py")

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="platform team",
     tags=["gateway", "machine"],
     severity="high",
-    version=6,
+    version=7,
 )
 
 gateway = planc.library("systems/gateway.py")

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="security team",
     tags=["security", "gateway"],
     severity="critical",
-    version=6,
+    version=7,
 )
 
 gateway = planc.library("systems/gateway.py")

@@ -10,7 +10,7 @@ PLAN = planc.plan(
     source="plans/grpc/store.plan",
     tags=["grpc"],
     severity="medium",
-    version=6,
+    version=7,
 )
 
 store_2 = planc.library("systems/store.py")

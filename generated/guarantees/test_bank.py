@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="payments team",
     tags=["guarantees", "bank"],
     severity="medium",
-    version=6,
+    version=7,
 )
 
 bank = planc.library("systems/bank.py")

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="platform team",
     tags=["guarantees", "watches"],
     severity="medium",
-    version=6,
+    version=7,
 )
 
 events = planc.library("systems/events.py")

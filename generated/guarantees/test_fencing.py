@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="platform team",
     tags=["guarantees", "locks"],
     severity="medium",
-    version=6,
+    version=7,
 )
 
 locks = planc.library("systems/locks.py")

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="social team",
     tags=["guarantees", "crdt"],
     severity="medium",
-    version=6,
+    version=7,
 )
 
 gossip = planc.library("systems/gossip.py")

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="platform team",
     tags=["guarantees", "ids"],
     severity="medium",
-    version=6,
+    version=7,
 )
 
 ids = planc.library("systems/ids.py")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["guarantees", "leaks"],
     severity="medium",
     about="Fits a trend line to two samples a second, so that warm-up does not count as a leak.",
-    version=6,
+    version=7,
 )
 
 leaks = planc.library("systems/leaks.py")

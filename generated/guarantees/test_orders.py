@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="orders team",
     tags=["guarantees", "orders"],
     severity="medium",
-    version=6,
+    version=7,
 )
 
 orders = planc.library("systems/orders.py")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["guarantees", "models"],
     severity="medium",
     about="Checks a data type that planc has no checker for against a custom model: systems/semaphore.py.",
-    version=6,
+    version=7,
 )
 
 permits = planc.library("systems/permits.py")

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="storage team",
     tags=["guarantees", "replicas"],
     severity="medium",
-    version=6,
+    version=7,
 )
 
 replicas = planc.library("systems/replicas.py")

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="storage team",
     tags=["guarantees", "transactions"],
     severity="medium",
-    version=6,
+    version=7,
 )
 
 transactions = planc.library("systems/transactions.py")

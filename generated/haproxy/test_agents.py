@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["haproxy", "balancing"],
     severity="high",
     about="An agent on each backend reports five times a second what share of its weight the backend can take.",
-    version=6,
+    version=7,
 )
 
 haproxy = planc.library("systems/haproxy.py")

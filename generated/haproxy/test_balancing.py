@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["haproxy", "balancing"],
     severity="high",
     about="Runs Debian's HAProxy in front of three backends, all as real processes.",
-    version=6,
+    version=7,
 )
 
 haproxy = planc.library("systems/haproxy.py")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["haproxy", "balancing"],
     severity="medium",
     about="Measures the balancer's throughput with pools of several sizes, and its memory use.",
-    version=6,
+    version=7,
 )
 
 haproxy = planc.library("systems/haproxy.py")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["haproxy", "balancing", "hashing"],
     severity="high",
     about="A hash of the source or the request selects the backend. When a backend dies, only its keys move.",
-    version=6,
+    version=7,
 )
 
 haproxy = planc.library("systems/haproxy.py")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["p2p"],
     severity="medium",
     about="Runs the unmodified Kademlia library from PyPI over UDP, on the simulator and on real processes.",
-    version=6,
+    version=7,
 )
 
 dht = planc.library("systems/dht.py")

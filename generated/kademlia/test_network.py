@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["p2p"],
     severity="medium",
     about="Runs the Kademlia library from PyPI over UDP, under packet loss, latency and a temporary partition.",
-    version=6,
+    version=7,
 )
 
 dht = planc.library("systems/dht.py")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["p2p", "exclusive"],
     severity="medium",
     about="Runs the Kademlia library from PyPI. Twenty clients query one node concurrently.",
-    version=6,
+    version=7,
 )
 
 dht = planc.library("systems/dht.py")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["consensus", "etcd", "kubernetes"],
     severity="critical",
     about="Each scenario deploys the Helm chart again. With --adopt, all of them share a running release.",
-    version=6,
+    version=7,
 )
 
 etcd = planc.library("@planc/etcd.plan")

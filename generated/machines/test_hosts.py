@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["vm"],
     severity="high",
     about="Runs QEMU in software emulation, driven through QMP by a host agent. The guest counts its boots and its uptime.",
-    version=6,
+    version=7,
 )
 
 hypervisor = planc.library("systems/hypervisor.py")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["vm", "migration"],
     severity="critical",
     about="Runs QEMU in software emulation on two hosts without shared storage. The guest measures its own downtime.",
-    version=6,
+    version=7,
 )
 
 hypervisor = planc.library("systems/hypervisor.py")

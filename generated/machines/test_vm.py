@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="compute team",
     tags=["vm"],
     severity="medium",
-    version=6,
+    version=7,
 )
 
 vm = planc.library("systems/vm.py")

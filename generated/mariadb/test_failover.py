@@ -10,7 +10,7 @@ PLAN = planc.plan(
     source="plans/mariadb/failover.plan",
     tags=["mariadb", "failover"],
     severity="critical",
-    version=6,
+    version=7,
 )
 
 mariadb = planc.library("@planc/mariadb.plan")

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="mesh team",
     tags=["redis", "agents"],
     severity="critical",
-    version=6,
+    version=7,
 )
 
 mesh_2 = planc.library("systems/mesh.py")

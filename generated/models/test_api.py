@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="models team",
     tags=["models", "api"],
     severity="medium",
-    version=6,
+    version=7,
 )
 
 models = planc.library("systems/models.py")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["queue", "disk"],
     severity="high",
     about="Mosquitto saves after it responds, so a message survives a crash only if there was time to save it.",
-    version=6,
+    version=7,
 )
 
 mosquitto = planc.library("systems/mosquitto.py")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["nats", "messages", "network"],
     severity="critical",
     about="The leader is partitioned or paused under load. Clients still reach it and must not get a false acknowledgement.",
-    version=6,
+    version=7,
 )
 
 nats = planc.library("@planc/nats.plan")

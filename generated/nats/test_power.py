@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["nats", "messages", "disk"],
     severity="critical",
     about="All three servers lose their unsynced data. Only servers that sync before they acknowledge keep every message.",
-    version=6,
+    version=7,
 )
 
 nats = planc.library("@planc/nats.plan")

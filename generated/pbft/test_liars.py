@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="ledger team",
     tags=["byzantine"],
     severity="critical",
-    version=6,
+    version=7,
 )
 
 pbft = planc.library("systems/pbft.py")

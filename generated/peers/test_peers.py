@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["p2p", "messages"],
     severity="high",
     about="Small peers send directly to each other over high-latency, low-bandwidth and flapping links.",
-    version=6,
+    version=7,
 )
 
 peers = planc.library("systems/peers.py")

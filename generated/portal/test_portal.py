@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["portal"],
     severity="high",
     about="Uses cookies, forms, flows, server-sent events and WebSocket over TLS.",
-    version=6,
+    version=7,
 )
 
 portal = planc.library("systems/portal.py")

@@ -10,7 +10,7 @@ PLAN = planc.plan(
     source="plans/postgres/durability.plan",
     tags=["postgres", "disk"],
     severity="critical",
-    version=6,
+    version=7,
 )
 
 postgres = planc.library("@planc/postgres.plan")

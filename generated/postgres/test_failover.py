@@ -10,7 +10,7 @@ PLAN = planc.plan(
     source="plans/postgres/failover.plan",
     tags=["postgres", "failover"],
     severity="critical",
-    version=6,
+    version=7,
 )
 
 postgres = planc.library("@planc/postgres.plan")

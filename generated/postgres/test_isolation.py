@@ -9,7 +9,7 @@ PLAN = planc.plan(
     "PostgreSQL isolates transactions at the configured level",
     source="plans/postgres/isolation.plan",
     severity="medium",
-    version=6,
+    version=7,
 )
 
 postgres = planc.library("@planc/postgres.plan")

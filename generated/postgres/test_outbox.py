@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="database team",
     tags=["postgres", "orders"],
     severity="medium",
-    version=6,
+    version=7,
 )
 
 postgres = planc.library("@planc/postgres.plan")

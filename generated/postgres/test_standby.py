@@ -10,7 +10,7 @@ PLAN = planc.plan(
     source="plans/postgres/standby.plan",
     tags=["postgres", "isolation"],
     severity="high",
-    version=6,
+    version=7,
 )
 
 postgres = planc.library("@planc/postgres.plan")

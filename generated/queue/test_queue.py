@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="mail team",
     tags=["messages"],
     severity="medium",
-    version=6,
+    version=7,
 )
 
 mailroom = planc.library("systems/mailroom.py")

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     tags=["consensus", "quickstart"],
     severity="medium",
     about="`make run` runs this plan on the healthy store, and then with a planted bug.",
-    version=6,
+    version=7,
 )
 
 raft = planc.library("../consensus/systems/raft.py")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["redis", "disk"],
     severity="critical",
     about="appendfsync `always` keeps everything, `everysec` loses the last second, and `no` loses everything. A full disk refuses writes.",
-    version=6,
+    version=7,
 )
 
 redis = planc.library("@planc/redis.plan")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["redis", "failover"],
     severity="high",
     about="Runs a primary, two replicas and three sentinels as real processes on this host.",
-    version=6,
+    version=7,
 )
 
 redis = planc.library("@planc/redis.plan")

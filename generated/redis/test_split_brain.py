@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["redis", "failover", "partitions"],
     severity="critical",
     about="Split brain: the old primary's acknowledged writes are discarded when it rejoins. The plan counts and bounds the loss.",
-    version=6,
+    version=7,
 )
 
 redis = planc.library("@planc/redis.plan")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["redis", "failover"],
     severity="critical",
     about="Sentinel's known weakness: two primaries acknowledge writes for a few seconds, and the old primary's are discarded.",
-    version=6,
+    version=7,
 )
 
 redis = planc.library("@planc/redis.plan")

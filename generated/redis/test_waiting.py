@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["redis", "failover", "partitions"],
     severity="high",
     about="Tests WAIT 1 after every write, counting only writes that a replica confirmed, and SENTINEL FAILOVER under load.",
-    version=6,
+    version=7,
 )
 
 redis = planc.library("@planc/redis.plan")

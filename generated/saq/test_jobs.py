@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["redis", "messages"],
     severity="medium",
     about="The published task queue runs on real Redis, and on `sim` with the library's stand-in.",
-    version=6,
+    version=7,
 )
 
 redis = planc.library("@planc/redis.plan")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["p2p", "gossip"],
     severity="high",
     about="Twenty agents, some of them dead, gossip events and respond to queries.",
-    version=6,
+    version=7,
 )
 
 serf = planc.library("systems/serf.py")

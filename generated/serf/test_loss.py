@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["p2p", "gossip"],
     severity="high",
     about="Packet loss must neither cause a false failure detection nor hide a real failure.",
-    version=6,
+    version=7,
 )
 
 serf = planc.library("systems/serf.py")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["p2p", "gossip"],
     severity="high",
     about="Runs twenty agents of Debian's Serf as real local processes, each with its own host address.",
-    version=6,
+    version=7,
 )
 
 serf = planc.library("systems/serf.py")

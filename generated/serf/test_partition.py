@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["p2p", "gossip"],
     severity="high",
     about="Twenty agents are split into halves. Each half declares the other failed, and they merge after the heal.",
-    version=6,
+    version=7,
 )
 
 serf = planc.library("systems/serf.py")

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="shop team",
     tags=["web", "security"],
     severity="high",
-    version=6,
+    version=7,
 )
 
 shop = planc.library("systems/shop.py")

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     tags=["sqlite", "isolation"],
     severity="medium",
     about="SQLite needs no server, so the node is the directory that holds the database file.",
-    version=6,
+    version=7,
 )
 
 anomalies = planc.library("../anomalies/systems/anomalies.py")

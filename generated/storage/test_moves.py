@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["storage", "tiers"],
     severity="critical",
     about="Moves objects under load, crashes, power loss, index corruption and a tier outage.",
-    version=6,
+    version=7,
 )
 
 tiers = planc.library("systems/tiers.py")

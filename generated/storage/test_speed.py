@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["storage", "speed", "exclusive"],
     severity="medium",
     about="Measures the throughput of the replicated store on real processes, with and without node failures.",
-    version=6,
+    version=7,
 )
 
 volumes = planc.library("systems/volumes.py")

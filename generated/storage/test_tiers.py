@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["storage", "tiers"],
     severity="medium",
     about="A tiered object store keeps frequently read objects on a fast node and the rest on a cheap one.",
-    version=6,
+    version=7,
 )
 
 tiers = planc.library("systems/tiers.py")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["storage", "replication"],
     severity="critical",
     about="A leaderless replicated block store on identical nodes.",
-    version=6,
+    version=7,
 )
 
 volumes = planc.library("systems/volumes.py")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["local"],
     severity="low",
     about="Shows features that need real processes: commands, environment variables, files and memory use.",
-    version=6,
+    version=7,
 )
 
 greeter = planc.library("systems/greeter.py")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "packages"],
     severity="high",
     about="The broker discards a message whose PUBREC takes more than 5 s.",
-    version=6,
+    version=7,
 )
 
 amqtt = planc.library("systems/packages/amqtt.py")

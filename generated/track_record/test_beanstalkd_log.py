@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "queue", "disk"],
     severity="high",
     about="Two findings of `planc hunt --points`. A log record has no checksum, and a failed write disables the log.",
-    version=6,
+    version=7,
 )
 
 beanstalkd = planc.library("../beanstalkd/systems/beanstalkd.py")

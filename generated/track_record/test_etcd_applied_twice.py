@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "etcd", "replicas"],
     severity="high",
     about="https://github.com/etcd-io/etcd/pull/14685, 3.5.0 to 3.5.5: the commit before a defragmentation does not update the stored index.",
-    version=6,
+    version=7,
 )
 
 etcd_members = planc.library("systems/etcd_members.py")

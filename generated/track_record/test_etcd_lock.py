@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "etcd", "lock"],
     severity="critical",
     about="https://jepsen.io/analyses/etcd-3.4.3 and https://martin.kleppmann.com/2016/02/08/how-to-do-distributed-locking.html",
-    version=6,
+    version=7,
 )
 
 etcd_versions = planc.library("systems/etcd_versions.py")

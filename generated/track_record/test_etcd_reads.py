@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "etcd", "reads"],
     severity="high",
     about="https://etcd.io/docs/v3.5/learning/api_guarantees/: a member serves serializable reads from its local state, without a quorum.",
-    version=6,
+    version=7,
 )
 
 etcd = planc.library("@planc/etcd.plan")

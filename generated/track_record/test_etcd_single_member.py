@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "etcd", "disk"],
     severity="critical",
     about="https://github.com/etcd-io/etcd/issues/14370, fixed in 3.5.5 and 3.4.21. A slow disk widens the window to the duration of a sync.",
-    version=6,
+    version=7,
 )
 
 etcd_versions = planc.library("systems/etcd_versions.py")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "etcd", "replicas"],
     severity="critical",
     about="https://github.com/etcd-io/etcd/issues/13766, 3.5.0 to 3.5.2: the index is stored before the entry that it refers to.",
-    version=6,
+    version=7,
 )
 
 etcd_members = planc.library("systems/etcd_members.py")

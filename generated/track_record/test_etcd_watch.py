@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "etcd", "watch"],
     severity="critical",
     about="https://github.com/etcd-io/etcd/issues/18089, found in June and fixed in August 2024. Caches keep deleted keys.",
-    version=6,
+    version=7,
 )
 
 etcd_versions = planc.library("systems/etcd_versions.py")

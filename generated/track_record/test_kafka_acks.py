@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "kafka", "failover"],
     severity="high",
     about="https://github.com/apache/kafka/blob/trunk/clients/src/main/java/org/apache/kafka/clients/producer/ProducerConfig.java",
-    version=6,
+    version=7,
 )
 
 kafka = planc.library("@planc/kafka.plan")

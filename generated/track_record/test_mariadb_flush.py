@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "mariadb", "disk"],
     severity="high",
     about="https://mariadb.com/docs/reference/mdb/system-variables/innodb_flush_log_at_trx_commit/",
-    version=6,
+    version=7,
 )
 
 mariadb = planc.library("@planc/mariadb.plan")

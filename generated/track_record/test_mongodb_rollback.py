@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "mongodb", "failover"],
     severity="high",
     about="https://www.mongodb.com/docs/v7.3/core/replica-set-rollbacks/",
-    version=6,
+    version=7,
 )
 
 mongodb = planc.library("@planc/mongodb.plan")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "mysql", "disk"],
     severity="high",
     about="The variable innodb_flush_log_at_trx_commit in the reference manual",
-    version=6,
+    version=7,
 )
 
 mariadb = planc.library("@planc/mariadb.plan")

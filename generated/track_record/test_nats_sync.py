@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "nats", "disk"],
     severity="critical",
     about="https://jepsen.io/analyses/nats-2.12.1 and https://github.com/nats-io/nats-server/issues/7564; two minutes is the default.",
-    version=6,
+    version=7,
 )
 
 nats = planc.library("@planc/nats.plan")

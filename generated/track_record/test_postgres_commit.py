@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "postgres", "disk"],
     severity="high",
     about="https://postgresql.org/docs/9.5/wal-async-commit.html",
-    version=6,
+    version=7,
 )
 
 postgres = planc.library("@planc/postgres.plan")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "packages"],
     severity="high",
     about="The failed send ends the task group of the room, and with it the server.",
-    version=6,
+    version=7,
 )
 
 pycrdt = planc.library("systems/packages/pycrdt.py")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "rabbitmq", "disk"],
     severity="high",
     about="https://www.rabbitmq.com/confirms.html and https://rabbitmq.com/docs/3.13/classic-queues",
-    version=6,
+    version=7,
 )
 
 rabbitmq = planc.library("@planc/rabbitmq.plan")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "packages"],
     severity="high",
     about="A new leader reads from a state machine that is behind, and cannot commit past an entry of an older term.",
-    version=6,
+    version=7,
 )
 
 raftos = planc.library("systems/packages/raftos.py")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "redis", "failover"],
     severity="high",
     about="https://redis.io/topics/cluster-spec/",
-    version=6,
+    version=7,
 )
 
 redis = planc.library("@planc/redis.plan")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "redis", "disk"],
     severity="high",
     about="https://redis.io/docs/latest/operate/oss_and_stack/management/persistence/#append-only-file",
-    version=6,
+    version=7,
 )
 
 redis = planc.library("@planc/redis.plan")

@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "redis", "failover"],
     severity="critical",
     about="https://aphyr.com/posts/283-call-me-maybe-redis and https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/",
-    version=6,
+    version=7,
 )
 
 redis = planc.library("@planc/redis.plan")

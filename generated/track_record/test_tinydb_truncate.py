@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "packages", "disk"],
     severity="high",
     about="A finding of `planc hunt --points`. The end of the old JSON stays behind the new JSON until the file is truncated.",
-    version=6,
+    version=7,
 )
 
 tinydb = planc.library("systems/packages/tinydb.py")

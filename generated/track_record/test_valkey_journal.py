@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["track-record", "valkey", "disk"],
     severity="high",
     about="https://github.com/valkey-io/valkey-doc/blob/main/topics/persistence.md",
-    version=6,
+    version=7,
 )
 
 valkey = planc.library("@planc/valkey.plan")

@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="profiles team",
     tags=["upgrade"],
     severity="medium",
-    version=6,
+    version=7,
 )
 
 profiles = planc.library("systems/profiles.py")

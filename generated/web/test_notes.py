@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["web", "quickstart"],
     severity="high",
     about="Runs an unmodified Starlette application behind uvicorn on the simulator.",
-    version=6,
+    version=7,
 )
 
 notes = planc.library("systems/notes.py")

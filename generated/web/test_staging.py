@@ -12,7 +12,7 @@ PLAN = planc.plan(
     tags=["web"],
     severity="medium",
     about="Runs on the simulator, or with `--on external` against the servers in `addresses`.",
-    version=6,
+    version=7,
 )
 
 notes = planc.library("systems/notes.py")

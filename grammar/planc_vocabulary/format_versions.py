@@ -31,12 +31,13 @@ TRENDS = 2
 """trends.sqlite, as SQLite's `user_version`. A database of version 1 has the value 0."""
 BASELINE = 2
 """A file in `.planc/baselines`."""
-MODULE = 6
+MODULE = 7
 """A generated module. Since version 2, operations declare their semantics. Since version 3, source
 marks are on the first line of a statement, and modules use `param`, `user_code` and `quantity`.
 Since version 4, source marks are above their statements and quote the plan. Since version 5,
 each statement has its own facts, and the modules of bundled libraries are part of planc. Since
-version 6, blocks have variables, and the arguments of `steps` are evaluated once.
+version 6, blocks have variables, and the arguments of `steps` are evaluated once. Version 7
+may use functions and arguments of the runtime that release 0.10.0 lacks.
 """
 
 

@@ -27,7 +27,7 @@ READS_AFRESH = 11
 whose TCP client leaves a connection with unread data."""
 PROVES_OPERATIONS = 11
 """The first version in which each operation of a load must have worked."""
-CURRENT = 11
+CURRENT = 12
 VERSIONS = range(FIRST, CURRENT + 1)
 SEED_ADVICE = f"write `simulator {CURRENT}` below it, or `simulator {FIRST}` to keep a saved run"
 

@@ -97,7 +97,7 @@ def test_a_pinned_seed_keeps_its_operations_and_reports_the_lost_evidence(projec
     )
     (verdict,) = run(project, template, "loses_data", DURABLE).expectations
     assert verdict.result.value == "inconclusive"
-    assert "`simulator 11`" in verdict.measured
+    assert "`simulator 12`" in verdict.measured
 
 
 def calls(*lines):

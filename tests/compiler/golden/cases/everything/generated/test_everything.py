@@ -13,7 +13,7 @@ PLAN = planc.plan(
     severity="critical",
     about="Each construct of the language once.",
     seed=7,
-    version=6,
+    version=7,
 )
 
 everything = planc.library("systems/everything.py")

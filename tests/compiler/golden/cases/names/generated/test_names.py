@@ -9,7 +9,7 @@ PLAN = planc.plan(
     "Names that mean something to Python",
     source="plans/names.plan",
     severity="medium",
-    version=6,
+    version=7,
 )
 
 # > let PLAN = 3

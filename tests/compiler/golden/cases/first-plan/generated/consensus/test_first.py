@@ -11,7 +11,7 @@ PLAN = planc.plan(
     owner="storage team",
     tags=["consensus", "quickstart"],
     severity="critical",
-    version=6,
+    version=7,
 )
 
 raft = planc.library("systems/raft.py")
