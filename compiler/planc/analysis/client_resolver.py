@@ -201,13 +201,15 @@ class _ClientResolver:
             return None
         for line in self.body.every(n.Operation):
             options = (line.returns, line.fails_when, line.unknown_when)
-            for option in () if line.action else filter(None, options):
-                self.problems.report(
-                    "foreign-setting",
-                    option.span,
-                    f"the client's program decides the outcome and the value of `{line.name.id}`",
-                    help="remove the clause, and let the program answer accordingly",
-                )
+            if not line.action:
+                for option in filter(None, options):
+                    self.problems.report(
+                        "foreign-setting",
+                        option.span,
+                        "the client's program decides the outcome and the value of "
+                        f"`{line.name.id}`",
+                        help="remove the clause, and let the program answer accordingly",
+                    )
         return self.calls.exec(n.ExecCall(command.span, command), self.command_scope())
 
     def command_scope(self) -> Scope:

@@ -122,8 +122,9 @@ def _suggestion(root: Path, tried: list[str]) -> str:
     known: dict[str, str] = {}
     for candidate in tried:
         folder = root / posixpath.dirname(candidate)
-        for path in sorted(folder.glob("*.plan"))[:200] if folder.is_dir() else ():
-            known.setdefault(path.name, path.relative_to(root).as_posix())
+        if folder.is_dir():
+            for path in sorted(folder.glob("*.plan"))[:200]:
+                known.setdefault(path.name, path.relative_to(root).as_posix())
     wanted = posixpath.basename(tried[0])
     suggestion = nearest(wanted, known) or nearest(wanted + ".plan", known)
     if suggestion:

@@ -46,7 +46,10 @@ def _check(body: SettingsBlock, line: n.Hook) -> None:
         message = f"the hook `{name}` does not say how its fault is healed"
         help = "add `undo REQUEST`, or `undo nothing` if the fault ends by itself"
         problems.report("bad-hook", line.span, message, help=help)
-    for request in (line.request, line.undo) if line.has_undo else ():
-        if isinstance(request, n.PythonCall):
-            message = "a hook is a command or an HTTP request"
-            problems.report("bad-hook", request.span, message, help='write `exec "python FILE"`')
+    if line.has_undo:
+        for request in (line.request, line.undo):
+            if isinstance(request, n.PythonCall):
+                message = "a hook is a command or an HTTP request"
+                problems.report(
+                    "bad-hook", request.span, message, help='write `exec "python FILE"`'
+                )

@@ -158,8 +158,9 @@ def imply_workloads(file: FileSymbols, tree: n.File, registry: dict[str, Symbol]
     clients = {each for each in file.of_kind("client") if not file.exactly(each, "workload")}
     _inherit_workloads(file, clients)
     first_runs: dict[str, n.Name] = {}
-    for name in _names_after_run(tree) if clients else ():
-        first_runs.setdefault(name.id, name)
+    if clients:
+        for name in _names_after_run(tree):
+            first_runs.setdefault(name.id, name)
     for name in first_runs.values():
         if name.id in clients and (client := file.exactly(name.id, "client")):
             workload = _workload_of(client, name, file)
@@ -234,19 +235,26 @@ def _report_targets(problems: DiagnosticSink, name: n.Name, targets: list[str]) 
 def check_own_clusters(scenario: n.Scenario, file: FileSymbols) -> None:
     """Report a run of a client that would bypass a cluster of its scenario."""
     own = [each.name.id for each in scenario.body if isinstance(each, n.Cluster)]
-    for name in _names_after_run(scenario) if own else ():
-        workload, client = file.implied.get((name.id, "workload")), file.exactly(name.id, "client")
-        if not (client and workload and workload.model and isinstance(workload.node, n.Workload)):
-            continue
-        target, fitting = written_name(workload.node.cluster), _targets(client, name.id, file)
-        if rivals := [each for each in own if each != target and each in fitting]:
-            client.problems.report(
-                "which-target",
-                name.span,
-                f"`{name.id}` could run on {_either([target, *rivals])}",
-                help=f"to run it on the scenario's cluster, rename that to `{target}`; otherwise "
-                f"declare `workload {workload.name} on {target} {{ client {name.id} }}`",
+    if own:
+        for name in _names_after_run(scenario):
+            workload, client = (
+                file.implied.get((name.id, "workload")),
+                file.exactly(name.id, "client"),
             )
+            if not (
+                client and workload and workload.model and isinstance(workload.node, n.Workload)
+            ):
+                continue
+            target, fitting = written_name(workload.node.cluster), _targets(client, name.id, file)
+            if rivals := [each for each in own if each != target and each in fitting]:
+                client.problems.report(
+                    "which-target",
+                    name.span,
+                    f"`{name.id}` could run on {_either([target, *rivals])}",
+                    help=f"to run it on the scenario's cluster, rename that to `{target}`; "
+                    "otherwise declare "
+                    f"`workload {workload.name} on {target} {{ client {name.id} }}`",
+                )
 
 
 def _either(names: Iterable[str]) -> str:

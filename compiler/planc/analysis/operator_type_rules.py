@@ -190,8 +190,8 @@ def _search(
             _report_not_comparable(resolver, node, left, right)
             return resolver.placeholder(node.span)
         return m.Operator(span=node.span, type="bool", op=node.op, operands=(left, right))
-    if node.op != "matches":
-        for item in container.items if isinstance(container, m.ListOf) else ():
+    if node.op != "matches" and isinstance(container, m.ListOf):
+        for item in container.items:
             _warn_of_unknown_role(resolver, part, item)
     allowed = ("text",) if node.op == "matches" else ("list", "text", "record", "nodes", "cluster")
     if container.type != "any" and container.type not in allowed:

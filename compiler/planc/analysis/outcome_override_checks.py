@@ -39,10 +39,13 @@ def check_overrides(
             source, help = found
             _warn(problems, name, f"it is not an error of {source}", help)
     broader = {name.id for name in unknown}
-    for name in fail if client.protocol == "sql" else ():
-        if (family := code_family(name.id)) in broader:
-            help = f"list the codes that are unknown one by one instead of `{family}`"
-            _warn(problems, name, f"`unknown on {family}` includes it and takes precedence", help)
+    if client.protocol == "sql":
+        for name in fail:
+            if (family := code_family(name.id)) in broader:
+                help = f"list the codes that are unknown one by one instead of `{family}`"
+                _warn(
+                    problems, name, f"`unknown on {family}` includes it and takes precedence", help
+                )
 
 
 def _warn(problems: DiagnosticSink, name: n.Name, reason: str, help: str) -> None:

@@ -15,11 +15,12 @@ def check_published_port(
     if any(declares(dict(each.ports), port) for each in services):
         return
     for each in services:
-        for host, container in each.compose.published if each.compose else ():
-            if str(host) == port and host != container:
-                message = (
-                    f"{port} is the host's port of `{each.name}`, which planc does not publish"
-                )
-                help = f"use the container's port: {container}"
-                problems.report("published-port", span, message, help=help)
-                return
+        if each.compose:
+            for host, container in each.compose.published:
+                if str(host) == port and host != container:
+                    message = (
+                        f"{port} is the host's port of `{each.name}`, which planc does not publish"
+                    )
+                    help = f"use the container's port: {container}"
+                    problems.report("published-port", span, message, help=help)
+                    return

@@ -246,10 +246,11 @@ class _ScenarioChecker:
         if any(isinstance(each, m.Mock) for each in declared):
             ports["http"] = None
         complete = all(self.resolver.names.is_complete(each.key) for each in services)
-        for each in named if services and complete else ():
-            if each.port is not None and each.port not in ports:
-                message = f"no node of the scenario has the port `{each.port}`"
-                self.problems.unknown("unknown-port", each.span, message, each.port, ports)
+        if services and complete:
+            for each in named:
+                if each.port is not None and each.port not in ports:
+                    message = f"no node of the scenario has the port `{each.port}`"
+                    self.problems.unknown("unknown-port", each.span, message, each.port, ports)
         for each in injections:
             if each.port and each.port.isdecimal() and not 0 < int(each.port) < 65536:
                 message = f"there is no port {each.port}"
@@ -369,10 +370,15 @@ class _ScenarioChecker:
     def check_suites(self, suites: set[str], runs: list[m.Run]) -> None:
         """Check that a test command is only run, and without a rate."""
         allowed = {id(each) for run in runs if run.rate is None for each in run.workloads}
-        for each in self.items if suites else ():
-            if isinstance(each, m.Reference) and each.key in suites and id(each) not in allowed:
-                message = f"`{each.name}` runs a command, so it has no rate, measures or history"
-                self.problems.report("client-or-command", each.span, message, help=_NEEDS_CLIENT)
+        if suites:
+            for each in self.items:
+                if isinstance(each, m.Reference) and each.key in suites and id(each) not in allowed:
+                    message = (
+                        f"`{each.name}` runs a command, so it has no rate, measures or history"
+                    )
+                    self.problems.report(
+                        "client-or-command", each.span, message, help=_NEEDS_CLIENT
+                    )
 
     def check_operations(self) -> None:
         """Check that the operation in a measure such as `latency of write` exists."""

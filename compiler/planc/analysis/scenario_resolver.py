@@ -176,10 +176,13 @@ class _ScenarioResolver:
 
         cases = load_cases(self.resolver, table.span, path)
         # A reader of the plan does not see the columns, so none may replace a name that it shows.
-        for column in cases.columns if cases else ():
-            if self.file.find(column) is not None:
-                message = f"the file's column `{column}` hides a name of the plan"
-                self.problems.report("bad-case-file", path.span, message, help="rename one of them")
+        if cases:
+            for column in cases.columns:
+                if self.file.find(column) is not None:
+                    message = f"the file's column `{column}` hides a name of the plan"
+                    self.problems.report(
+                        "bad-case-file", path.span, message, help="rename one of them"
+                    )
         return cases
 
     def inline_cases(self, table: n.Cases) -> m.Cases:

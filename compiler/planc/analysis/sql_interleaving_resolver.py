@@ -95,15 +95,16 @@ def _check_titles(
     if not isinstance(model, m.Schedule) or not resolver.names.is_complete(schedule_reference.key):
         return
     known = [each.title for each in model.interleavings]
-    for each in showing.items if isinstance(showing, m.ListOf) else ():
-        if isinstance(each, m.Constant) and each.value not in known:
-            resolver.problems.unknown(
-                "unknown-anomaly",
-                each.span,
-                f'`{schedule_reference.name}` has no anomaly "{each.value}"',
-                str(each.value),
-                known,
-            )
+    if isinstance(showing, m.ListOf):
+        for each in showing.items:
+            if isinstance(each, m.Constant) and each.value not in known:
+                resolver.problems.unknown(
+                    "unknown-anomaly",
+                    each.span,
+                    f'`{schedule_reference.name}` has no anomaly "{each.value}"',
+                    str(each.value),
+                    known,
+                )
 
 
 _EXAMPLE = 'add a session and its query: early "begin"'

@@ -136,24 +136,25 @@ class _TargetResolver:
         line = self.line("addresses")
         found, seen = [], set()
         default = self.service.ports[0][1] if self.service and self.service.ports else None
-        for node in line.arguments if line else ():
-            found.append(self.resolver.text(node, self.scope, "an address"))
-            if (text := _constant(found[-1])) is None:
-                continue
-            try:
-                address = parse_address(text)
-            except ValueError as error:
-                help = 'write "HOST" or "HOST:PORT", and put an IPv6 address in brackets'
-                self.report(node.span, f"`{text[:60]}` is not an address: {error}", help)
-                continue
-            if self.service is not None and default is None:
-                message = f"the service `{self.service.name}` has no port to connect to"
-                self.report(node.span, message, "add `ports NAME NUMBER` to the service")
-                default = 0
-            if (key := (address.host, address.port or default)) in seen:
-                message = f"`{text[:60]}` is listed twice"
-                self.report(node.span, message, "give each node an address of its own")
-            seen.add(key)
+        if line:
+            for node in line.arguments:
+                found.append(self.resolver.text(node, self.scope, "an address"))
+                if (text := _constant(found[-1])) is None:
+                    continue
+                try:
+                    address = parse_address(text)
+                except ValueError as error:
+                    help = 'write "HOST" or "HOST:PORT", and put an IPv6 address in brackets'
+                    self.report(node.span, f"`{text[:60]}` is not an address: {error}", help)
+                    continue
+                if self.service is not None and default is None:
+                    message = f"the service `{self.service.name}` has no port to connect to"
+                    self.report(node.span, message, "add `ports NAME NUMBER` to the service")
+                    default = 0
+                if (key := (address.host, address.port or default)) in seen:
+                    message = f"`{text[:60]}` is listed twice"
+                    self.report(node.span, message, "give each node an address of its own")
+                seen.add(key)
         return tuple(found)
 
     # --- the release ---
@@ -225,17 +226,22 @@ class _TargetResolver:
             return m.ReleaseFile(span=node.span, path=text, role=role)
         root, tried = modules.project.root.resolve(), modules.project.files[node.span.path].tried
         message, help = f"there is no {role} `{text[:60]}` in this project", _PATH_HELP
-        for base in (posixpath.dirname(node.span.path), "") if text and "\0" not in text else ():
-            path = posixpath.normpath(posixpath.join(base, text))
-            if posixpath.isabs(path) or not _is_inside(root / path, root):
-                continue
-            is_folder = os.path.isdir(root / path)
-            marker = posixpath.join(path, "Chart.yaml") if is_folder and role == "chart" else path
-            tried.update((marker,) if role == "manifest" or not is_folder or marker != path else ())
-            if os.path.isfile(root / marker) or (is_folder and role == "manifest"):
-                return m.ReleaseFile(span=node.span, path=path, role=role)
-            if is_folder and role == "chart":
-                message = f"`{path}` is not a Helm chart: it has no Chart.yaml"
+        if text and "\0" not in text:
+            for base in (posixpath.dirname(node.span.path), ""):
+                path = posixpath.normpath(posixpath.join(base, text))
+                if posixpath.isabs(path) or not _is_inside(root / path, root):
+                    continue
+                is_folder = os.path.isdir(root / path)
+                marker = (
+                    posixpath.join(path, "Chart.yaml") if is_folder and role == "chart" else path
+                )
+                tried.update(
+                    (marker,) if role == "manifest" or not is_folder or marker != path else ()
+                )
+                if os.path.isfile(root / marker) or (is_folder and role == "manifest"):
+                    return m.ReleaseFile(span=node.span, path=path, role=role)
+                if is_folder and role == "chart":
+                    message = f"`{path}` is not a Helm chart: it has no Chart.yaml"
         if role == "chart" and "://" in text:
             help = "planc downloads nothing: fetch the chart into the project with `helm pull`"
         self.body.problems.report("missing-file", node.span, message, help=help)

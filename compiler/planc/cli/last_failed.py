@@ -30,9 +30,10 @@ class LastFailed:
     def read(cls, reports: Path) -> LastFailed:
         summary = find_record(reports / FILE_NAME, RunSummary, RUN)
         runs = defaultdict(list)
-        for plan in (*summary.plans, *summary.earlier) if summary else ():
-            for row in plan.scenarios:
-                runs[f"{plan.source}{MARK}{ScenarioResult(row.test).case}"].append(row)
+        if summary:
+            for plan in (*summary.plans, *summary.earlier):
+                for row in plan.scenarios:
+                    runs[f"{plan.source}{MARK}{ScenarioResult(row.test).case}"].append(row)
         return cls(
             {
                 test: rows

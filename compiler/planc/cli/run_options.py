@@ -273,11 +273,12 @@ def _add_results(parser: Parser) -> None:
 def reject_job_conflicts(options: argparse.Namespace, extra: Sequence[str]) -> None:
     """Raise UsageError for options that make no sense for a part of a run, or for a merge."""
     for mode, names in _EXCLUDED.items():
-        for name in names if getattr(options, mode) else ():
-            if getattr(options, name):
-                raise UsageError(
-                    f"`{flag_of(name)}` cannot be combined with `--{mode}`", "leave out one"
-                )
+        if getattr(options, mode):
+            for name in names:
+                if getattr(options, name):
+                    raise UsageError(
+                        f"`{flag_of(name)}` cannot be combined with `--{mode}`", "leave out one"
+                    )
     if options.merge and (options.paths or extra):
         raise UsageError(
             "`--merge` takes no plans and no arguments for pytest", "pass them to the jobs"
@@ -298,16 +299,18 @@ def reject_conflicts(options: argparse.Namespace) -> None:
         )
     if options.simulator and options.on != "sim":
         raise UsageError(f"{options.on} has no simulator", "`--simulator` is for --on sim")
-    for name in ("plant", "shrink", "new_baseline", "coverage") if options.control else ():
-        if getattr(options, name):
-            flag = f"--{name.replace('_', '-')}"
-            raise UsageError(f"`{flag}` cannot be combined with `--control`", "leave out one")
-    for name in _LOCAL_ONLY if options.dask else ():
-        if getattr(options, name):
-            flag = f"--{name.replace('_', '-')}".replace("hosts", "host")
-            raise UsageError(
-                f"`{flag}` needs the whole run on this host", f"leave out `--dask` or `{flag}`"
-            )
+    if options.control:
+        for name in ("plant", "shrink", "new_baseline", "coverage"):
+            if getattr(options, name):
+                flag = f"--{name.replace('_', '-')}"
+                raise UsageError(f"`{flag}` cannot be combined with `--control`", "leave out one")
+    if options.dask:
+        for name in _LOCAL_ONLY:
+            if getattr(options, name):
+                flag = f"--{name.replace('_', '-')}".replace("hosts", "host")
+                raise UsageError(
+                    f"`{flag}` needs the whole run on this host", f"leave out `--dask` or `{flag}`"
+                )
     if options.n:
         _require_xdist()
     if options.pdb and has_workers(options):
@@ -321,9 +324,10 @@ def reject_conflicts(options: argparse.Namespace) -> None:
 def ignored_options(options: argparse.Namespace) -> Iterator[str]:
     """Yield a warning for each option that another option overrides."""
     for mode, names in _IGNORED.items():
-        for name in names if getattr(options, mode) else ():
-            if getattr(options, name):
-                yield f"`--{name}` has no effect with `--{mode}`".replace("_", "-")
+        if getattr(options, mode):
+            for name in names:
+                if getattr(options, name):
+                    yield f"`--{name}` has no effect with `--{mode}`".replace("_", "-")
 
 
 def has_workers(options: argparse.Namespace) -> bool:

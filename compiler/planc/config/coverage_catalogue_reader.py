@@ -61,8 +61,9 @@ def _line(row: str, lines: Sequence[str]) -> int:
 def _rows(data: Any, *, inside: bool) -> Iterator[tuple[str, str]]:
     """Yield the rows under a YAML node. `inside` is true if a list at this level contains rows."""
     if isinstance(data, list):
-        for each in data if inside else ():
-            yield from _row(each)
+        if inside:
+            for each in data:
+                yield from _row(each)
     elif isinstance(data, dict):
         rows = data.get("rows")
         if isinstance(rows, dict):

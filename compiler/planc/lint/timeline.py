@@ -305,11 +305,12 @@ class _TimelineBuilder:
 
     def run(self, part: m.Run | m.Over, place: m.Item | None) -> None:
         block = self.block(part)
-        for reference in part.workloads if isinstance(part, m.Run) else ():
-            workload = self.timeline.known.get(reference.key)
-            if isinstance(workload, m.Workload):
-                block.loads.append(self.load(workload, part, block))
-            block.has_suite |= isinstance(workload, m.Suite)
+        if isinstance(part, m.Run):
+            for reference in part.workloads:
+                workload = self.timeline.known.get(reference.key)
+                if isinstance(workload, m.Workload):
+                    block.loads.append(self.load(workload, part, block))
+                block.has_suite |= isinstance(workload, m.Suite)
         if block.length is None and block.loads and not block.has_suite:
             lengths = [load.length for load in block.loads]
             block.length = None if None in lengths else max(each or 0.0 for each in lengths)

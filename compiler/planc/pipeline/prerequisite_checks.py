@@ -147,18 +147,20 @@ class Prerequisites:
         if stacks and self.backend != "docker":
             message = f"`{self.backend}` cannot run a Compose stack"
             yield stacks[0].span, message, f"run it {with_backend('docker')}"
-        for part in parts if self.backend in ("sim", "local") else ():
-            if isinstance(part, m.Service) and not part.has_program and part.ports:
-                yield from target_checks.without_program([part], self.backend)
-            elif isinstance(part, m.Service) and not part.compose and _has_only_image(part):
-                message = f"`{self.backend}` cannot run the image of the service `{part.name}`"
-                fix = f"run it {with_backend('docker')}, or give the service "
-                fix += "a `command` or `python` too"
-                yield (part.image or part).span, message, fix
-        for part in parts if self.backend != "docker" else ():
-            if isinstance(part, m.Version) and (part.image or part.build or part.args):
-                message = f"`{self.backend}` cannot upgrade to an image"
-                yield part.span, message, f"run it {with_backend('docker')}"
+        if self.backend in ("sim", "local"):
+            for part in parts:
+                if isinstance(part, m.Service) and not part.has_program and part.ports:
+                    yield from target_checks.without_program([part], self.backend)
+                elif isinstance(part, m.Service) and not part.compose and _has_only_image(part):
+                    message = f"`{self.backend}` cannot run the image of the service `{part.name}`"
+                    fix = f"run it {with_backend('docker')}, or give the service "
+                    fix += "a `command` or `python` too"
+                    yield (part.image or part).span, message, fix
+        if self.backend != "docker":
+            for part in parts:
+                if isinstance(part, m.Version) and (part.image or part.build or part.args):
+                    message = f"`{self.backend}` cannot upgrade to an image"
+                    yield part.span, message, f"run it {with_backend('docker')}"
 
     def _unsupported_on_sim(self, parts: list[m.Part]) -> Iterator[Problem]:
         for part in parts:

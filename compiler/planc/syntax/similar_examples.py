@@ -36,8 +36,9 @@ def _by_first_word() -> dict[str, list[str]]:
     found: dict[str, list[str]] = {}
     for page in read_pages():
         for entry in page.entries:
-            for line in entry.example if entry.place != "expression" else ():
-                example = re.sub(r"\s+", " ", _TIMELINE_PREFIX.sub("", line.strip()))
-                if words := _WORD.match(example):
-                    found.setdefault(words[0], []).append(example)
+            if entry.place != "expression":
+                for line in entry.example:
+                    example = re.sub(r"\s+", " ", _TIMELINE_PREFIX.sub("", line.strip()))
+                    if words := _WORD.match(example):
+                        found.setdefault(words[0], []).append(example)
     return {word: sorted(set(lines)) for word, lines in found.items()}

@@ -23,9 +23,10 @@ def updated_names(root: object) -> set[str]:
         return {root.name.id}
     parts = tuple(fields(root).values()) if isinstance(root, n.Node) else root
     found, own = set[str](), set[str]()
-    for each in parts if type(parts) is tuple else ():
-        found |= updated_names(each) - own
-        own.update(let.name.id for let in definitions(each))
+    if type(parts) is tuple:
+        for each in parts:
+            found |= updated_names(each) - own
+            own.update(let.name.id for let in definitions(each))
     return found
 
 

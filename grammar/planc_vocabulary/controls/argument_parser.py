@@ -100,15 +100,18 @@ def parse_control(text: str) -> ControlSettings:
     conditions, values = conditions_of(name), {}
     allowed = (*CONTROLS[name].settings, *(["when"] if conditions else []))
     forms = _FORMS | {"when": ("|".join(conditions), " or ".join(conditions))}
-    for pair in rest.split(",") if rest else ():
-        key, _, value = pair.partition("=")
-        if key not in allowed:
-            known = f"its settings are {', '.join(allowed)}" if allowed else "it has none"
-            raise ValueError(f"the control `{name}` has no setting `{key}`; {known}")
-        pattern, expected = forms[key]
-        if not re.fullmatch(pattern, value):
-            raise ValueError(f"`{key}` of the control `{name}` must be {expected}, not `{value}`")
-        values["onset" if key == "from" else key] = _value(key, value)
+    if rest:
+        for pair in rest.split(","):
+            key, _, value = pair.partition("=")
+            if key not in allowed:
+                known = f"its settings are {', '.join(allowed)}" if allowed else "it has none"
+                raise ValueError(f"the control `{name}` has no setting `{key}`; {known}")
+            pattern, expected = forms[key]
+            if not re.fullmatch(pattern, value):
+                raise ValueError(
+                    f"`{key}` of the control `{name}` must be {expected}, not `{value}`"
+                )
+            values["onset" if key == "from" else key] = _value(key, value)
     settings = ControlSettings(name, **values)
     if not 0 < settings.share <= 1:
         raise ValueError(f"`share` of the control `{name}` must be above 0% and at most 100%")

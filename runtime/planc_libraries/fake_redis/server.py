@@ -40,9 +40,10 @@ class _Server:
         self._output: list[tuple[asyncio.Transport, bytes]] = []
         self.store = Store(self._log)
         loader = Session(self.store, lambda _: None, self.run)
-        for write in file.recover() if file else ():
-            with _frozen_clock(write.time):
-                loader.replay(write)
+        if file:
+            for write in file.recover():
+                with _frozen_clock(write.time):
+                    loader.replay(write)
         loader.close()
 
     def send(self, transport: asyncio.Transport, data: bytes) -> None:

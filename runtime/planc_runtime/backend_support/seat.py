@@ -58,8 +58,9 @@ class Seat:
             seat.folder.mkdir()
             if is_tolerant:
                 (seat.folder / _TOLERANT).touch()
-            for each in (*others, seat.folder) if others else ():
-                (each / _ACCOMPANIED).touch()
+            if others:
+                for each in (*others, seat.folder):
+                    (each / _ACCOMPANIED).touch()
         return seat
 
     @staticmethod

@@ -96,9 +96,10 @@ def changed_sectors(chunks: Iterable[tuple[int, bytes, bytes]], floor: int) -> I
     """Compare chunks, each with its aligned offset, its durable bytes and its latest bytes."""
     for offset, durable, latest in chunks:
         old = durable[: max(0, floor - offset)].ljust(len(latest), b"\0")
-        for at in range(0, len(latest), SECTOR) if old != latest else ():
-            if old[at : at + SECTOR] != latest[at : at + SECTOR]:
-                yield (offset + at) // SECTOR
+        if old != latest:
+            for at in range(0, len(latest), SECTOR):
+                if old[at : at + SECTOR] != latest[at : at + SECTOR]:
+                    yield (offset + at) // SECTOR
 
 
 def tear(file: DirtyFile, chosen: ChosenOutcome) -> Tear | None:

@@ -36,13 +36,14 @@ def misses(
 ) -> list[Miss]:
     """Return the missed writes of some registers, or none if the store also has stale reads."""
     found = []
-    for writes, reads in registers if faults else ():
-        for write, read, shown_later in _missed(writes, reads):
-            between = [fault for fault in faults if _is_between(fault, write, read)]
-            if shown_later or not between:
-                return []
-            fault = max(between, key=lambda e: (_hits_only_copy(e, write, read), e.restarts))
-            found.append(Miss(write, read, fault))
+    if faults:
+        for writes, reads in registers:
+            for write, read, shown_later in _missed(writes, reads):
+                between = [fault for fault in faults if _is_between(fault, write, read)]
+                if shown_later or not between:
+                    return []
+                fault = max(between, key=lambda e: (_hits_only_copy(e, write, read), e.restarts))
+                found.append(Miss(write, read, fault))
     return found
 
 

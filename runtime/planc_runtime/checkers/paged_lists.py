@@ -177,15 +177,16 @@ class _Listing:
     def _edge_at_fault(self) -> str:
         """Find a fault at which the list's run of consecutive writes begins or ends."""
         shown = self._shown
-        for time in self._fault_times if shown else ():
-            before = [each for each in self.missing if each.completed < time]
-            after = [each for each in self.missing if each.invoked > time]
-            has_ended = all(each.invoked <= time for each in shown)
-            if has_ended and len(after) >= _FEW and _follows(shown, before):
-                return f"it has no write after the fault at {time:.3f} s"
-            has_begun = all(each.completed >= time for each in shown) and _follows(after, shown)
-            if has_begun and before and not self._has_slid(time):
-                return f"it has no write from before the fault at {time:.3f} s"
+        if shown:
+            for time in self._fault_times:
+                before = [each for each in self.missing if each.completed < time]
+                after = [each for each in self.missing if each.invoked > time]
+                has_ended = all(each.invoked <= time for each in shown)
+                if has_ended and len(after) >= _FEW and _follows(shown, before):
+                    return f"it has no write after the fault at {time:.3f} s"
+                has_begun = all(each.completed >= time for each in shown) and _follows(after, shown)
+                if has_begun and before and not self._has_slid(time):
+                    return f"it has no write from before the fault at {time:.3f} s"
         return ""
 
     def _has_slid(self, time: float) -> bool:

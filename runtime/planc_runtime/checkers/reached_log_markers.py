@@ -42,15 +42,16 @@ def was_reached(
     for log in logs:
         try:
             for line in lines_of(log):
-                for match in _REACHED_LINE.finditer(line.text) if WORD in line.text else ():
-                    if match[2] != name:
-                        others[match[2]] = None
-                    elif window is None or (
-                        line.moment is not None and window.contains(line.moment)
-                    ):
-                        found.append(line.around(match.start()))
-                    else:
-                        elsewhere.append(line.around(match.start()))
+                if WORD in line.text:
+                    for match in _REACHED_LINE.finditer(line.text):
+                        if match[2] != name:
+                            others[match[2]] = None
+                        elif window is None or (
+                            line.moment is not None and window.contains(line.moment)
+                        ):
+                            found.append(line.around(match.start()))
+                        else:
+                            elsewhere.append(line.around(match.start()))
         except OSError as error:
             unread.append(f"the log of {log.node} could not be read: {error.strerror or error}")
     if found:

@@ -203,13 +203,14 @@ def _undecided(subscription: Subscription, *, foreign_matters: bool) -> str:
         )
     # Unknown messages before the first known one are data from before the run.
     has_begun = False
-    for message in subscription.deliveries if foreign_matters else ():
-        if has_begun and message not in subscription.writes:
-            return (
-                f"{subscription} received {value_text(message)}, which no recorded operation "
-                "wrote: if the system sends it by design, skip it with `only when`"
-            )
-        has_begun = has_begun or message in subscription.writes
+    if foreign_matters:
+        for message in subscription.deliveries:
+            if has_begun and message not in subscription.writes:
+                return (
+                    f"{subscription} received {value_text(message)}, which no recorded operation "
+                    "wrote: if the system sends it by design, skip it with `only when`"
+                )
+            has_begun = has_begun or message in subscription.writes
     return ""
 
 

@@ -164,13 +164,14 @@ class Driver:
 
     def _isolate(self, level: str) -> SqlError | None:
         message = f"{level!r} is not an isolation level"
-        for form in _LEVELS if _LEVEL.fullmatch(level) else ():
-            result = self.run((form.format(level),), ())
-            if not isinstance(result, SqlError):
-                return None
-            if result.lost:
-                return result
-            message = result.message
+        if _LEVEL.fullmatch(level):
+            for form in _LEVELS:
+                result = self.run((form.format(level),), ())
+                if not isinstance(result, SqlError):
+                    return None
+                if result.lost:
+                    return result
+                message = result.message
         return SqlError("", f"{ISOLATION}: {message}", lasting=True)
 
     def _fetch(self, query: str) -> Sequence[Sequence[Any]]:

@@ -60,9 +60,10 @@ def of_node(
         yield omission(kind, text, next(iter(own), None))
     # Shells and other wrappers are of no interest if the node's real program is known.
     named = own if own or measured else [each for each in missing if each.language][-1:]
-    for program in () if errors else named or ([] if measured else missing[-1:]):
-        if program not in lost:
-            yield omission(OmissionKind.NOT_MEASURED, _why_not(program, node), program)
+    if not errors:
+        for program in named or ([] if measured else missing[-1:]):
+            if program not in lost:
+                yield omission(OmissionKind.NOT_MEASURED, _why_not(program, node), program)
     for loss in dict.fromkeys(journal.losses):
         is_whole = loss.program in own and not errors
         kind = OmissionKind.NOT_MEASURED if is_whole else OmissionKind.LOST
@@ -135,13 +136,14 @@ def _outdated(
     node: NodeFolder, tree: SourceTree, measured: Mapping[str, Language]
 ) -> Iterator[Omission]:
     """Compilers do not record the version of the source, so only the times can be compared."""
-    for program in () if node.journal.has_image else node.journal.programs:
-        if program.language in _COMPILED and program.is_instrumented:
-            with suppress(OSError):
-                built = Path(program.path).stat().st_mtime
-                sources = (path for path in measured if measured[path] is program.language)
-                if newer := [e for e in sources if (tree.root / e).stat().st_mtime > built]:
-                    name = posixpath.basename(program.path)
-                    text = f"`{name}` is older than {newer[0]}; build it again"
-                    kind = OmissionKind.OUTDATED
-                    yield Omission(kind=kind, node=node.journal.node, text=text, paths=newer)
+    if not node.journal.has_image:
+        for program in node.journal.programs:
+            if program.language in _COMPILED and program.is_instrumented:
+                with suppress(OSError):
+                    built = Path(program.path).stat().st_mtime
+                    sources = (path for path in measured if measured[path] is program.language)
+                    if newer := [e for e in sources if (tree.root / e).stat().st_mtime > built]:
+                        name = posixpath.basename(program.path)
+                        text = f"`{name}` is older than {newer[0]}; build it again"
+                        kind = OmissionKind.OUTDATED
+                        yield Omission(kind=kind, node=node.journal.node, text=text, paths=newer)

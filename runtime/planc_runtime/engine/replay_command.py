@@ -45,8 +45,9 @@ def command(
         backend = ["--planc-backend", summary.backend]
     argv += [f"{summary.source}::{summary.test}", *backend]
     argv += [f"{option_prefix}seed", str(summary.seed)]
-    for bug in summary.planted.split(",") if summary.planted else ():
-        argv += [f"{option_prefix}plant", bug]
+    if summary.planted:
+        for bug in summary.planted.split(","):
+            argv += [f"{option_prefix}plant", bug]
     if summary.control:
         argv += [f"{option_prefix}control", summary.control]
     if calls:

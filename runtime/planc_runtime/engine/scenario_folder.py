@@ -146,10 +146,11 @@ def _unlink_many_files(top: Path) -> None:
         with suppress(OSError):
             os.unlink(path)
 
-    for parent, _, names in () if os.path.islink(top) else os.walk(top):
-        if len(names) >= _MANY_FILES:
-            from concurrent.futures import ThreadPoolExecutor
+    if not os.path.islink(top):
+        for parent, _, names in os.walk(top):
+            if len(names) >= _MANY_FILES:
+                from concurrent.futures import ThreadPoolExecutor
 
-            # RuntimeError means that the host allows no further thread.
-            with suppress(RuntimeError), ThreadPoolExecutor(_THREADS) as threads:
-                threads.map(unlink, [os.path.join(parent, each) for each in names])
+                # RuntimeError means that the host allows no further thread.
+                with suppress(RuntimeError), ThreadPoolExecutor(_THREADS) as threads:
+                    threads.map(unlink, [os.path.join(parent, each) for each in names])

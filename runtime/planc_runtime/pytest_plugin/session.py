@@ -510,8 +510,9 @@ class Session:
                 terminalreporter.write_line(f"[{count}] {reason}", yellow=True)
         if self._correction:
             terminalreporter.write_line(f"planc: {self._correction}", red=True)
-        for remark in (*self._recorder.notices, *self._flaky) if self._recorder else ():
-            terminalreporter.write_line(f"planc: {remark}", yellow=True)
+        if self._recorder:
+            for remark in (*self._recorder.notices, *self._flaky):
+                terminalreporter.write_line(f"planc: {remark}", yellow=True)
         for index in self._indexes:
             terminalreporter.write_line(f"planc report: {index}")
 

@@ -131,9 +131,10 @@ class SimulationLanes:
         self._tickets.truncate(0)
         is_done = awaited is None and self._taken == len(self._items)
         while self._lanes:
-            for lane in () if is_done else self._lanes.values():
-                is_awaited = awaited is not None and lane.running is awaited
-                os.kill(lane.process, _INTERRUPT if is_awaited else signal.SIGKILL)
+            if not is_done:
+                for lane in self._lanes.values():
+                    is_awaited = awaited is not None and lane.running is awaited
+                    os.kill(lane.process, _INTERRUPT if is_awaited else signal.SIGKILL)
             try:
                 while self._lanes:
                     self._receive()

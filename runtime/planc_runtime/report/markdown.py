@@ -196,8 +196,9 @@ def _plan(plan: PlanReport, level: DetailLevel) -> Iterator[str]:
         yield from (f"{hidden:,} passed or skipped", "")
     if plan.not_reached:
         yield from (f"{len(plan.not_reached):,} {DID_NOT_RUN}", "")
-    for table in tables(plan) if level.tables else ():
-        yield from _table(table)
+    if level.tables:
+        for table in tables(plan):
+            yield from _table(table)
 
 
 def _table(table: Table) -> Iterator[str]:

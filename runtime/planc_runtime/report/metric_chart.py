@@ -100,9 +100,10 @@ def _chart(
 
 
 def _readings(points: Any) -> Iterator[tuple[float, float | None]]:
-    for point in points if isinstance(points, list) else ():
-        at, value = point
-        yield float(at), None if value is None else float(value)
+    if isinstance(points, list):
+        for point in points:
+            at, value = point
+            yield float(at), None if value is None else float(value)
 
 
 def _is_violating_node(data: Mapping[str, Any], node: str) -> bool:

@@ -30,10 +30,11 @@ def describe(summary: ScenarioSummary) -> str:
 def in_short(summary: ScenarioSummary) -> str:
     """Return the first sentence of a scenario's reason, without logs and stack traces."""
     first, _ = _split_reason(summary)
-    for cause in failures_of(summary)[:1] if summary.verdict is ScenarioVerdict.FAILED else ():
-        if cause.kind is ResultKind.UNEXPECTED_EXIT and cause.measured not in summary.because:
-            # The step that ended the scenario has only met its consequence.
-            first = sanitize(" ".join(f"{cause.line}: {cause.measured}".split()))
+    if summary.verdict is ScenarioVerdict.FAILED:
+        for cause in failures_of(summary)[:1]:
+            if cause.kind is ResultKind.UNEXPECTED_EXIT and cause.measured not in summary.because:
+                # The step that ended the scenario has only met its consequence.
+                first = sanitize(" ".join(f"{cause.line}: {cause.measured}".split()))
     return first if len(first) <= SENTENCE else f"{first[: SENTENCE - 1].rstrip()}…"
 
 

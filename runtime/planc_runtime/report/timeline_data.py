@@ -149,11 +149,12 @@ def _evidence(summary: ScenarioSummary) -> tuple[set[int], set[int]]:
     all_of, culprits = set(), set()
     for expectation in summary.expectations:
         data = expectation.data.get("evidence")
-        for operation in data.get("operations", ()) if isinstance(data, dict) else ():
-            if isinstance(operation.get("id"), int):
-                all_of.add(operation["id"])
-                if operation.get("culprit"):
-                    culprits.add(operation["id"])
+        if isinstance(data, dict):
+            for operation in data.get("operations", ()):
+                if isinstance(operation.get("id"), int):
+                    all_of.add(operation["id"])
+                    if operation.get("culprit"):
+                        culprits.add(operation["id"])
     return all_of, culprits
 
 

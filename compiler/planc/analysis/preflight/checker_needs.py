@@ -72,20 +72,25 @@ def check_needs(problems: DiagnosticSink, plan: m.Plan, scenario: m.Scenario) ->
             if not client.operations:
                 return
             sent += [(client, each) for each in _with_steps(client, names)]
-    for part in parts if sent else ():
-        if not isinstance(part, m.ExpectHistory) or part.span.path != plan.path or part.model:
-            continue
-        if part.property == _DURABILITY:
-            found = _undecided_durability(plan, loads, sent)
-        elif any(each.subscribers for each in loads):
-            continue
-        else:
-            found = _lacking_verb(part.property, clients)
-        if found is not None:
-            message = f"this check will be inconclusive: {found[0]}"
-            problems.report(
-                "missing-operation", part.span, message, help=found[1], severity=Severity.WARNING
-            )
+    if sent:
+        for part in parts:
+            if not isinstance(part, m.ExpectHistory) or part.span.path != plan.path or part.model:
+                continue
+            if part.property == _DURABILITY:
+                found = _undecided_durability(plan, loads, sent)
+            elif any(each.subscribers for each in loads):
+                continue
+            else:
+                found = _lacking_verb(part.property, clients)
+            if found is not None:
+                message = f"this check will be inconclusive: {found[0]}"
+                problems.report(
+                    "missing-operation",
+                    part.span,
+                    message,
+                    help=found[1],
+                    severity=Severity.WARNING,
+                )
 
 
 def _with_steps(client: m.Client, names: Sequence[str]) -> list[m.Operation]:

@@ -51,8 +51,9 @@ def comparison_problems(operator: m.Operator, kind_of: KindOf) -> Iterator[Probl
     elif operator.op in ("in", "contains"):
         part, whole = operator.operands if operator.op == "in" else operator.operands[::-1]
         yield from _futile_search(operator.span, kind_of(part), kind_of(whole))
-        for item in whole.items if isinstance(whole, m.ListOf) else ():
-            yield from _doubtful_operand(part, item, kind_of)
+        if isinstance(whole, m.ListOf):
+            for item in whole.items:
+                yield from _doubtful_operand(part, item, kind_of)
         if kind_of(whole) is Kind.RANGE:
             yield from _doubtful_operand(part, whole, kind_of)
 

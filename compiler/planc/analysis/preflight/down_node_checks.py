@@ -163,16 +163,19 @@ class DownNodeChecker:
         self, part: m.Part | None, names: Names
     ) -> Iterator[tuple[m.Item, Nodes]]:
         down = self._still_down()
-        for read in m.walk(part) if down else ():
-            match read:
-                case (
-                    m.Member(field="status", value=owner)
-                    | m.Apply(function="status", arguments=(owner,))
-                ):
-                    nodes = self._evaluator.nodes(owner, names)
-                    is_named = nodes is not None and (nodes.exact or _function(owner) == "nodes")
-                    if nodes and is_named and not down.keys().isdisjoint(nodes.members):
-                        yield read, nodes
+        if down:
+            for read in m.walk(part):
+                match read:
+                    case (
+                        m.Member(field="status", value=owner)
+                        | m.Apply(function="status", arguments=(owner,))
+                    ):
+                        nodes = self._evaluator.nodes(owner, names)
+                        is_named = nodes is not None and (
+                            nodes.exact or _function(owner) == "nodes"
+                        )
+                        if nodes and is_named and not down.keys().isdisjoint(nodes.members):
+                            yield read, nodes
 
 
 def _function(part: m.Part | None) -> str:

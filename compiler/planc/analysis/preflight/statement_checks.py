@@ -276,9 +276,10 @@ class StatementChecker:
                 and fault.name in _HOOKS_ONLY
             ):
                 require_hook(self.findings, nodes, fault.name, target.span)
-        for named in (fault.trigger.subject, fault.trigger.peer) if fault.trigger else ():
-            if named is not None:
-                require_nodes(self.findings, evaluator.value(named, names), named.span)
+        if fault.trigger:
+            for named in (fault.trigger.subject, fault.trigger.peer):
+                if named is not None:
+                    require_nodes(self.findings, evaluator.value(named, names), named.span)
         if fault.name == "flap" and amount:
             duration = number(evaluator.value(fault.duration, names)) or self._length or 0
             return max(1, min(duration, self._length or duration) / amount)
@@ -376,13 +377,14 @@ class StatementChecker:
 
     def _check_windows(self) -> None:
         windows, self.evaluator.windows = self.evaluator.windows, []
-        for window, reach in () if UNKNOWN in self._marks else windows:
-            for name in (window.start, window.end):
-                if name not in self._marks:
-                    message = f'no mark "{name}" has been set when this is checked'
-                    help = f'put `mark "{name}"` before the expectation'
-                    with self.findings.reached(reach):
-                        self.findings.failure("unknown-mark", window.span, message, help)
+        if UNKNOWN not in self._marks:
+            for window, reach in windows:
+                for name in (window.start, window.end):
+                    if name not in self._marks:
+                        message = f'no mark "{name}" has been set when this is checked'
+                        help = f'put `mark "{name}"` before the expectation'
+                        with self.findings.reached(reach):
+                            self.findings.failure("unknown-mark", window.span, message, help)
 
 
 def _stack_groups(nodes: Nodes, client: m.Client) -> list[str]:

@@ -41,11 +41,12 @@ def _filter_parameters(texts: Sequence[m.Expression]) -> frozenset[str]:
     found: set[str] = set()
     for text in texts:
         before = ""
-        for part in text.parts if isinstance(text, m.Template) else ():
-            if isinstance(part, str):
-                before += part
-            elif _ROW_FILTER.search(before):
-                found |= parameters_in(part)
+        if isinstance(text, m.Template):
+            for part in text.parts:
+                if isinstance(part, str):
+                    before += part
+                elif _ROW_FILTER.search(before):
+                    found |= parameters_in(part)
     return frozenset(found)
 
 
@@ -65,15 +66,16 @@ def _check_placeholders(resolver: ExpressionResolver, line: n.Operation) -> None
     texts = [each for each in line.action.texts if isinstance(each, n.Text)]
     used = {part.id for part in walk(line.action) if isinstance(part, n.Name)}
     unused = [each.id for each in line.parameters if each.id not in used]
-    for text in texts if unused else ():
-        sql = "".join(part if isinstance(part, str) else " " for part in text.parts)
-        if placeholder := _PLACEHOLDER.search(_QUOTED.sub("", sql)):
-            resolver.problems.report(
-                "drivers-sign",
-                text.span,
-                f"no value is bound to `{placeholder.group().strip()}`",
-                help=f"write the parameter in braces: {{{unused[0]}}}",
-            )
+    if unused:
+        for text in texts:
+            sql = "".join(part if isinstance(part, str) else " " for part in text.parts)
+            if placeholder := _PLACEHOLDER.search(_QUOTED.sub("", sql)):
+                resolver.problems.report(
+                    "drivers-sign",
+                    text.span,
+                    f"no value is bound to `{placeholder.group().strip()}`",
+                    help=f"write the parameter in braces: {{{unused[0]}}}",
+                )
 
 
 def _transaction(

@@ -111,8 +111,9 @@ class Transcript:
         first = failed[0]
         self._leave_gap()
         self._print(f"{first.line}  {first.title}", 2, "bold")
-        for line in seeds_by_cause(failed, self._reports) if len(runs) > 1 else ():
-            self._print(f"  {line}", 4)
+        if len(runs) > 1:
+            for line in seeds_by_cause(failed, self._reports):
+                self._print(f"  {line}", 4)
         if not self._is_reported(first):
             self._report(first, ScenarioSummary.find(self._reports / first.folder))
 

@@ -52,12 +52,13 @@ def show_parts(console: Console, outcome: ScenarioResult, indent: int) -> None:
     from rich.text import Text
 
     width = max((len(verdict) for verdict, *_ in outcome.parts), default=0)
-    for verdict, title, wall in outcome.parts if outcome.verdict != "skipped" else ():
-        line = Text(" " * indent)
-        line.append(f"{verdict:<{width}}  ", STYLE.get(verdict, "bright_black"))
-        line.append(sanitize(title))
-        line.append(f" ({wall:.1f} s)" if wall else "", "bright_black")
-        console.print(line, soft_wrap=True)
+    if outcome.verdict != "skipped":
+        for verdict, title, wall in outcome.parts:
+            line = Text(" " * indent)
+            line.append(f"{verdict:<{width}}  ", STYLE.get(verdict, "bright_black"))
+            line.append(sanitize(title))
+            line.append(f" ({wall:.1f} s)" if wall else "", "bright_black")
+            console.print(line, soft_wrap=True)
 
 
 def show_exemptions(console: Console, outcomes: Sequence[ScenarioResult]) -> None:

@@ -508,8 +508,9 @@ def _backends(options: argparse.Namespace, selection: Selection) -> list[str]:
 def _select(options: argparse.Namespace, project: Project, compiled: Compiled) -> Selection:
     """Apply the options that select scenarios before pytest starts."""
     named = chosen_tests(options.paths, compiled, project.root)
-    for bug in options.plant.split(",") if options.plant else ():
-        compiled.require_plant(bug)
+    if options.plant:
+        for bug in options.plant.split(","):
+            compiled.require_plant(bug)
     selection = Selection(compiled, tuple(named))
     if options.lf:
         selection = options.last_failed.narrow(selection)

@@ -195,12 +195,13 @@ def _require_each_scenario_once(parts: Sequence[JobFolder]) -> None:
                     "give each scenario to one job, as `--shard` does",
                 )
     for part in parts:
-        for row in part.manifest.did_not_run if part.job.shard else ():
-            is_selected = bool(row.because or row.shard)
-            if any((name in owners) != is_selected for name in row.folders):
-                raise UsageError(
-                    f"the shards disagree on whether {row.line} is selected", _SAME_COMMAND
-                )
+        if part.job.shard:
+            for row in part.manifest.did_not_run:
+                is_selected = bool(row.because or row.shard)
+                if any((name in owners) != is_selected for name in row.folders):
+                    raise UsageError(
+                        f"the shards disagree on whether {row.line} is selected", _SAME_COMMAND
+                    )
 
 
 def _selected(part: JobFolder) -> list[str]:

@@ -185,7 +185,8 @@ def stored_results(
     """Return one result for each scenario folder of these plans, and any that was not stored."""
     results = {each.folder: each for each in announced}
     for plan in analysis.run.current:
-        for each in plan.scenarios if plan.key in plans else ():
-            folder = each.folder.relative_to(analysis.run.folder).as_posix()
-            results[folder] = ScenarioResult.of(each.summary.test, each.summary, folder)
+        if plan.key in plans:
+            for each in plan.scenarios:
+                folder = each.folder.relative_to(analysis.run.folder).as_posix()
+                results[folder] = ScenarioResult.of(each.summary.test, each.summary, folder)
     return list(results.values())

@@ -47,10 +47,11 @@ def check(plan: Subject) -> Iterator[Finding]:
         for row in sorted(plan.catalogue or ())[:1]
     ]
     hints += [f"the planted bugs that it must detect (`catches {bug}`)" for bug in bugs[:1]]
-    for scenario in plan.plan.scenarios if hints else ():
-        if not scenario.covers and not scenario.catches:
-            yield Finding(
-                scenario.title.span,
-                "the scenario covers nothing and catches nothing",
-                help=f"name {', or '.join(hints)}",
-            )
+    if hints:
+        for scenario in plan.plan.scenarios:
+            if not scenario.covers and not scenario.catches:
+                yield Finding(
+                    scenario.title.span,
+                    "the scenario covers nothing and catches nothing",
+                    help=f"name {', or '.join(hints)}",
+                )

@@ -70,12 +70,13 @@ def _generated_roles(client: m.Client, workload: m.Workload, name: str) -> Itera
         roles = dict(zip(sent.parameters, parse_meaning(sent.means).roles, strict=True))
         if sent is operation:
             yield roles
-        for step in sent.action.calls if isinstance(sent.action, m.Flow) else ():
-            if step.operation == name:
-                yield {
-                    parameter: roles[argument.name]
-                    for parameter, argument in zip(
-                        operation.parameters, step.arguments, strict=True
-                    )
-                    if isinstance(argument, m.Reference) and argument.name in roles
-                }
+        if isinstance(sent.action, m.Flow):
+            for step in sent.action.calls:
+                if step.operation == name:
+                    yield {
+                        parameter: roles[argument.name]
+                        for parameter, argument in zip(
+                            operation.parameters, step.arguments, strict=True
+                        )
+                        if isinstance(argument, m.Reference) and argument.name in roles
+                    }

@@ -45,29 +45,30 @@ def check(plan: Subject) -> Iterator[Finding]:
     for timeline in plan.timelines:
         for statement, expectation, _ in timeline.expectations(m.ExpectMeasure):
             required = _required_share(expectation)
-            for load in timeline.loads if required is not None else ():
-                total_outages = [
-                    each
-                    for each in timeline.faults
-                    if each.block is load.block and _takes_down_all(timeline, each, load)
-                ]
-                outage = sum(_seconds(each) for each in total_outages)
-                single_workload = len({each.workload.key for each in timeline.loads}) == 1
-                if not load.length or not single_workload or len(total_outages) != 1:
-                    continue
-                achievable = 1 - outage / load.length
-                if required is not None and achievable < required:
-                    yield Finding(
-                        statement.span,
-                        f"all nodes are down for {outage:g}s of {load.length:g}s, so at most "
-                        f"{achievable:.0%} can be served",
-                        help="measure it `outside faults`, lower the target, or keep some "
-                        "nodes running",
-                        related=(
-                            Related(total_outages[0].place.span, "this takes down every node"),
-                        ),
-                    )
-                    break
+            if required is not None:
+                for load in timeline.loads:
+                    total_outages = [
+                        each
+                        for each in timeline.faults
+                        if each.block is load.block and _takes_down_all(timeline, each, load)
+                    ]
+                    outage = sum(_seconds(each) for each in total_outages)
+                    single_workload = len({each.workload.key for each in timeline.loads}) == 1
+                    if not load.length or not single_workload or len(total_outages) != 1:
+                        continue
+                    achievable = 1 - outage / load.length
+                    if required is not None and achievable < required:
+                        yield Finding(
+                            statement.span,
+                            f"all nodes are down for {outage:g}s of {load.length:g}s, so at most "
+                            f"{achievable:.0%} can be served",
+                            help="measure it `outside faults`, lower the target, or keep some "
+                            "nodes running",
+                            related=(
+                                Related(total_outages[0].place.span, "this takes down every node"),
+                            ),
+                        )
+                        break
 
 
 def _required_share(expectation: m.ExpectMeasure) -> float | None:

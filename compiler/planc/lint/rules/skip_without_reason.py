@@ -38,10 +38,11 @@ from planc.syntax import nodes as n
 )
 def check(file: File) -> Iterator[Finding]:
     for scenario in file.tree.declarations:
-        for line in scenario.body if isinstance(scenario, n.Scenario) else ():
-            if isinstance(line, n.Ids) and line.word == "skip on" and line.reason is None:
-                yield Finding(
-                    line.span,
-                    "the scenario is skipped without a reason",
-                    help=f'write `{file.text(line.span).strip()} "reason"`',
-                )
+        if isinstance(scenario, n.Scenario):
+            for line in scenario.body:
+                if isinstance(line, n.Ids) and line.word == "skip on" and line.reason is None:
+                    yield Finding(
+                        line.span,
+                        "the scenario is skipped without a reason",
+                        help=f'write `{file.text(line.span).strip()} "reason"`',
+                    )

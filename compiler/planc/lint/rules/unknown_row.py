@@ -38,14 +38,15 @@ def check(plan: Subject) -> Iterator[Finding]:
     if plan.catalogue is None:
         return
     for scenario in plan.file.tree.declarations:
-        for line in scenario.body if isinstance(scenario, n.Scenario) else ():
-            if not isinstance(line, n.Ids) or line.word != "covers":
-                continue
-            for name in line.ids:
-                if name.id not in plan.catalogue:
-                    yield Finding(
-                        name.span,
-                        f"the catalogue has no row `{name.id}`",
-                        help=did_you_mean(name.id, plan.catalogue)
-                        or "add the row to the catalogue, or name an existing row",
-                    )
+        if isinstance(scenario, n.Scenario):
+            for line in scenario.body:
+                if not isinstance(line, n.Ids) or line.word != "covers":
+                    continue
+                for name in line.ids:
+                    if name.id not in plan.catalogue:
+                        yield Finding(
+                            name.span,
+                            f"the catalogue has no row `{name.id}`",
+                            help=did_you_mean(name.id, plan.catalogue)
+                            or "add the row to the catalogue, or name an existing row",
+                        )

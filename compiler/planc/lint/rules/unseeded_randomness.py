@@ -57,14 +57,15 @@ _SEEDED_BY_ARGUMENT = frozenset({
 def check(plan: Subject) -> Iterator[Finding]:
     for reference, span in _references(plan):
         path = _find_module(plan, reference, span)
-        for line, function in _unseeded_calls(path) if path is not None else ():
-            shown = path.relative_to(plan.root).as_posix() if path is not None else ""
-            yield Finding(
-                span,
-                f"`{function}` in {shown}:{line} is not seeded, so a replay will differ",
-                help="use `random.Random(seed)`, and pass the seed in from the plan",
-            )
-            break
+        if path is not None:
+            for line, function in _unseeded_calls(path):
+                shown = path.relative_to(plan.root).as_posix() if path is not None else ""
+                yield Finding(
+                    span,
+                    f"`{function}` in {shown}:{line} is not seeded, so a replay will differ",
+                    help="use `random.Random(seed)`, and pass the seed in from the plan",
+                )
+                break
 
 
 def _references(plan: Subject) -> Iterator[tuple[str, Span]]:

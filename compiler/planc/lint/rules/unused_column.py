@@ -65,10 +65,11 @@ def check(file: File) -> Iterator[Finding]:
 
 def _unread_file(file: File, table: n.Cases, read: set[str]) -> Iterator[Finding]:
     plan = file.model()
-    for cases in (each.cases for each in plan.scenarios) if isinstance(plan, m.Plan) else ():
-        if cases is not None and cases.span == table.span and read.isdisjoint(cases.columns):
-            yield Finding(
-                table.span,
-                f"the body of the scenario reads no column of `{cases.file}`",
-                help="use one in the steps; otherwise all of these tests are the same",
-            )
+    if isinstance(plan, m.Plan):
+        for cases in (each.cases for each in plan.scenarios):
+            if cases is not None and cases.span == table.span and read.isdisjoint(cases.columns):
+                yield Finding(
+                    table.span,
+                    f"the body of the scenario reads no column of `{cases.file}`",
+                    help="use one in the steps; otherwise all of these tests are the same",
+                )

@@ -69,12 +69,13 @@ def read_inputs(root: Path, modules: Iterable[Path]) -> PlanInputs:
 
 def _of_stack(stack: Stack) -> Iterator[Input]:
     yield from (Input("Compose file", path, "") for path in (*stack.texts, *stack.env_files))
-    for service in () if stack.errors else stack.services.values():
-        yield from service_inputs(stack, service)
-        for mount in service.settings.get("volumes", ()):
-            volume = stack.resources.get("volumes", {}).get(mount.get("source")) or {}
-            if mount["type"] == "volume" and (path := bound_directory(volume)):
-                yield Input(MOUNT, os.path.join(os.path.dirname(stack.files[0]), path), "")
+    if not stack.errors:
+        for service in stack.services.values():
+            yield from service_inputs(stack, service)
+            for mount in service.settings.get("volumes", ()):
+                volume = stack.resources.get("volumes", {}).get(mount.get("source")) or {}
+                if mount["type"] == "volume" and (path := bound_directory(volume)):
+                    yield Input(MOUNT, os.path.join(os.path.dirname(stack.files[0]), path), "")
 
 
 def _of_service(service: ast.Call, folder: Path) -> Iterator[Input]:

@@ -108,8 +108,9 @@ def _library_options() -> list[str]:
         *((name.replace("/", "."), f"{name}=", "") for name in _LIBRARY_FOLDERS),
     ):
         found = find_spec(module)
-        for folder in (found.submodule_search_locations or ()) if found else ():
-            options.append(f"-I{prefix}{Path(folder, inside)}")
+        if found:
+            for folder in found.submodule_search_locations or ():
+                options.append(f"-I{prefix}{Path(folder, inside)}")
     return options
 
 

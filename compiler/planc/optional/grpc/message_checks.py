@@ -25,21 +25,22 @@ def _check_message(problems: DiagnosticSink, message: Descriptor, given: m.Expre
     if isinstance(given, m.ListOf | m.Template):
         _wrong_value(problems, given, f"`{message.name}` takes a record", message)
     chosen: dict[str, str] = {}
-    for name, value in given.named_fields().items() if isinstance(given, m.RecordOf) else ():
-        try:
-            field = schema.find_field(message, name)
-        except schema.SchemaError as error:
-            problems.report("unknown-grpc-field", value.span, error.message, help=error.help)
-            continue
-        _check_field(problems, field, value)
-        # A computed value may be none, which leaves the field unset.
-        is_set = isinstance(value, m.RecordOf) or (
-            isinstance(value, m.Constant) and value.value is not None
-        )
-        oneof = field.containing_oneof
-        if oneof and is_set and chosen.setdefault(oneof.name, name) != name:
-            text = f"only one of `{chosen[oneof.name]}` and `{name}` can be set"
-            problems.report("bad-grpc-value", value.span, text, help="remove one of them")
+    if isinstance(given, m.RecordOf):
+        for name, value in given.named_fields().items():
+            try:
+                field = schema.find_field(message, name)
+            except schema.SchemaError as error:
+                problems.report("unknown-grpc-field", value.span, error.message, help=error.help)
+                continue
+            _check_field(problems, field, value)
+            # A computed value may be none, which leaves the field unset.
+            is_set = isinstance(value, m.RecordOf) or (
+                isinstance(value, m.Constant) and value.value is not None
+            )
+            oneof = field.containing_oneof
+            if oneof and is_set and chosen.setdefault(oneof.name, name) != name:
+                text = f"only one of `{chosen[oneof.name]}` and `{name}` can be set"
+                problems.report("bad-grpc-value", value.span, text, help="remove one of them")
 
 
 def _check_field(problems: DiagnosticSink, field: Descriptor, given: m.Expression) -> None:

@@ -195,8 +195,9 @@ class HeldCluster:
                 self.scenario = fields
             case "nodes":
                 self.nodes = fields["nodes"]
-                for node in self.nodes if self._is_remote else ():
-                    self._copy_log(node, "")  # A silent node has a log too.
+                if self._is_remote:
+                    for node in self.nodes:
+                        self._copy_log(node, "")  # A silent node has a log too.
             case "log":
                 self.logs.append((fields["host"], fields["text"]))
                 if self._is_remote:

@@ -90,10 +90,11 @@ def _of_kind(
 def operations_of(project: Project, document: Document, client: str) -> Iterator[NameInfo]:
     """Yield the operations of a client, with their parameters."""
     found = project.lookup(document, client, "client")
-    for each in found[1].declaration.node.body if found else ():
-        if isinstance(each, n.Operation):
-            listed = ", ".join(parameter.id for parameter in each.parameters)
-            yield each.name.id, "operation", f"{each.name.id}({listed})"
+    if found:
+        for each in found[1].declaration.node.body:
+            if isinstance(each, n.Operation):
+                listed = ", ".join(parameter.id for parameter in each.parameters)
+                yield each.name.id, "operation", f"{each.name.id}({listed})"
 
 
 def _operation_of_client(
@@ -102,9 +103,10 @@ def _operation_of_client(
     """Yield the operations of the enclosing workload's or state machine's client."""
     name = cursor.blocks[-1][1].text if cursor.blocks and len(cursor.blocks[-1]) > 1 else ""
     found = document.find(name, "workload")
-    for each in getattr(found.declaration.node, "body", ()) if found else ():
-        if isinstance(each, n.Setting) and each.word == "client":
-            yield from operations_of(project, document, qualified_name(each.arguments[0]))
+    if found:
+        for each in getattr(found.declaration.node, "body", ()):
+            if isinstance(each, n.Setting) and each.word == "client":
+                yield from operations_of(project, document, qualified_name(each.arguments[0]))
 
 
 def _operations(

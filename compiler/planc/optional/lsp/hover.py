@@ -92,9 +92,10 @@ def _describe_binding(
 ) -> str:
     """Describe the value of a scenario's `let`, if it is known at compile time."""
     found = Values(project, document).scenario(positioned)
-    for each in m.walk(found[0]) if found else ():
-        if isinstance(each, m.Bind) and each.span.start <= start < each.span.end:
-            return "" if each.value is None or each.is_mutable else _describe_value(each.value)
+    if found:
+        for each in m.walk(found[0]):
+            if isinstance(each, m.Bind) and each.span.start <= start < each.span.end:
+                return "" if each.value is None or each.is_mutable else _describe_value(each.value)
     return ""
 
 

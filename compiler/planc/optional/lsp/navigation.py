@@ -59,10 +59,11 @@ def _node(project: Project, site: Site) -> Iterator[Location]:
         node = found.declaration.node
         if isinstance(node, n.Cluster) and name in node_names(node):
             yield Location(document.path, found.start, found.start + len(node.name.id))
-    for _, document, found in project.lone_services(site.document) if name == "n1" else ():
-        yield Location(
-            document.path, found.start, found.start + len(found.declaration.node.name.id)
-        )
+    if name == "n1":
+        for _, document, found in project.lone_services(site.document):
+            yield Location(
+                document.path, found.start, found.start + len(found.declaration.node.name.id)
+            )
 
 
 def references(

@@ -19,10 +19,11 @@ def outline(used: LoadedStack) -> str:
     from planc_formats.optional.compose.stack import plan_name
 
     lines: dict[int, str] = {}
-    for service in used.stack.services.values() if used.stack else ():
-        span, name = used.span(service.node.location), plan_name(service.name)
-        line = span.line if span.path == used.files[0] else 1
-        while line in lines:
-            line += 1
-        lines[line] = f"cluster {name} {{ nodes {service.replicas} of {name} as {name} }}"
+    if used.stack:
+        for service in used.stack.services.values():
+            span, name = used.span(service.node.location), plan_name(service.name)
+            line = span.line if span.path == used.files[0] else 1
+            while line in lines:
+                line += 1
+            lines[line] = f"cluster {name} {{ nodes {service.replicas} of {name} as {name} }}"
     return "".join(f"{lines.get(line + 1, '')}\n" for line in range(max(lines, default=0)))

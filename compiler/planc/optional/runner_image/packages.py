@@ -29,11 +29,14 @@ def resolve(
     `absent` instead.
     """
     found = _closure(["planc", *requirements], absent)
-    for extra in sorted(set(_CLIENT_EXTRAS)) if client_extras else ():
-        try:
-            found |= _closure(list(_required_by(distribution("planc"), extra, own=False)), absent)
-        except UsageError:
-            continue  # The extra is not installed.
+    if client_extras:
+        for extra in sorted(set(_CLIENT_EXTRAS)):
+            try:
+                found |= _closure(
+                    list(_required_by(distribution("planc"), extra, own=False)), absent
+                )
+            except UsageError:
+                continue  # The extra is not installed.
     return [found[name] for name in sorted(found) if name != "planc"]
 
 

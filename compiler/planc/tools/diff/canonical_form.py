@@ -288,10 +288,11 @@ class Canonicalizer:
 
     def label(self, cluster: str, label: str | None) -> str | None:
         """Return the label by which both revisions know some nodes: `b` for `b1`, `b2`, ..."""
-        for suffix in ("", "1") if label else ():
-            former = self.side.nodes.get((cluster, f"{label}{suffix}"))
-            if former and former.endswith(suffix):
-                return former.removesuffix(suffix)
+        if label:
+            for suffix in ("", "1"):
+                former = self.side.nodes.get((cluster, f"{label}{suffix}"))
+                if former and former.endswith(suffix):
+                    return former.removesuffix(suffix)
         return label
 
     def service(self, part: m.Service, env: Env) -> Form:

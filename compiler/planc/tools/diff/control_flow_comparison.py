@@ -125,8 +125,9 @@ def by_values(
     """
     same_body = differ.old_canon.block(old, shared.old) == differ.new_canon.block(new, shared.new)
     trial = differ.part()
-    for scope in bound if same_body and len(bound) <= _MAX_VALUES else ():
-        compare_blocks(trial, old, new, scope)
+    if same_body and len(bound) <= _MAX_VALUES:
+        for scope in bound:
+            compare_blocks(trial, old, new, scope)
     return DIFFERENT if trial.verdict is NEUTRAL else trial.verdict
 
 

@@ -41,7 +41,8 @@ class DeclarationUsage:
             self._closures[key] = frozenset((key,))  # This ends cycles.
             found = {key}
             declaration = self.side.declarations.get(key)
-            for each in m.references(declaration) if declaration else ():
-                found |= self.closure(each)
+            if declaration:
+                for each in m.references(declaration):
+                    found |= self.closure(each)
             self._closures[key] = frozenset(found)
         return self._closures[key]

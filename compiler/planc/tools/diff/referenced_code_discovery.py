@@ -199,8 +199,9 @@ def with_schema_refs(paths: Iterable[str], read: Callable[[str], bytes | None]) 
         if path in found or path.startswith(("/", "../")):
             continue
         found.add(path)
-        for name in imported_names(read(path) or b"") if path.endswith(".proto") else ():
-            pending += candidates(path, name)
+        if path.endswith(".proto"):
+            for name in imported_names(read(path) or b""):
+                pending += candidates(path, name)
         text = read(path) if path.endswith((".json", ".yaml", ".yml")) else None
         for name in _SCHEMA_REF.findall(text or b""):
             relative = unquote(name.decode("utf-8", "replace"))

@@ -43,10 +43,11 @@ class Removals:
     def accept(self, change: Change) -> m.Suppression | None:
         """Return the entry that accepts the removal of a scenario together with its plan."""
         plan = self._gone(change)
-        for path, entry in self.added.items() if plan else ():
-            if _within(plan, path):
-                self.accepted.setdefault(path, []).append(plan)
-                return entry
+        if plan:
+            for path, entry in self.added.items():
+                if _within(plan, path):
+                    self.accepted.setdefault(path, []).append(plan)
+                    return entry
         return None
 
     def listed(self, changes: Iterable[Change]) -> Iterator[Change]:

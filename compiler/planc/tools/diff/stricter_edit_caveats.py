@@ -41,9 +41,10 @@ def either(*caveats: Caveat) -> Caveat:
 
 
 def longer_load(parts: Parts) -> str:
-    for measure in _averages(parts) if _has_faults(parts) else ():
-        if measure.window is None or measure.window.form not in _FIXED_WINDOWS:
-            return f"more operations dilute the faults in `{measure.name}`"
+    if _has_faults(parts):
+        for measure in _averages(parts):
+            if measure.window is None or measure.window.form not in _FIXED_WINDOWS:
+                return f"more operations dilute the faults in `{measure.name}`"
     return expected_failure(parts)
 
 

@@ -71,8 +71,9 @@ class _Checklist:
                 yield Entry(
                     Role.CHECKS if check.can_fail else Role.REQUIRES, check.name, check.rule
                 )
-        for run in self.runs if Has.LOAD in has else ():
-            yield Entry(Role.RUNS, f"{run} run", f"it {RUNS[run]}")
+        if Has.LOAD in has:
+            for run in self.runs:
+                yield Entry(Role.RUNS, f"{run} run", f"it {RUNS[run]}")
         for added in additions_for(self.facts, setup_of(self.plan, self.scenario, self.facts)):
             yield Entry(Role.ADDS, f"{added.kind}s", added.description)
         for name, tag in verdict_tags_among((*self.plan.tags, *self.scenario.tags)).items():
@@ -140,15 +141,17 @@ class _Checklist:
                 yield terms.ALLOWED_HARM, self.quoted(part.span)
         if self.scenario.allows_idle_faults:
             yield terms.IDLE_FAULTS, "the scenario says `allow idle-faults`"
-        for client in self.plan.declarations if self.facts.properties & OF_LOCKS else ():
-            if isinstance(client, m.Client) and client.has_sessions:
-                lease = f"lease for {client.lease:g}s per session"
-                yield terms.SESSION_EXPIRY, f"the client `{client.name}` says `{lease}`"
+        if self.facts.properties & OF_LOCKS:
+            for client in self.plan.declarations:
+                if isinstance(client, m.Client) and client.has_sessions:
+                    lease = f"lease for {client.lease:g}s per session"
+                    yield terms.SESSION_EXPIRY, f"the client `{client.name}` says `{lease}`"
 
     def omitted_runs(self) -> Iterator[tuple[terms.Term, str]]:
         scenario = self.scenario
-        for limit in stress_limits(self.plan, scenario, self.runs) if self.facts.workloads else ():
-            yield terms.LESS_STRESS, _as_clause(limit)
+        if self.facts.workloads:
+            for limit in stress_limits(self.plan, scenario, self.runs):
+                yield terms.LESS_STRESS, _as_clause(limit)
         if scenario.only_on:
             yield terms.SKIPPED_BACKEND, f"it runs only on {join_words(list(scenario.only_on))}"
         for backend, reason in scenario.skip_on:
@@ -176,9 +179,12 @@ def _policy(service: m.Service) -> str:
 
 def _compose_policy(service: m.Service) -> m.ComposeSetting | None:
     """Return the setting whose value, which may have variables, the runtime takes as a policy."""
-    for each in service.compose.settings if service.compose and _policy(service) == "no" else ():
-        if each.key == "restart" or (each.key == "deploy" and "restart_policy" in each.spelling):
-            return each
+    if service.compose and _policy(service) == "no":
+        for each in service.compose.settings:
+            if each.key == "restart" or (
+                each.key == "deploy" and "restart_policy" in each.spelling
+            ):
+                return each
     return None
 
 

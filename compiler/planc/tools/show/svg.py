@@ -115,10 +115,11 @@ def scenario(canvas: Canvas, timeline: Timeline) -> None:
     bars = sorted(timeline.bars, key=lambda bar: (bar.start, bar.end))
     bottom = canvas.y + 18 + _ROW_HEIGHT * len(bars)
     takes_time = any(not bar.is_moment for bar in bars)
-    for tick in ticks(timeline.length) if takes_time else ():
-        x = place(tick, timeline.length)
-        canvas.path(f"M{x:.1f} {canvas.y + 14} L{x:.1f} {bottom:.1f}", "grid")
-        canvas.text(x, canvas.y + 10, seconds(tick), "q m", "middle")
+    if takes_time:
+        for tick in ticks(timeline.length):
+            x = place(tick, timeline.length)
+            canvas.path(f"M{x:.1f} {canvas.y + 14} L{x:.1f} {bottom:.1f}", "grid")
+            canvas.text(x, canvas.y + 10, seconds(tick), "q m", "middle")
     canvas.y += 18
     for bar in bars:
         _row(canvas, bar, timeline.length)

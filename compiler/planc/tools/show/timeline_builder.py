@@ -245,8 +245,9 @@ class _TimelineBuilder:
         scratch = Timeline("", 0)
         inner = _TimelineBuilder(self.plan, self.source_text, scratch)
         inner.origin = now
-        for each in part.body if part.duration is None else ():
-            inner.step(each, now, now + UNKNOWN)
+        if part.duration is None:
+            for each in part.body:
+                inner.step(each, now, now + UNKNOWN)
         return max([now + UNKNOWN, *(bar.end for bar in scratch.bars)])
 
     def pace(self, reference: m.Reference, part: m.Run | m.Over) -> str:

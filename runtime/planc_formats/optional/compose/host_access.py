@@ -100,14 +100,15 @@ def _accesses(
     if settings.get("use_api_socket"):
         instead = "the service runs without the socket of the container engine"
         yield "engine-socket", service.at("use_api_socket"), "`use_api_socket`", instead
-    for mount in service.at("volumes").value if settings.get("volumes") else ():
-        kind, source = mount.get("type"), mount.get("source")
-        if kind and source and kind.value == "bind" and not source.provisional:
-            path = str(source.value)
-            if _has_engine_socket(path, environment):
-                yield "engine-socket", source, "the socket of the container engine", ""
-            elif path == "/dev" or (path.startswith("/dev/") and path not in _HARMLESS_DEVICES):
-                yield "devices", source, "the host's devices", ""
+    if settings.get("volumes"):
+        for mount in service.at("volumes").value:
+            kind, source = mount.get("type"), mount.get("source")
+            if kind and source and kind.value == "bind" and not source.provisional:
+                path = str(source.value)
+                if _has_engine_socket(path, environment):
+                    yield "engine-socket", source, "the socket of the container engine", ""
+                elif path == "/dev" or (path.startswith("/dev/") and path not in _HARMLESS_DEVICES):
+                    yield "devices", source, "the host's devices", ""
     for section, name, node in references(service):
         resource = stack.resources[section].get(name, {})
         if section == "volumes" and resource.get("external"):

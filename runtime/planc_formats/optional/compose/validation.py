@@ -89,14 +89,15 @@ def references(service: StackService) -> Iterator[tuple[str, str, Node]]:
         ("configs", service.node.get("configs")),
         ("secrets", service.at("build").get("secrets") if "build" in service.settings else None),
     ):
-        for entry in entries.value if entries and isinstance(entries.value, list) else ():
-            kind, source = entry.get("type"), entry.get("source")
-            if (
-                source
-                and source.value
-                and (section != "volumes" or (kind and kind.value == "volume"))
-            ):
-                yield section, str(source.value), source
+        if entries and isinstance(entries.value, list):
+            for entry in entries.value:
+                kind, source = entry.get("type"), entry.get("source")
+                if (
+                    source
+                    and source.value
+                    and (section != "volumes" or (kind and kind.value == "volume"))
+                ):
+                    yield section, str(source.value), source
     for name in service.settings.get("networks", ()):
         yield "networks", name, service.at("networks", name)
 

@@ -37,9 +37,11 @@ class SimStepWatch(StepWatch):
         self._loop = loop
 
     async def _refresh(self, node: str | None) -> None:
-        for process in self._loop.processes if node is None and self.traces() else ():
-            for name in process.host.disk.unseen_files() if process.is_node else ():
-                cannot_see(process, Unseen.NATIVE_IO, name)
+        if node is None and self.traces():
+            for process in self._loop.processes:
+                if process.is_node:
+                    for name in process.host.disk.unseen_files():
+                        cannot_see(process, Unseen.NATIVE_IO, name)
 
 
 class NodeSteps:

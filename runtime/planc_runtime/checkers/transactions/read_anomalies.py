@@ -96,13 +96,16 @@ def _out_of_order_appends(key: Key) -> Iterator[Anomaly]:
     """Yield list elements that appear without their transaction's earlier append before them."""
     place = {value: position for position, value in enumerate(key.chain)}
     name = value_text(key.name)
-    for before, after in key.overwritten.items() if key.is_list else ():
-        writer = key.sole_writer(after)
-        known = writer >= 0 and key.sole_writer(before) == writer
-        if known and after in place and place.get(before, len(place)) > place[after]:
-            shown = f"{name} contains {value_text(after)}, but it is not preceded by"
-            sentence = f"{shown} {value_text(before)}, which the same transaction appended first"
-            yield Anomaly("incompatible-order", sentence, (writer, key.owner))
+    if key.is_list:
+        for before, after in key.overwritten.items():
+            writer = key.sole_writer(after)
+            known = writer >= 0 and key.sole_writer(before) == writer
+            if known and after in place and place.get(before, len(place)) > place[after]:
+                shown = f"{name} contains {value_text(after)}, but it is not preceded by"
+                sentence = (
+                    f"{shown} {value_text(before)}, which the same transaction appended first"
+                )
+                yield Anomaly("incompatible-order", sentence, (writer, key.owner))
 
 
 def format_version(key: Key, value: Hashable) -> str:

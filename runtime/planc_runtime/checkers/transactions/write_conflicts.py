@@ -52,11 +52,12 @@ class WriteConflict:
         Each pair is an rw edge, assuming that the outside writer precedes all writers inside.
         """
         inside = [writer for writer in self.writers if writer in some]
-        for writer, readers in self.readers.items() if inside else ():
-            if writer not in some:
-                for reader in readers:
-                    if reader in some:
-                        yield from ((reader, later) for later in inside if later != reader)
+        if inside:
+            for writer, readers in self.readers.items():
+                if writer not in some:
+                    for reader in readers:
+                        if reader in some:
+                            yield from ((reader, later) for later in inside if later != reader)
 
     def follows(self) -> Iterator[tuple[int, int, Kind]]:
         """Yield the edges (source, target, kind) that the current order implies."""

@@ -87,9 +87,10 @@ def _pairs(
     """Yield pairs of operations on one object, the earlier first."""
 
     def of(same_object: Sequence[Operation]) -> Iterator[tuple[Operation, Operation]]:
-        for operation in shuffled(same_object, recorded.rng) if len(same_object) > 1 else ():
-            one, other = sorted((operation, recorded.rng.choice(same_object)), key=invocation)
-            if one is not other:
-                yield one, other
+        if len(same_object) > 1:
+            for operation in shuffled(same_object, recorded.rng):
+                one, other = sorted((operation, recorded.rng.choice(same_object)), key=invocation)
+                if one is not other:
+                    yield one, other
 
     return round_robin(map(of, objects(operations, recorded.rng)))

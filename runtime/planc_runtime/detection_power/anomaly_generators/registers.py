@@ -113,8 +113,9 @@ class Register:
         """Yield the writers of some values, with each cas converted to a plain write."""
         for value in {canonical(value): None for value in values}:
             writers = self.by_value.get(value)
-            for write in writers.until(until)[-_MAX_CONTEXT:] if writers else ():
-                yield _plain(write)
+            if writers:
+                for write in writers.until(until)[-_MAX_CONTEXT:]:
+                    yield _plain(write)
 
 
 def _written_value(write: Operation) -> Any:

@@ -90,11 +90,12 @@ def replicas_behind(recorded: RecordedRun) -> Iterator[InjectedAnomaly]:
 def swapped_responses(recorded: RecordedRun) -> Iterator[InjectedAnomaly]:
     """Swap the responses of two operations with the same name."""
     answered = [same for same in _by_name(recorded) if len({repr(o.value) for o in same}) > 1]
-    for _ in recorded.operations if answered else ():
-        one, other = recorded.rng.sample(recorded.rng.choice(answered), 2)
-        if canonical(one.value) != canonical(other.value):
-            exchanged = [replace(one, value=other.value), replace(other, value=one.value)]
-            yield _up_to(recorded, exchanged, "wrong answers")
+    if answered:
+        for _ in recorded.operations:
+            one, other = recorded.rng.sample(recorded.rng.choice(answered), 2)
+            if canonical(one.value) != canonical(other.value):
+                exchanged = [replace(one, value=other.value), replace(other, value=one.value)]
+                yield _up_to(recorded, exchanged, "wrong answers")
 
 
 def swapped_on_one_object(recorded: RecordedRun) -> Iterator[InjectedAnomaly]:

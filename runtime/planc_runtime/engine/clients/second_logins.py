@@ -115,8 +115,11 @@ class SecondLogins:
             yield Routine(
                 f"the client {client} logged in again after {sessions} got {answer}; {_ADVICE}"
             )
-        for client in sorted(self._reconnected - rejected.keys()) if had_faults else ():
-            yield Routine(f"the client {client} logged in again for a new connection; {_ADVICE}")
+        if had_faults:
+            for client in sorted(self._reconnected - rejected.keys()):
+                yield Routine(
+                    f"the client {client} logged in again for a new connection; {_ADVICE}"
+                )
 
     def _restart(self, session: Session, now: float) -> FaultSummary | None:
         """Return a fault that has ended a process since the session was last accepted."""

@@ -96,8 +96,9 @@ class OperationSearch:
                 if self.working.issuperset(found):
                     return []
                 # A cluster that was still electing has failed every operation until now.
-                for each in found.values() if request.invoked < first_fault else ():
-                    each.failures.clear()
+                if request.invoked < first_fault:
+                    for each in found.values():
+                        each.failures.clear()
             elif evidence is _Evidence.FAILS and (request.completed or 0.0) < first_fault:
                 found[key].failures.append(request)
         return [each for key, each in found.items() if key not in self.working]

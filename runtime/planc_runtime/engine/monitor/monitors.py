@@ -44,9 +44,10 @@ class Monitors:
             self.world.on_output = self._line_times.grew
 
     def start(self, nodes: Iterable[ClusterNode]) -> None:
-        for node in nodes if self._line_times is None else ():
-            # The next poll would date the output of the start after the first step.
-            self.log_timestamps.record_size(node)
+        if self._line_times is None:
+            for node in nodes:
+                # The next poll would date the output of the start after the first step.
+                self.log_timestamps.record_size(node)
         self.gauges.begin()
 
     def watch_host(self) -> None:
@@ -65,9 +66,10 @@ class Monitors:
         else:
             for node in nodes:
                 self.log_timestamps.record_size(node)
-        for log in self.world.other_logs if isinstance(self.world, HasOtherLogs) else ():
-            for size, time in log.sizes:
-                self.log_timestamps.grew(log.path.name, size, time)
+        if isinstance(self.world, HasOtherLogs):
+            for log in self.world.other_logs:
+                for size, time in log.sizes:
+                    self.log_timestamps.grew(log.path.name, size, time)
         with writing(self.config.folder):
             write_merged_log(self.config.folder, faults, names)
 

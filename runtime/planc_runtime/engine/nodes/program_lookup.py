@@ -69,13 +69,14 @@ def _check_not_built(
     service: Service, choices: Sequence[BinaryNeed | ModuleNeed], config: ScenarioConfig
 ) -> None:
     """A program that the build should have made is an error, which a skip would hide."""
-    for need in () if service.build_command is None else choices:
-        if isinstance(need, BinaryNeed) and need.path and not (need.wheel or need.package):
-            raise BuildFailed(
-                f"the build of service {service.name!r} did not create {need.path}",
-                help=f"{config.line(service.location)}: the build runs in the project's root; "
-                f"correct its output, or the path in `needs binary {need.name}`",
-            )
+    if service.build_command is not None:
+        for need in choices:
+            if isinstance(need, BinaryNeed) and need.path and not (need.wheel or need.package):
+                raise BuildFailed(
+                    f"the build of service {service.name!r} did not create {need.path}",
+                    help=f"{config.line(service.location)}: the build runs in the project's root; "
+                    f"correct its output, or the path in `needs binary {need.name}`",
+                )
 
 
 def check_installable_needs(service: Service, root: Path) -> None:

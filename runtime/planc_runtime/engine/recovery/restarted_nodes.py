@@ -157,14 +157,15 @@ class RestartedNodes:
         by_node: dict[tuple[str | None, str | None], list[_Incarnation]] = {}
         for each in restarts:
             by_node.setdefault((each.node.cluster, each.node.name), []).append(each)
-        for o in self.oplog.history if restarts and self.phases.workloads else ():
-            own = by_node.get((o.cluster, o.node))
-            if own and o.completed is not None and o.reply_class not in UNANSWERED:
-                self._answers[own[0].node] += any(each.since <= o.invoked for each in own)
-                for each in own:
-                    each.answers += each.since <= o.invoked < each.until
-                    if o.invoked < each.fault.record.start and o.workload:
-                        each.served_before |= o.served
+        if restarts and self.phases.workloads:
+            for o in self.oplog.history:
+                own = by_node.get((o.cluster, o.node))
+                if own and o.completed is not None and o.reply_class not in UNANSWERED:
+                    self._answers[own[0].node] += any(each.since <= o.invoked for each in own)
+                    for each in own:
+                        each.answers += each.since <= o.invoked < each.until
+                        if o.invoked < each.fault.record.start and o.workload:
+                            each.served_before |= o.served
         return [
             each
             for each in restarts

@@ -29,8 +29,11 @@ def sandbox_of(
     if not isinstance(world, HasSandbox):
         raise NotSupported(world.name, FEATURE, help=f"run it {ON_LOCAL}")
     localhost: dict[int, str] = {}
-    for dependency in () if node.declaration is None else node.declaration.depends:
-        for first in clusters.get(dependency.cluster, ())[:1]:
-            for port in set(first.placement.ports.values()) - set(node.placement.ports.values()):
-                localhost.setdefault(port, first.machine)
+    if node.declaration is not None:
+        for dependency in node.declaration.depends:
+            for first in clusters.get(dependency.cluster, ())[:1]:
+                for port in set(first.placement.ports.values()) - set(
+                    node.placement.ports.values()
+                ):
+                    localhost.setdefault(port, first.machine)
     return Sandbox(project, localhost, withheld)

@@ -59,17 +59,19 @@ def _fixes(launch: Launch, log: list[str], root: Path, folder: str) -> Iterator[
         if os.path.isabs(path) or os.path.exists(here / path):
             continue
         is_copied = any(Path(each).is_relative_to(path) for each in launch.files)
-        for base in () if is_copied else ("", folder):
-            # A plain word that happens to name a folder, such as `server`, is often a subcommand.
-            if (os.path.exists if os.sep in path else os.path.isfile)(root / base / path):
-                reason = f"{Path(base, path)} is in the project, but the node runs elsewhere"
-                yield reason, f'cwd "{Path("{project}", base)}"'
+        if not is_copied:
+            for base in ("", folder):
+                # A plain word that also names a folder, such as `server`, is often a subcommand.
+                if (os.path.exists if os.sep in path else os.path.isfile)(root / base / path):
+                    reason = f"{Path(base, path)} is in the project, but the node runs elsewhere"
+                    yield reason, f'cwd "{Path("{project}", base)}"'
     modules = [name for option, name in pairwise(argv) if option == "-m"]
     modules += [each.partition(":")[0] for each in argv[1:] if ":" in each]
-    for name in () if "PYTHONPATH" in launch.env else (e.partition(".")[0] for e in modules):
-        is_missing = name.isidentifier() and find_module(name, (here, *launch.path)) is None
-        if is_missing and find_module(name, [root / "src"]):
-            yield f"the module {name} is in src", 'env PYTHONPATH = "{project}/src"'
+    if "PYTHONPATH" not in launch.env:
+        for name in (e.partition(".")[0] for e in modules):
+            is_missing = name.isidentifier() and find_module(name, (here, *launch.path)) is None
+            if is_missing and find_module(name, [root / "src"]):
+                yield f"the module {name} is in src", 'env PYTHONPATH = "{project}/src"'
 
 
 def _wanted_paths(words: list[str], log: list[str], here: Path) -> Iterator[str]:

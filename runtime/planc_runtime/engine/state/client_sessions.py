@@ -16,9 +16,10 @@ def session_links(history: History, workloads: Iterable[Workload]) -> SessionLin
     first_processes = history.columns.clients
     clients = {each.name: each.client for each in workloads if not _sends_its_process(each.client)}
     answering: dict[tuple[str, int], set[str | None]] = defaultdict(set)
-    for o in history if first_processes else ():
-        if o.workload in clients and (o.served or o.reply_class in REFUSED):
-            answering[o.workload, o.process].add(o.node)
+    if first_processes:
+        for o in history:
+            if o.workload in clients and (o.served or o.reply_class in REFUSED):
+                answering[o.workload, o.process].add(o.node)
     sessions: dict[tuple[int, str | None], int] = {}
     links = {}
     for (workload, process), nodes in answering.items():

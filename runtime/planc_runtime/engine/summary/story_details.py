@@ -116,10 +116,11 @@ class StoryDetails:
             # All keys of a load begin alike, and building each of their requests would be slow.
             likely = (e for value, e in calls.items() if value[: 2 * SHORTEST_CREDENTIAL] in text)
             redactor.add(self.clients.credentials(client, name, likely))
-        for failure, own in zip(failures, fields, strict=True) if redactor else ():
-            masked = ExpectationSummary.model_validate(dict(failure) | redactor.data(own))
-            for name in own:
-                setattr(failure, name, getattr(masked, name))
+        if redactor:
+            for failure, own in zip(failures, fields, strict=True):
+                masked = ExpectationSummary.model_validate(dict(failure) | redactor.data(own))
+                for name in own:
+                    setattr(failure, name, getattr(masked, name))
 
     def period(self, failure: ExpectationSummary, story: Story) -> Period:
         """Return the time in which a log line or an exit may concern a failure."""

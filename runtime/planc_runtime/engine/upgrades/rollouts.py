@@ -109,13 +109,15 @@ class Rollouts:
         is_new_version = upgrade.kind != "rollout"
         try:
             await self.on_injected(fault)
-            for node in nodes if is_new_version else ():
-                node.emit_version()
+            if is_new_version:
+                for node in nodes:
+                    node.emit_version()
             handle.evidence = await world.roll_out([node.machine for node in nodes], new.change)
             await run_concurrently(map(self._wait_ready, nodes))
-            for node in nodes if is_new_version else ():
-                node.version, node.settings = new.name, new.settings
-                node.emit_version()
+            if is_new_version:
+                for node in nodes:
+                    node.version, node.settings = new.name, new.settings
+                    node.emit_version()
         except StepFailed as error:
             for other in self.faults.all:
                 overlaps = other.record.end is None or other.record.end > since

@@ -82,10 +82,11 @@ def unless_paged(
     whole: dict[int, list[Any] | None] = {}
     for collection, page in found:
         kept = collection.kept()
-        for read in () if page.objection else collection.reads:
-            if len(read.value) == page.size:
-                is_needed = prop in _OF_MEMBERS
-                whole[read.index] = collection.completed(read, kept) if is_needed else None
+        if not page.objection:
+            for read in collection.reads:
+                if len(read.value) == page.size:
+                    is_needed = prop in _OF_MEMBERS
+                    whole[read.index] = collection.completed(read, kept) if is_needed else None
     if whole:
         operations = (
             replace(o, value=whole[o.index]) if o.index in whole else o

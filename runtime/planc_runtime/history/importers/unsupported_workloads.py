@@ -60,9 +60,10 @@ def _step_names(operation: Operation) -> Iterator[str]:
     if canonical_verb(operation.f) not in ("txn", "enqueue", "dequeue"):
         return
     for value in (*operation.args[-1:], operation.value):
-        for step in value if isinstance(value, list) else ():
-            if isinstance(step, list) and step and isinstance(step[0], str):
-                yield step[0]
+        if isinstance(value, list):
+            for step in value:
+                if isinstance(step, list) and step and isinstance(step[0], str):
+                    yield step[0]
 
 
 def _is_well_formed(operation: Operation) -> bool:

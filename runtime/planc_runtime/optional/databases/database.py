@@ -237,10 +237,11 @@ class Database(ABC):
         scan, known = self._scans[table], self._positions.setdefault(table, {})
         scan.stamp, scan.handles = stamp, self._handles(table)
         new = [each for each in scan.handles if each not in scan.positions]
-        for handle, record in self._records(table, new) if new else ():
-            if record not in known:
-                known[record] = self._pool.add(record, self._row(table, record))
-            scan.positions[handle] = known[record]
+        if new:
+            for handle, record in self._records(table, new):
+                if record not in known:
+                    known[record] = self._pool.add(record, self._row(table, record))
+                scan.positions[handle] = known[record]
         if not all(each in scan.positions for each in new):
             raise DatabaseError(f"{table.name} changed while it was read")
         scan.state = packed(map(scan.positions.__getitem__, scan.handles))

@@ -77,8 +77,9 @@ class HoldServer:
         list(self.runner.take_problems())  # Those of the scenario are in its verdict.
         feed = NodeFeed(self.config, self.topology, self.exits, self._send)
         feed.update()
-        for remark in summary.old_programs if self.config.options.stays_up else ():
-            self._send("warning", text=remark)
+        if self.config.options.stays_up:
+            for remark in summary.old_programs:
+                self._send("warning", text=remark)
         self._send(
             "held",
             authority=self.certificates.trusted_authority(),

@@ -103,8 +103,9 @@ def result_of(reply: Reply, name: str | None = None) -> Expr:
 def leaves_of(reply: Reply) -> Leaves:
     """Return the values of a structured response by their paths, without the order of lists."""
     leaves = defaultdict(list)
-    for path, value in _leaves(_document(reply), ()) if is_served(reply) else ():
-        leaves[path].append(text_of(value))
+    if is_served(reply):
+        for path, value in _leaves(_document(reply), ()):
+            leaves[path].append(text_of(value))
     return {path: sorted(values) for path, values in leaves.items()}
 
 

@@ -131,17 +131,18 @@ class Bookkeeping:
         tokens = {part for each in credentials for part in (each, *_TOKEN.findall(unquote(each)))}
         tokens = set(filter(_TOKEN.search, tokens))
         tokens |= {hashlib.sha256(each.encode()).hexdigest() for each in tokens}
-        for name, table in contents.items() if tokens else ():
-            columns = {
-                column
-                for row in table.rows
-                for column, cell in row.items()
-                if isinstance(cell, str) and cell in tokens
-            }
-            if columns:
-                self._sessions.add(name)
-            if table.key and columns.issuperset(table.key):
-                self.keyed_by_credential.add(name)
+        if tokens:
+            for name, table in contents.items():
+                columns = {
+                    column
+                    for row in table.rows
+                    for column, cell in row.items()
+                    if isinstance(cell, str) and cell in tokens
+                }
+                if columns:
+                    self._sessions.add(name)
+                if table.key and columns.issuperset(table.key):
+                    self.keyed_by_credential.add(name)
 
     def learn_calls(self, reads: Sequence[Sighting], writes: Sequence[Sighting]) -> None:
         changes = [each.change for each in writes if each.change.facts]

@@ -60,8 +60,9 @@ class Conclusion:
     def announce_findings(self, alarms: Sequence[Alarm]) -> None:
         # A later alarm may show that an `xfail` line covers an earlier one.
         failures = [each for each in alarms if not each.is_undecided]
-        for alarm, _ in () if self.block.known else findings_among(failures, ()):
-            self.recorder.announce(_location_of(alarm), TEXT, finding_text.headline(alarm))
+        if not self.block.known:
+            for alarm, _ in findings_among(failures, ()):
+                self.recorder.announce(_location_of(alarm), TEXT, finding_text.headline(alarm))
 
     def record_broken_calls(self) -> bool:
         """Return whether there are any. A recorded request that is refused is merely untested."""

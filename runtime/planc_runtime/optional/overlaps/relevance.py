@@ -140,9 +140,10 @@ class Relevance:
 
     def _object_with_random_key(self, place: Place) -> str:
         """Return the object in which a key on the path to a place is random, or ""."""
-        for parent, field in pairwise(_path(place)) if self._random_keys else ():
-            if parent in self._random_keys and field not in self._repeated:
-                return parent.name
+        if self._random_keys:
+            for parent, field in pairwise(_path(place)):
+                if parent in self._random_keys and field not in self._repeated:
+                    return parent.name
         return ""
 
 

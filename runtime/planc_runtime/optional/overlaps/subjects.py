@@ -72,9 +72,10 @@ class Subjects:
             if self._is_selected(entry):
                 subjects.append(Interruptions(self.runner, self.services, self.tally, run))
                 subjects.append(SlowCommits(self.runner, run))
-            for later in runs if entry.late.places else ():
-                if entry.position < later.earliest and self._is_selected(entry, later):
-                    subjects.append(JobAndCall(self.runner, run, later))
+            if entry.late.places:
+                for later in runs:
+                    if entry.position < later.earliest and self._is_selected(entry, later):
+                        subjects.append(JobAndCall(self.runner, run, later))
             reads = (each for each in session.reads if each.is_read and each.earliest <= entry.home)
             for read in {each.call.name: each for each in reads}.values():
                 may_undo = not set(session.places_saved_by(read)).isdisjoint(entry.places)

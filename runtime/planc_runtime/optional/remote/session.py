@@ -174,8 +174,9 @@ class Session:
                 return
             self._sent[path] = version
             copy = await asyncio.to_thread(self._secrets.copy, path, self._outgoing)
-            for chunk in protocol.file_messages(name, copy, session=self.number) if copy else ():
-                await self._send(chunk)
+            if copy:
+                for chunk in protocol.file_messages(name, copy, session=self.number):
+                    await self._send(chunk)
 
 
 async def _exit_of(process: subprocess.Popen[bytes]) -> int:

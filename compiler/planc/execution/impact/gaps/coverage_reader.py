@@ -84,13 +84,14 @@ def read_coverage(tree: WorkTree, reports: Path, keys: Iterable[str]) -> Project
 def _add_unconverted_go(result: ProjectCoverage, tree: WorkTree, plan: Path) -> None:
     """Add the Go counters of releases up to 0.5, whose coverage.xml has only Python."""
     counters = list(plan.glob("scenarios/*/coverage/go/covcounters.*"))
-    for record in read_unconverted(plan, tree.root) if counters else ():
-        for path in (each for each in record.files if each.endswith(".go")):
-            lines = {line: line in record.files[path].hit for line in record.files[path].lines}
-            result.files.setdefault(path, []).append(FileCoverage(lines, tree.data(path)))
-            # Those releases did not record the version of the source.
-            if (tree.root / path).stat().st_mtime > counters[0].stat().st_mtime:
-                result.stale.add(path)
+    if counters:
+        for record in read_unconverted(plan, tree.root):
+            for path in (each for each in record.files if each.endswith(".go")):
+                lines = {line: line in record.files[path].hit for line in record.files[path].lines}
+                result.files.setdefault(path, []).append(FileCoverage(lines, tree.data(path)))
+                # Those releases did not record the version of the source.
+                if (tree.root / path).stat().st_mtime > counters[0].stat().st_mtime:
+                    result.stale.add(path)
 
 
 def unmeasured_scenarios(
@@ -142,9 +143,12 @@ def _called_functions(folder: Path) -> dict[str, set[int]]:
     """
     result: dict[str, set[int]] = {}
     for data in read_coverage_data(folder.glob("scenarios/*")):
-        for name in data.measured_files() if data and data.has_arcs() else ():
-            arcs = (data.arcs(name) if data else None) or ()
-            result.setdefault(name, set()).update(-end for arc in arcs for end in arc if end < 0)
+        if data and data.has_arcs():
+            for name in data.measured_files():
+                arcs = (data.arcs(name) if data else None) or ()
+                result.setdefault(name, set()).update(
+                    -end for arc in arcs for end in arc if end < 0
+                )
     return result
 
 

@@ -211,9 +211,13 @@ class Scripts:
             yield Phase.UNTRACED, self._before_stop()
             yield f"{Phase.STOP}: {node}", [f"stop {node}"]
             yield f"{Phase.START}: {node}", [f"start {node}", self._ready(node)]
-        for node in self._subject.catching_up if self._restarts else ():
-            yield Phase.UNTRACED, [self._take_down(node), parts.run(parts.load(_LONGEST_ABSENCE))]
-            yield f"{Phase.CATCH_UP}: {node}", [f"start {node}", self._ready(node), _CATCH_UP]
+        if self._restarts:
+            for node in self._subject.catching_up:
+                yield (
+                    Phase.UNTRACED,
+                    [self._take_down(node), parts.run(parts.load(_LONGEST_ABSENCE))],
+                )
+                yield f"{Phase.CATCH_UP}: {node}", [f"start {node}", self._ready(node), _CATCH_UP]
         yield Phase.UNTRACED, ()
 
     def _take_down(self, node: str) -> str:

@@ -46,9 +46,10 @@ def spare_headers(replayer: Replayer, step: Step) -> Iterator[dict[str, Pieces]]
     origin = f"http://{step.door.host}"
     if "origin" not in step.headers:
         yield {"origin": [origin], "referer": [f"{origin}/"]}
-    for token in _tokens(replayer) if "authorization" not in step.headers else ():
-        for scheme in SCHEMES:
-            yield {"authorization": [scheme, Slot("token", "", [token])]}
+    if "authorization" not in step.headers:
+        for token in _tokens(replayer):
+            for scheme in SCHEMES:
+                yield {"authorization": [scheme, Slot("token", "", [token])]}
 
 
 def _tokens(replayer: Replayer) -> list[Given]:

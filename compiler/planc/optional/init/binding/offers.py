@@ -295,12 +295,13 @@ class Page:
         for at in _occurrences(value, text)[:_MAX_IDS]:
             window = text[max(0, at - _LABEL_DISTANCE) : at]
             starts = [each.start() for each in re.finditer(r"(?<![\w-])[A-Za-z_]", window)]
-            for start in () if window.endswith("/") else reversed(starts):
-                source = TextPart(loose_pattern(window[start:]) + _TOKEN_GROUP, is_escaped=True)
-                if _ASSIGNMENT.search(window) and self.read(source, {}) == value:
-                    own = _after_text(source, anchors)
-                    yield Offer(own or source, "", depth=8 if own else 11)
-                    return
+            if not window.endswith("/"):
+                for start in reversed(starts):
+                    source = TextPart(loose_pattern(window[start:]) + _TOKEN_GROUP, is_escaped=True)
+                    if _ASSIGNMENT.search(window) and self.read(source, {}) == value:
+                        own = _after_text(source, anchors)
+                        yield Offer(own or source, "", depth=8 if own else 11)
+                        return
 
     @cached_property
     def _is_envelope(self) -> bool:

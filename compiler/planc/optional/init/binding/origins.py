@@ -114,11 +114,12 @@ class EarlierSteps:
 
     def _unseen(self, use: Use) -> list[Given]:
         """Return the usual places for the id of a record whose creation has no recorded body."""
-        for step, _ in reversed(self._steps) if use.is_id else ():
-            is_creation = step.has_number and step.noun == use.noun
-            if is_creation and step.answer.text is None and not isinstance(step.path[-1], Slot):
-                places = [("id",), ("data", "id"), (use.noun, "id")]
-                return [Given(step.index, JsonField(each), is_text=False) for each in places]
+        if use.is_id:
+            for step, _ in reversed(self._steps):
+                is_creation = step.has_number and step.noun == use.noun
+                if is_creation and step.answer.text is None and not isinstance(step.path[-1], Slot):
+                    places = [("id",), ("data", "id"), (use.noun, "id")]
+                    return [Given(step.index, JsonField(each), is_text=False) for each in places]
         return []
 
     def _offers(self, step: Step, page: Page, use: Use) -> Iterator[Offer]:

@@ -183,9 +183,10 @@ def _crawl(probe: PathProbe, known: Sequence[str]) -> tuple[list[str], list[Cand
             fields = form.fields.items()
             values = {name: preset or example_for(name, kind) for name, (kind, preset) in fields}
             fixed = [name for name, (_, preset) in fields if preset]
-            for target in _own(base, [form.action]) if values else ():
-                request = replace(_request("POST", target), page=base if form.hidden else "")
-                forms[target] = Candidate([form_request(request, values, fixed)])
+            if values:
+                for target in _own(base, [form.action]):
+                    request = replace(_request("POST", target), page=base if form.hidden else "")
+                    forms[target] = Candidate([form_request(request, values, fixed)])
     for script in list(dict.fromkeys(scripts))[:_MAX_SCRIPTS]:
         named += _SCRIPT_PATH.findall(probe.get(script).text)
     return [*pages[:_MAX_PAGES], *named], list(forms.values())

@@ -103,14 +103,19 @@ def _pages(replayer: Replayer, listing: Listing, query: str, size: int) -> Pages
     """Return the way to read the further pages of a list, if they do not overlap."""
     count, column = min(-(-_PAGED_ROWS // max(size, 1)), _MAX_PAGES), listing.column or ()
     ways = (("page", 0, 1), ("page", 1, 1), ("offset", 0, size), ("skip", 0, size))
-    for name, start, step in ways if size and listing.step.method == "GET" else ():
-        values = range(start, start + count * step, step)
-        queries = (f"{query}&{name}={e}".lstrip("&") for e in (*values, values[-1] + 100 * step))
-        pages = [replayer.read(replayer.session, listing.step, each) for each in queries]
-        rows = [json.dumps(row) for each in pages for row in _rows(each, column)]
-        # Pages that overlap, for lack of a stable order, would look like duplicates.
-        if size < len(rows) == len(set(rows)) and all(e.is_ok or e.status == 404 for e in pages):
-            return Pages(name, values)
+    if size and listing.step.method == "GET":
+        for name, start, step in ways:
+            values = range(start, start + count * step, step)
+            queries = (
+                f"{query}&{name}={e}".lstrip("&") for e in (*values, values[-1] + 100 * step)
+            )
+            pages = [replayer.read(replayer.session, listing.step, each) for each in queries]
+            rows = [json.dumps(row) for each in pages for row in _rows(each, column)]
+            # Pages that overlap, for lack of a stable order, would look like duplicates.
+            if size < len(rows) == len(set(rows)) and all(
+                e.is_ok or e.status == 404 for e in pages
+            ):
+                return Pages(name, values)
     return None
 
 
@@ -121,8 +126,9 @@ def _rows(page: Page, column: Place) -> list[object]:
 
 def _larger_pages(read: Step) -> Iterator[str]:
     yield ""
-    for size in (1000, 100) if read.method == "GET" else ():
-        yield from (f"{name}={size}" for name in _PAGE_SIZES)
+    if read.method == "GET":
+        for size in (1000, 100):
+            yield from (f"{name}={size}" for name in _PAGE_SIZES)
 
 
 def _spans(page: Page, numbers: Sequence[int]) -> bool:

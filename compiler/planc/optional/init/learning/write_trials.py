@@ -78,8 +78,9 @@ class WriteTrials:
                 visit, steps = trial.prepared.pop(), self._split(trial.step)[1]
                 reads = trial.reads if trial.done else []
                 refusal = self._replayer.run(visit, steps[:-1])
-                for each in () if refusal else reads:
-                    each.look_before(visit)
+                if not refusal:
+                    for each in reads:
+                        each.look_before(visit)
                 if refusal := refusal or self._replayer.run(visit, steps[-1:]):
                     trial.refusal = refusal
                     for each in reads:

@@ -153,9 +153,10 @@ class CheckPrinter:
         noun = operation_name(session.script, step).removeprefix("get_")
         name = f"{verb}_{noun}_done" if read.is_late and read.states else f"{verb}_{noun}"
         action, after = session.action(step), [f"after_{self._name}"]
-        for each in () if read.is_late else read.states[:1]:
-            state = each.value if isinstance(each.value, str) else each.place[-1]
-            name = snake_case(f"{name} {'not ' * (each.value == 0)}{state}")
+        if not read.is_late:
+            for each in read.states[:1]:
+                state = each.value if isinstance(each.value, str) else each.place[-1]
+                name = snake_case(f"{name} {'not ' * (each.value == 0)}{state}")
         return self._client.request(name, [*names, "n"], action, after, returns=result)
 
     def _read(self, read: ReadBack) -> tuple[str, str]:

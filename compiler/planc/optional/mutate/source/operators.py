@@ -71,13 +71,16 @@ def generate_mutants(path: str, source: bytes, ran: Container[int]) -> list[Muta
         return []
     found = []
     for statement, node in _mutable_nodes(tree, 0):
-        for line, first, last, new_text in _replacements(node, lines) if statement in ran else ():
-            text = lines[line - 1]
-            after = text[:first] + new_text.encode() + text[last:]
-            before, mutated_line = (
-                each.decode("utf-8", "replace").strip() for each in (text, after)
-            )
-            found.append(Mutant(path, line, before, mutated_line, first, last, new_text, statement))
+        if statement in ran:
+            for line, first, last, new_text in _replacements(node, lines):
+                text = lines[line - 1]
+                after = text[:first] + new_text.encode() + text[last:]
+                before, mutated_line = (
+                    each.decode("utf-8", "replace").strip() for each in (text, after)
+                )
+                found.append(
+                    Mutant(path, line, before, mutated_line, first, last, new_text, statement)
+                )
     return found
 
 

@@ -35,9 +35,10 @@ def compare_check_code(
     former = {present: previous for previous, present in files.items()}
     uses: dict[tuple[CheckReference, str], tuple[m.Item, set[ScenarioRef]]] = {}
     for owner, scenarios in usage.owners():
-        for reference, item in check_references(owner, new.declarations.get) if scenarios else ():
-            folder = posixpath.dirname(former.get(item.span.path, item.span.path))
-            uses.setdefault((reference, folder), (item, set()))[1].update(scenarios)
+        if scenarios:
+            for reference, item in check_references(owner, new.declarations.get):
+                folder = posixpath.dirname(former.get(item.span.path, item.span.path))
+                uses.setdefault((reference, folder), (item, set()))[1].update(scenarios)
     for (reference, folder), (item, reached) in uses.items():
         before = _previous(old.snapshot.checks, reference._replace(folder=folder))
         after = new.snapshot.checks.get(reference)

@@ -38,8 +38,9 @@ class Module:
         self.bindings: dict[str, list[ast.stmt | Import]] = {}
         """What defines each name. The name of `from x import *` is the star."""
         for statement in self.body:
-            for name, imported in bound_names([statement]) if not is_main(statement) else ():
-                self.bindings.setdefault(name, []).append(imported or statement)
+            if not is_main(statement):
+                for name, imported in bound_names([statement]):
+                    self.bindings.setdefault(name, []).append(imported or statement)
 
     @cached_property
     def effects(self) -> list[ast.stmt]:

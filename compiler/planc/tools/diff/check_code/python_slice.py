@@ -71,8 +71,9 @@ class Slice:
         """Note that a module is imported, so that its effects count."""
         if module.path not in self.loaded:
             self.loaded[module.path] = module
-            for statement in module.body if module.path not in self._tested else ():
-                self._load_imports(module, imports_of(statement))
+            if module.path not in self._tested:
+                for statement in module.body:
+                    self._load_imports(module, imports_of(statement))
 
     def form(self, *, with_effects: bool = True) -> Form:
         self._convert_pending()

@@ -180,8 +180,9 @@ class _Reader:
         folders = self._folders(words, bases)
         paths = self._existing(words, [*bases, *folders]) | set(self._run_as_main(words))
         for word in filter(data_files.EXTENSION.search, words):
-            for base in bases if "*" in word else ():
-                paths.update(data_files.matching(self.tree, base, word))
+            if "*" in word:
+                for base in bases:
+                    paths.update(data_files.matching(self.tree, base, word))
         if {"pytest", "py.test", "unittest"} & set(map(posixpath.basename, words)):
             modules = {path for path in paths if path.endswith(".py")}
             self._add_python_tests(modules, folders, by_name="-k" in words or "::" in text)

@@ -29,10 +29,11 @@ def with_new_exemptions(
     found = list(changes)
     scenario = ScenarioRef(new.plan.path, new.scenario.name)
     related = [i for i, each in enumerate(found) if _affects(each, scenario)]
-    for exemption, cause in _new_causes(sides, old, new) if related else ():
-        suspects = _responsible({i: found[i] for i in related}, exemption, cause)
-        for i in suspects:
-            found[i] = _explained(found[i], caveat_of(exemption), is_certain=len(suspects) == 1)
+    if related:
+        for exemption, cause in _new_causes(sides, old, new):
+            suspects = _responsible({i: found[i] for i in related}, exemption, cause)
+            for i in suspects:
+                found[i] = _explained(found[i], caveat_of(exemption), is_certain=len(suspects) == 1)
     return found
 
 

@@ -219,17 +219,19 @@ def _restarted(test: TracedTest, exemption: Exemption) -> Iterator[Cause]:
 
 
 def _follower(test: TracedTest, exemption: Exemption) -> Iterator[Cause]:
-    for each in test.workloads if test.trace.faults else ():
-        has_roles = any(service.roles for service in test.services(each.cluster.key))
-        if isinstance(each, m.Workload) and each.nodes is not None and has_roles:
-            identity = test.side.identity(each.key)
-            yield Cause(identity, (each.nodes.span,), identity)
+    if test.trace.faults:
+        for each in test.workloads:
+            has_roles = any(service.roles for service in test.services(each.cluster.key))
+            if isinstance(each, m.Workload) and each.nodes is not None and has_roles:
+                identity = test.side.identity(each.key)
+                yield Cause(identity, (each.nodes.span,), identity)
 
 
 def _fails_without_fault(test: TracedTest, exemption: Exemption) -> Iterator[Cause]:
-    for each in test.workloads if test.is_tagged else ():
-        if isinstance(each, m.Suite):
-            yield Cause(test.side.identity(each.key), needs=test.side.identity(each.key))
+    if test.is_tagged:
+        for each in test.workloads:
+            if isinstance(each, m.Suite):
+                yield Cause(test.side.identity(each.key), needs=test.side.identity(each.key))
 
 
 @dataclass(frozen=True)

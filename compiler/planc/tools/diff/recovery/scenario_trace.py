@@ -134,8 +134,9 @@ class _Tracer:
             if isinstance(part, m.Bind):
                 at = at.binding(part.name, self.bind(part, at, now))
             now = self.statement(part, at, now + _TICK)
-            for each in definitions(part.body) if isinstance(part, m.Together) else ():
-                at = at.binding(each.name, self.value(each, at))
+            if isinstance(part, m.Together):
+                for each in definitions(part.body):
+                    at = at.binding(each.name, self.value(each, at))
         return now
 
     def statement(self, part: m.Statement, at: _Context, now: float) -> float:
@@ -258,8 +259,12 @@ class _Tracer:
 
     def nodes(self, cluster: Form) -> Iterator[Form]:
         for key, each in self.side.declarations.items():
-            if isinstance(each, m.Cluster) and cluster[1] == self.side.identity(key):
-                for name in each.node_names if each.counted else ():
+            if (
+                isinstance(each, m.Cluster)
+                and cluster[1] == self.side.identity(key)
+                and each.counted
+            ):
+                for name in each.node_names:
                     yield ("node", cluster, self.side.nodes.get((key, name), name))
 
     def fault(self, part: m.FaultInjection, at: _Context, now: float) -> float:

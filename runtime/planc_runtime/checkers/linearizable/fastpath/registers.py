@@ -172,16 +172,17 @@ def _walked(
     """Return those of the keys that the quiescence walk proves linearizable."""
     steps: dict[Hashable, list[Step]] = {key: [] for key in keys}
     certain, failed = Outcome.OK, Outcome.FAIL
-    for operation in operations if steps else ():
-        outcome = operation.outcome
-        if outcome is failed:
-            continue
-        args, kind = operation.args, CODES[operation.f]
-        if outcome is not certain:
-            if kind != READ:
-                steps.pop(args[0], None)
-        elif (found := steps.get(args[0])) is not None:
-            found.append(_step(operation, kind, args, numbered))
+    if steps:
+        for operation in operations:
+            outcome = operation.outcome
+            if outcome is failed:
+                continue
+            args, kind = operation.args, CODES[operation.f]
+            if outcome is not certain:
+                if kind != READ:
+                    steps.pop(args[0], None)
+            elif (found := steps.get(args[0])) is not None:
+                found.append(_step(operation, kind, args, numbered))
     proven: set[Hashable] = set()
     for key, found in steps.items():
         found.sort(key=itemgetter(3))

@@ -79,21 +79,22 @@ def _search_further(
     prepared: PreparedCalls, model: Model, calls: Sequence[Call], budget: Budget
 ) -> Refutation | None:
     """Continue with more thorough attempts after the first one was undecided."""
-    for cache_width in (CacheWidth.UNLIMITED, CacheWidth.SOME) if prepared.groups else ():
-        if cache_width is CacheWidth.UNLIMITED and not model.bounded:
-            continue
-        share = _share(budget)
-        attempt = DepthFirstSearch(prepared, share, cache_width)
-        try:
-            found = attempt.run()
-        except OutOfBudget:
-            continue
-        finally:
-            budget.spent += share.spent
-        if found and cache_width is not CacheWidth.UNLIMITED:
-            return None
-        if not found and not attempt.incomplete:
-            return _stuck(attempt, model, calls)
+    if prepared.groups:
+        for cache_width in (CacheWidth.UNLIMITED, CacheWidth.SOME):
+            if cache_width is CacheWidth.UNLIMITED and not model.bounded:
+                continue
+            share = _share(budget)
+            attempt = DepthFirstSearch(prepared, share, cache_width)
+            try:
+                found = attempt.run()
+            except OutOfBudget:
+                continue
+            finally:
+                budget.spent += share.spent
+            if found and cache_width is not CacheWidth.UNLIMITED:
+                return None
+            if not found and not attempt.incomplete:
+                return _stuck(attempt, model, calls)
     attempt = DepthFirstSearch(prepared, budget, CacheWidth.ALL)
     return None if attempt.run() else _stuck(attempt, model, calls)
 

@@ -61,23 +61,22 @@ def _sweep(
     moments: list[float] = []
     cores = unseen = 0
     waiting: set[int] = set()
-    for moment, kind, detail in (
-        _events(lifetimes, empty_spans, unknown_starts) if empty_spans else ()
-    ):
-        if kind == _PUT:
-            cores, unseen = cores + detail, unseen + 1 - detail
-        elif kind == _TAKEN:
-            cores, unseen = cores - detail, unseen - 1 + detail
-            if waiting and not cores and unseen <= 0:
+    if empty_spans:
+        for moment, kind, detail in _events(lifetimes, empty_spans, unknown_starts):
+            if kind == _PUT:
+                cores, unseen = cores + detail, unseen + 1 - detail
+            elif kind == _TAKEN:
+                cores, unseen = cores - detail, unseen - 1 + detail
+                if waiting and not cores and unseen <= 0:
+                    moments.append(moment)
+                    waiting.clear()
+            elif kind == _EMPTY_END:
+                if detail in waiting:
+                    return detail
+            elif cores or unseen > 0:
+                waiting.add(detail)
+            else:
                 moments.append(moment)
-                waiting.clear()
-        elif kind == _EMPTY_END:
-            if detail in waiting:
-                return detail
-        elif cores or unseen > 0:
-            waiting.add(detail)
-        else:
-            moments.append(moment)
     return moments
 
 

@@ -57,9 +57,10 @@ def sources(program: Name, tree: SourceTree, mentions: Mentions) -> Iterator[Nam
             named.setdefault(each.name, []).append(each)
     found = [e for namesakes in named.values() for e in _likeliest(namesakes, tree, mentions)]
     is_stripped = not mentions("\0.symtab\0")
-    for recipe in (*tree.named("Makefile"), *tree.named("CMakeLists.txt")) if is_stripped else ():
-        if program.name.encode() in re.findall(rb"[\w.-]+", tree.data(recipe)):
-            found += [each for each in units if each.is_relative_to(Name(recipe).parent)]
+    if is_stripped:
+        for recipe in (*tree.named("Makefile"), *tree.named("CMakeLists.txt")):
+            if program.name.encode() in re.findall(rb"[\w.-]+", tree.data(recipe)):
+                found += [each for each in units if each.is_relative_to(Name(recipe).parent)]
     return closure(found, partial(_included, tree=tree))
 
 

@@ -48,8 +48,9 @@ def _in_package(specifier: str, folder: Path, tree: SourceTree) -> Iterator[Path
 def _exported(entry: object, inner: str, star: str = "") -> Iterator[str]:
     if isinstance(entry, str):
         yield entry.replace("*", star)
-    for key, value in entry.items() if isinstance(entry, dict) else ():
-        if not key.startswith("."):
-            yield from () if key == "types" else _exported(value, inner, star)
-        elif match := re.fullmatch(re.escape(key).replace(r"\*", "(.*)"), inner):
-            yield from _exported(value, inner, "".join(match.groups()))
+    if isinstance(entry, dict):
+        for key, value in entry.items():
+            if not key.startswith("."):
+                yield from () if key == "types" else _exported(value, inner, star)
+            elif match := re.fullmatch(re.escape(key).replace(r"\*", "(.*)"), inner):
+                yield from _exported(value, inner, "".join(match.groups()))

@@ -67,8 +67,9 @@ def build(
     code.call("read", _CONNECTION, code.data(b""), 1)
     for folder in [""] if "/" in program else path.split(":"):
         code.try_execute(os.fsencode(os.path.join(folder, program)), skipped=1)
-    for init in _INITS if use_init else ():
-        code.try_execute(init, skipped=0)
+    if use_init:
+        for init in _INITS:
+            code.try_execute(init, skipped=0)
     return code.finish(FAILED, 127)
 
 

@@ -218,13 +218,14 @@ class ContainerObserver:
         Many fail until a database of the same release is ready, and rely on being restarted.
         """
         pod = self._pods.get(state.uid)
-        for container in self._failing_inits(pod) if pod else ():
-            last, quiet = container.exits[-1], self._quiet(state)
-            if sum(each.began >= quiet for each in container.exits) >= attempts:
-                return (
-                    f"the init container {container.name} of pod {state.pod} failed "
-                    f"{len(container.exits)} times, last with {last}"
-                )
+        if pod:
+            for container in self._failing_inits(pod):
+                last, quiet = container.exits[-1], self._quiet(state)
+                if sum(each.began >= quiet for each in container.exits) >= attempts:
+                    return (
+                        f"the init container {container.name} of pod {state.pod} failed "
+                        f"{len(container.exits)} times, last with {last}"
+                    )
         return ""
 
     def _failing_inits(self, pod: _Pod) -> list[_Container]:

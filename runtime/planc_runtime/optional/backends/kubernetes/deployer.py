@@ -187,10 +187,13 @@ class Deployer:
         """A StatefulSet would silently take over existing claims with its name, and their data."""
         templates = body.get("spec", {}).get("volumeClaimTemplates") or []
         prefixes = {f"{each['metadata']['name']}-{key_of(body)[1]}" for each in templates}
-        for claim in await self._client.list(VOLUME_CLAIMS) if prefixes else ():
-            prefix, _, ordinal = claim["metadata"]["name"].rpartition("-")
-            if prefix in prefixes and ordinal.isdecimal():
-                raise _exists("PersistentVolumeClaim", f"{prefix}-{ordinal}", self._run.namespace)
+        if prefixes:
+            for claim in await self._client.list(VOLUME_CLAIMS):
+                prefix, _, ordinal = claim["metadata"]["name"].rpartition("-")
+                if prefix in prefixes and ordinal.isdecimal():
+                    raise _exists(
+                        "PersistentVolumeClaim", f"{prefix}-{ordinal}", self._run.namespace
+                    )
 
     async def _wait_for_hook(self, hook: Created) -> None:
         try:

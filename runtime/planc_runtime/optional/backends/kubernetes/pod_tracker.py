@@ -129,8 +129,9 @@ class PodTracker:
         pod = PodState.of(body, group.container)
         is_runner = (body["metadata"].get("labels") or {}).get(COMPONENT_LABEL) == "runner"
         foreign = is_runner or not group.accepts(body)
-        for listener in () if foreign else self._pod_listeners:
-            listener(body, deleted)
+        if not foreign:
+            for listener in self._pod_listeners:
+                listener(body, deleted)
         gone = deleted or foreign
         if gone:
             group.pods.pop(pod.uid, None)

@@ -134,11 +134,12 @@ class Rollouts:
         original = self._originals.setdefault(
             workload, Original(current["image"], current.get("env") or [])
         )
-        for each in cluster.installation.objects if cluster.installation else ():
-            if (each["kind"].lower(), key_of(each)[1]) == (workload.kind, workload.name):
-                # New values of a chart may have changed the container.
-                declared = container_in(each["spec"]["template"], current["name"], workload)
-                original = Original(declared["image"], declared.get("env") or [])
+        if cluster.installation:
+            for each in cluster.installation.objects:
+                if (each["kind"].lower(), key_of(each)[1]) == (workload.kind, workload.name):
+                    # New values of a chart may have changed the container.
+                    declared = container_in(each["spec"]["template"], current["name"], workload)
+                    original = Original(declared["image"], declared.get("env") or [])
         wanted = {"image": change.image or original.image, "env": copy.deepcopy(original.env)}
         change_container(wanted, change.env)
         path = f"/spec/template/spec/containers/{template['spec']['containers'].index(current)}"

@@ -163,9 +163,10 @@ class WrongStatus(Defect):
 def _constants(parts: Sequence[Expr]) -> Iterator[Any]:
     """Yield the values that a condition compares with, as in `mode == "broken"`."""
     for part in parts:
-        for side in (part.left, part.right) if isinstance(part, Binary) else ():
-            found = side.known if isinstance(side, NamedValue) else side
-            yield from found if isinstance(found, list | tuple) else [found]
+        if isinstance(part, Binary):
+            for side in (part.left, part.right):
+                found = side.known if isinstance(side, NamedValue) else side
+                yield from found if isinstance(found, list | tuple) else [found]
 
 
 def _with_wrong_fields(value: Any, fields: set[str], constants: list[Any], rng: Random) -> Any:

@@ -121,8 +121,9 @@ class Switch:
         for cutter in route.cutters.values():
             frames = [each for frame in frames for each in cutter.carry(frame, now)]
             frames += cutter.release(now)
-        for frame in frames if route.impaired else ():
-            self._dispatch(route, frame, now)
+        if route.impaired:
+            for frame in frames:
+                self._dispatch(route, frame, now)
 
     def _multicast(self, frame: bytes, now: float) -> None:
         """Send a multicast frame over each impaired link of its sender."""

@@ -92,9 +92,10 @@ class FootprintSearch:
                 yield _Finding(replace(selection, times=len(rows[0])))
             if len(rows[0]) == 1 and not _is_shared(rows):
                 yield from self._job_result(selection, numbers, is_new=is_new)
-        for row in anchors[0].rows(self._settled, numbers[0]) if anchors else ():
-            for table in set(self._settled.tables_elsewhere(row)) - kept:
-                self._leave_out(table, table.passing or Doubt.FOREIGN_ID)
+        if anchors:
+            for row in anchors[0].rows(self._settled, numbers[0]):
+                for table in set(self._settled.tables_elsewhere(row)) - kept:
+                    self._leave_out(table, table.passing or Doubt.FOREIGN_ID)
 
     def _is_beside(self, selection: Selection, numbers: Sequence[int]) -> bool:
         """Return whether only an older parent links some prompt rows to the written record."""

@@ -62,9 +62,10 @@ def server_urls(contents: Mapping[str, Any]) -> list[SplitResult]:
 
 def _expanded(server: Mapping[str, Any]) -> str:
     url, variables = str(server.get("url", "")), server.get("variables")
-    for name, variable in variables.items() if isinstance(variables, Mapping) else ():
-        if isinstance(variable, Mapping):
-            url = url.replace(f"{{{name}}}", str(variable.get("default", "")))
+    if isinstance(variables, Mapping):
+        for name, variable in variables.items():
+            if isinstance(variable, Mapping):
+                url = url.replace(f"{{{name}}}", str(variable.get("default", "")))
     return url
 
 
@@ -106,14 +107,15 @@ def with_varied_bodies(request: Request) -> list[Request]:
 
 def _operations(document: Document, api: Api) -> Iterator[tuple[str, str, Target]]:
     paths = child(document.root, "paths")
-    for path in paths.schema if isinstance(paths.schema, Mapping) else ():
-        try:
-            item = dereferenced(child(paths, path))
-        except BadSchema as error:
-            api.omitted.append(f"{path}: {error}")
-            continue
-        if path.startswith("/") and isinstance(item.schema, Mapping):
-            yield from ((path, method, item) for method in item.schema if method in _METHODS)
+    if isinstance(paths.schema, Mapping):
+        for path in paths.schema:
+            try:
+                item = dereferenced(child(paths, path))
+            except BadSchema as error:
+                api.omitted.append(f"{path}: {error}")
+                continue
+            if path.startswith("/") and isinstance(item.schema, Mapping):
+                yield from ((path, method, item) for method in item.schema if method in _METHODS)
 
 
 def _request(document: Document, item: Target, method: str, path: str) -> Request:
@@ -194,10 +196,11 @@ def _examples(owner: Target) -> Iterator[Any]:
     """Yield the examples of a parameter or a media type."""
     yield from (owner.schema[key] for key in ("example", "x-example") if key in owner.schema)
     named = child(owner, "examples")
-    for name in named.schema if isinstance(named.schema, Mapping) else ():
-        example = dereferenced(child(named, name)).schema
-        if isinstance(example, Mapping) and "value" in example:
-            yield example["value"]
+    if isinstance(named.schema, Mapping):
+        for name in named.schema:
+            example = dereferenced(child(named, name)).schema
+            if isinstance(example, Mapping) and "value" in example:
+                yield example["value"]
 
 
 def _add_body(document: Document, request: Request, body: Target) -> None:

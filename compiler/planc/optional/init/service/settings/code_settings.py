@@ -101,11 +101,13 @@ def _reads(text: str) -> Iterator[tuple[str, str]]:
     for pattern in _READS:
         yield from ((each["name"], _default(each)) for each in pattern.finditer(text))
     yield from ((each["name"], "") for each in _SCHEMA_KEY.finditer(text))
-    for names in _DESTRUCTURED.findall(text) if "process.env" in text else ():
-        yield from ((name, "") for name in re.findall(rf"\b{_NAME}\b", names))
-    for body in _SETTINGS_CLASS.findall(text) if "pydantic" in text else ():
-        prefix = "".join(_PREFIX.findall(body)[:1])
-        yield from (((prefix + e["name"]).upper(), _default(e)) for e in _FIELD.finditer(body))
+    if "process.env" in text:
+        for names in _DESTRUCTURED.findall(text):
+            yield from ((name, "") for name in re.findall(rf"\b{_NAME}\b", names))
+    if "pydantic" in text:
+        for body in _SETTINGS_CLASS.findall(text):
+            prefix = "".join(_PREFIX.findall(body)[:1])
+            yield from (((prefix + e["name"]).upper(), _default(e)) for e in _FIELD.finditer(body))
 
 
 def _default(match: re.Match[str]) -> str:

@@ -53,6 +53,7 @@ def _services(path: Path) -> Iterator[dict[str, Any]]:
 def _environment(written: object, example: Mapping[str, str]) -> Iterator[tuple[str, str]]:
     if isinstance(written, list):
         written = dict(str(each).partition("=")[::2] for each in written)
-    for name, value in written.items() if isinstance(written, dict) else ():
-        with suppress(BadTemplate):
-            yield name, Interpolator(example.get, provisional=True).text(scalar_text(value))
+    if isinstance(written, dict):
+        for name, value in written.items():
+            with suppress(BadTemplate):
+                yield name, Interpolator(example.get, provisional=True).text(scalar_text(value))

@@ -50,8 +50,9 @@ def dotenv_files(root: Path, wanted: Sequence[Product]) -> DotenvFiles:
     for name in sorted(private, key=lambda each: each != ".env"):
         found.settings += _settings(text_of(root / name), Origin.PRIVATE, name)
     below = (name for name in _names(root, "*/*") if _is_example(name) and not is_aside(name))
-    for name in () if examples else below:
-        found.settings += _settings(text_of(root / name), Origin.INACTIVE, name)
+    if not examples:
+        for name in below:
+            found.settings += _settings(text_of(root / name), Origin.INACTIVE, name)
     return found
 
 

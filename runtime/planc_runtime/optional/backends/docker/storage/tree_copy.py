@@ -24,10 +24,11 @@ def copy(source: str, target: str, skipped: Collection[str] = ()) -> None:
     status = os.lstat(source)
     if stat.S_ISDIR(status.st_mode):
         os.mkdir(target, 0o700)
-        for name in () if source in skipped else os.listdir(source):
-            # A program of the user may remove a file at any time.
-            with contextlib.suppress(FileNotFoundError):
-                copy(os.path.join(source, name), os.path.join(target, name), skipped)
+        if source not in skipped:
+            for name in os.listdir(source):
+                # A program of the user may remove a file at any time.
+                with contextlib.suppress(FileNotFoundError):
+                    copy(os.path.join(source, name), os.path.join(target, name), skipped)
     elif stat.S_ISLNK(status.st_mode):
         os.symlink(os.readlink(source), target)
     elif stat.S_ISREG(status.st_mode):

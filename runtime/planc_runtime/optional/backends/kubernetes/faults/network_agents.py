@@ -259,10 +259,13 @@ class NetworkAgents:
         own = addresses_of(self._tracker[node])
         for peer in sorted(each for each in fault.peers_of(node) if each in self._tracker):
             agent = self.current(peer)
-            for outbound, address in agent.passed if agent else ():
-                if outbound or address in own or not own:
-                    reason = f"{peer} exchanged packets with {address} while {node} had no agent"
-                    self._add_gap([fault], reason)
+            if agent:
+                for outbound, address in agent.passed:
+                    if outbound or address in own or not own:
+                        reason = (
+                            f"{peer} exchanged packets with {address} while {node} had no agent"
+                        )
+                        self._add_gap([fault], reason)
 
     async def _watch(self, endpoint: NetworkEndpoint, session: AgentSession) -> None:
         await session.wait_ended()

@@ -128,23 +128,24 @@ class ImageNode:
                 mounts[str(folder)] = {"name": await self._volume(str(folder), folder)}
         for path in implied:
             mounts[path] = {"name": await self._volume(path)}
-        for mount in launch.container.mounts if launch.container else ():
-            source = Path(mount.source) if mount.kind == "bind" and mount.source else None
-            is_file = mount.kind == "file" or (source is not None and source.is_file())
-            first_user = self._name
-            if mount.source and not (source and mount.read_only):
-                first_user = self._shared.writers.setdefault(mount.source, self._name)
-            if is_file or mount.external or mount.subpath or first_user != self._name:
-                what = "a single file" if is_file else "a shared volume"
-                raise NotSupported(
-                    "kubernetes",
-                    f"mount {what} at {mount.target} in service {launch.service!r}",
-                    help="deploy the service from `manifests` or a `chart`",
-                )
-            volume = await self._volume(mount.target, source)
-            if mount.kind == "tmpfs" and self.incarnation is None:
-                await self.files.call("clear", volume_path(volume))
-            mounts[mount.target] = {"name": volume, "readOnly": mount.read_only}
+        if launch.container:
+            for mount in launch.container.mounts:
+                source = Path(mount.source) if mount.kind == "bind" and mount.source else None
+                is_file = mount.kind == "file" or (source is not None and source.is_file())
+                first_user = self._name
+                if mount.source and not (source and mount.read_only):
+                    first_user = self._shared.writers.setdefault(mount.source, self._name)
+                if is_file or mount.external or mount.subpath or first_user != self._name:
+                    what = "a single file" if is_file else "a shared volume"
+                    raise NotSupported(
+                        "kubernetes",
+                        f"mount {what} at {mount.target} in service {launch.service!r}",
+                        help="deploy the service from `manifests` or a `chart`",
+                    )
+                volume = await self._volume(mount.target, source)
+                if mount.kind == "tmpfs" and self.incarnation is None:
+                    await self.files.call("clear", volume_path(volume))
+                mounts[mount.target] = {"name": volume, "readOnly": mount.read_only}
         return mounts
 
     async def _volume(self, path: str, content: Path | None = None) -> str:

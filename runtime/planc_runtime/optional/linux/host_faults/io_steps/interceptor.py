@@ -102,11 +102,12 @@ class StepInterceptor:
         return _POLL if self._executing or self._channel.is_behind else self._reads.timeout()
 
     def process_events(self, *, is_readable: bool) -> None:
-        for descriptor, _ in self._poll.poll(0) if is_readable else ():
-            if descriptor == self._channel.fileno():
-                self._receive()
-            else:
-                self._reads.readable(descriptor)
+        if is_readable:
+            for descriptor, _ in self._poll.poll(0):
+                if descriptor == self._channel.fileno():
+                    self._receive()
+                else:
+                    self._reads.readable(descriptor)
         self._reads.tick()
         self._channel.flush()
         # A kill just after a call was continued would cancel it in most cases.
