@@ -750,6 +750,8 @@ module.exports = grammar({
       $.repeat_every,
       $.for_loop,
       $.when,
+      $.repeat_together,
+      $.for_together,
       $.assign,
       $.repeat_until,
       $.find_largest,
@@ -799,6 +801,10 @@ module.exports = grammar({
     for_loop: $ => seq('for', $.name, 'in', $._expr, $.block),
 
     when: $ => seq('when', $._expr, $.block, optional(seq('else', $.block))),
+
+    repeat_together: $ => seq('repeat', $._expr, 'times', 'together', $.block),
+
+    for_together: $ => seq('for', $.name, 'in', $._expr, 'together', $.block),
 
     assign: $ => seq('set', $.name, '=', choice($._expr, $._call)),
 
@@ -1652,7 +1658,7 @@ module.exports = grammar({
       /\\(u[0-9A-Fa-f]{4}|U[0-9A-Fa-f]{8}|x[0-9A-Fa-f]{2}|[^uUx])/, '{{', '}}',
     )),
 
-    interpolation: $ => seq(token.immediate('{'), choice($._expr, seq('peers', $.text, 'join', $.text, optional(seq('when', $._expr)))), '}'),
+    interpolation: $ => seq(token.immediate('{'), choice($._expr, seq('peers', $.text, optional(seq('join', $.text)), optional(seq('when', $._expr)))), '}'),
 
     comment: $ => /#[^\n]*/,
   },

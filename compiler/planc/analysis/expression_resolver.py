@@ -53,7 +53,7 @@ class ExpressionResolver(ResolverBase):
             case n.Text():
                 return self.template(node, scope)
             case n.PeersText(template=template, separator=separator):
-                return self.peers(node, template, separator, scope)
+                return self.peers(node, template, " " if separator is None else separator, scope)
             case n.Name():
                 check_hidden_field(self.problems, node.id, span, scope)
                 return self.names.name(node, scope)

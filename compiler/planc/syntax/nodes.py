@@ -37,7 +37,8 @@ class PeersText(Node):
     """`peers "{name}=http://{ip}:{port.peer}" join ","` inside a string."""
 
     template: Text
-    separator: str
+    separator: str | None
+    """None without `join`, which gives separate arguments in a command."""
     when: Expr | None = None
 
 
@@ -302,6 +303,8 @@ class At(Node):
 class RepeatTimes(Node):
     times: Expr
     body: tuple[Statement, ...]
+    together: bool = False
+    """Whether all rounds start at once."""
 
 
 class RepeatUntil(Node):
@@ -343,6 +346,8 @@ class For(Node):
     """True for `find largest`."""
     generated: Generated | None = None
     """Set if `values` is a schema for generated values."""
+    together: bool = False
+    """Whether all rounds start at once."""
 
 
 class When(Node):

@@ -181,6 +181,8 @@ class Expressions(BuilderBase):
         return value
 
     def peers(self, span: Span, children: Children) -> n.PeersText:
+        if children[1] is None:
+            return n.PeersText(span, children[0], None, children[2])
         separator = plain_text(children[1])
         if separator is None:
             self.report(

@@ -69,6 +69,14 @@ class Statements(Expectations):
         braces = isinstance(body, tuple)
         return n.Weighted(span, weight, body if braces else (body,), braces)
 
+    def repeat_together(self, span: Span, children: Children) -> n.RepeatTimes:
+        times, body = children
+        return n.RepeatTimes(span, times, body, together=True)
+
+    def for_together(self, span: Span, children: Children) -> n.For:
+        name, values, body = children
+        return n.For(span, name, values, body, together=True)
+
     def find_largest(self, span: Span, children: Children) -> n.For:
         name, values, body = children
         return n.For(span, name, values, body, largest=True)
