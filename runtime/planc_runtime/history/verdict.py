@@ -14,6 +14,7 @@ from typing import Any
 
 from planc_runtime.history.witness import Witness
 from planc_runtime.interfaces.exchange import EXAMPLES, Exchange
+from planc_vocabulary.excuses import Excused
 from planc_vocabulary.result_kinds import ResultKind
 
 
@@ -60,6 +61,14 @@ class Verdict:
     remarks: Sequence[str] = ()
     """What a pass does not cover. The scenario prints them."""
     witness: Witness | None = None
+    excuses: Sequence[Excused] = ()
+    """The excuses without which it would not have passed."""
+
+    def excused_by(self, *excuses: Excused) -> Verdict:
+        """Add to a pass the excuses that have covered something."""
+        used = [each for each in excuses if each.count]
+        is_excused = used and self.result is Result.PASSED
+        return replace(self, excuses=[*self.excuses, *used]) if is_excused else self
 
     def leading_with(self, examples: Iterable[Sequence[str]]) -> Verdict:
         """Mark all evidence as further, except for the lines of the first of these examples."""

@@ -184,6 +184,7 @@ def _plan(plan: PlanReport, level: DetailLevel) -> Iterator[str]:
         or not each.is_success
         or each.summary.idle_faults
         or each.summary.known_bug
+        or each.summary.has_excuses
     ]
     if shown:
         yield from (

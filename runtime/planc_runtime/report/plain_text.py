@@ -6,6 +6,7 @@ import re
 
 from planc_host.text_sanitizer import sanitize
 from planc_runtime.report.model import WORST_FIRST, RunReport
+from planc_runtime.results.excuse_lines import excuse_lines
 from planc_runtime.results.failure_text import failure_text, failures_of
 from planc_runtime.results.manifest import DID_NOT_RUN, omission_totals
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
@@ -21,7 +22,7 @@ def describe(summary: ScenarioSummary) -> str:
     lines = [f"{summary.line}  scenario {summary.title!r}".strip()]
     lines += failure_text(summary).splitlines()
     lines += [f"network of {condition}" for condition in summary.conditions]
-    lines += summary.remarks
+    lines += [*excuse_lines(summary), *summary.remarks]
     if summary.replay:
         lines += ["", f"replay: {summary.replay}"]
     return sanitize("\n".join(lines))

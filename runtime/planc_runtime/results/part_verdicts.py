@@ -47,6 +47,7 @@ def _as_scenario(part: PartSummary, whole: ScenarioSummary) -> ScenarioSummary:
             "expectations": [each for each in whole.expectations if each.part == part.title],
             "not_reached": [each for each in whole.not_reached if each.line in part.statements],
             "reasons": [],
+            "excuses": [],
             "earlier_attempts": [],
             "parts": [],
             "clean_up": [],

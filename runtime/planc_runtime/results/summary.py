@@ -19,10 +19,12 @@ from planc_runtime.history.verdict import Concern, Result
 from planc_runtime.history.witness import Witness
 from planc_runtime.interfaces.exchange import Exchange
 from planc_runtime.interfaces.fault_evidence import InjectionStatus
+from planc_runtime.results.excuse_lines import excuse_lines
 from planc_runtime.results.fault_caveats import cut_replies, shortfalls, spared_code
 from planc_runtime.results.json_record import Record, find_record, read_record, write_record
 from planc_runtime.results.story import Story
 from planc_vocabulary.additions import Added, describe_added
+from planc_vocabulary.excuses import Excused
 from planc_vocabulary.format_versions import SUMMARY
 from planc_vocabulary.implied_checks import NO_EXIT
 from planc_vocabulary.result_kinds import LATE, LOST, ResultKind, Routine
@@ -84,6 +86,8 @@ class ExpectationSummary(Record):
     """The title of the part that began the check."""
     witness: Witness | None = None
     """The operation that the checker has chosen for the story, if it has chosen one."""
+    excuses: list[Excused] = Field(default_factory=list)
+    """The excuses without which it would not have passed. Any other result has none."""
     story: Story | None = None
     """Only the first failure of a statement has one. Read it with `failure_text.stories_of`."""
 
@@ -347,6 +351,8 @@ class ScenarioSummary(Record):
     """The nodes of which a stop needed SIGKILL."""
     remarks: list[str] = Field(default_factory=list)
     """Observations that no expectation of the plan checks."""
+    excuses: list[Excused] = Field(default_factory=list)
+    """The excuses of what has no result: of waits, and of the checks that planc adds."""
     routine_remarks: list[str] = Field(default_factory=list)
     """The remarks of the type `Routine`, which JSON cannot tell from other strings."""
     old_programs: list[str] = Field(default_factory=list)
@@ -361,6 +367,14 @@ class ScenarioSummary(Record):
     not_reached: list[StatementSummary] = Field(default_factory=list)
     not_executed: list[OmissionSummary] = Field(default_factory=list)
     """Statements that were due but dropped. Any of them prevents a pass."""
+
+    def add_excuse(self, excused: Excused) -> None:
+        if excused not in self.excuses:
+            self.excuses.append(excused)
+
+    @property
+    def has_excuses(self) -> bool:
+        return bool(self.excuses) or any(each.excuses for each in self.expectations)
 
     def is_routine(self, remark: str) -> bool:
         return isinstance(remark, Routine) or remark in self.routine_remarks
@@ -416,6 +430,7 @@ class ScenarioSummary(Record):
             *(each.remark for each in self.discarded_runs),
             *(text + run for text in shortfalls(self.faults)),
             *spared_code(self.faults),
+            *excuse_lines(self),
         ]
 
     @property

@@ -124,7 +124,9 @@ def report(case: Case, summary: ScenarioSummary) -> str:
     plan = "\n".join(line for line in case.plan.splitlines() if line.strip())
     said = [f"{each.text}: {each.result}, {each.measured}" for each in summary.expectations]
     verdict = f"{summary.verdict.value}: {summary.because}"
-    return "\n".join([verdict, *said, *summary.remarks, f"seed {case.seed} of", plan])
+    return "\n".join(
+        [verdict, *said, *summary.caveats, *summary.remarks, f"seed {case.seed} of", plan]
+    )
 
 
 def has_not_recovered(summary: ScenarioSummary) -> bool:

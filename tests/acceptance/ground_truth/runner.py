@@ -34,7 +34,9 @@ def verdict_and_reason(project: Path, template: str, behaviour: str) -> tuple[st
     text = template.replace("$behaviour", behaviour).replace("$expectations", "")
     summary = run_plan(project, text).summary
     lines = [f"[{each.kind}] {each.measured}" for each in summary.expectations]
-    return summary.verdict.value, "\n".join([summary.because, *lines, *summary.remarks])
+    return summary.verdict.value, "\n".join(
+        [summary.because, *lines, *summary.caveats, *summary.remarks]
+    )
 
 
 def run_plan(

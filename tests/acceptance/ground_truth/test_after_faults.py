@@ -139,7 +139,7 @@ def test_the_advice_accepts_the_outage(tmp_path, behaviour, nodes):
     summary = run_plan(tmp_path, text.replace("$expectations", advice)).summary
 
     assert summary.verdict == "passed", summary.because
-    assert "expects an outage" in "".join(summary.remarks)
+    assert any("expects an outage" in each.text for each in summary.excuses)
 
 
 def test_an_operation_that_is_first_sent_after_a_fault_cannot_pass_with_errors(tmp_path):

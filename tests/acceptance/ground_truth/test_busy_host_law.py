@@ -203,7 +203,9 @@ def test_a_wait_that_needed_its_extension_says_so(host):
 
     for summary in (waited, started):
         assert summary.verdict == "passed", summary.because
-        assert any("instead of at most 1 s, but the nodes waited" in e for e in summary.remarks)
+        assert any(
+            "instead of at most 1 s, but the nodes waited" in e.text for e in summary.excuses
+        )
     assert "not true after 1 s (only after " in promised.because
 
 

@@ -230,7 +230,8 @@ def test_an_exemption_applies_and_is_printed(project, example, capsys):
 
     remark = example.remark.format(line=case.line_of(example.cause))
     assert summary.verdict == "passed", report(case, summary)
-    assert any(remark in each for each in summary.remarks), report(case, summary)
+    used = (each for each in summary.excuses if each.name == example.exemption.name)
+    assert any(remark in each.text for each in used), report(case, summary)
     main(["show", str(project / "plans/cell.plan")])
     assert f"exempts   {example.exemption.name}: " in capsys.readouterr().out
 
@@ -266,7 +267,7 @@ def test_a_healthy_run_prints_no_exemption(project):
     summary = case.run(project).summary
 
     assert summary.verdict == "passed", report(case, summary)
-    assert not any("was not checked" in each for each in summary.remarks), report(case, summary)
+    assert not summary.excuses, report(case, summary)
 
 
 def test_a_later_restart_does_not_excuse_errors_that_outlasted_the_bound(project):

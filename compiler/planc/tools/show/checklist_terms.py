@@ -7,6 +7,7 @@ from enum import StrEnum
 from typing import NamedTuple
 
 from planc_vocabulary.additions import ADDITIONS
+from planc_vocabulary.excuses import EXCUSES
 from planc_vocabulary.implied_checks import IMPLIED_CHECKS
 from planc_vocabulary.recovery_exemptions import EXEMPTIONS
 from planc_vocabulary.verdict_tags import VERDICT_TAGS, VerdictTag, verdict_tags_among
@@ -99,6 +100,9 @@ def all_terms() -> Iterator[Term]:
     for each in EXEMPTIONS:
         text = f"{each.condition} The check of the recovery then leaves out {each.scope}."
         yield Term(each.name, text, "recovery.md#when-recovery-is-not-checked")
+    for excuse in EXCUSES:
+        text = f"{excuse.rule} A stricter test uses {excuse.stricter}."
+        yield Term(excuse.name, text, "excuses.md")
     yield from _terms_of_tags(VERDICT_TAGS)
 
 

@@ -1,4 +1,4 @@
-"""Detection of the exemptions that apply to a run, and the remark that names each of them.
+"""Detection of the exemptions that apply to a run, and the line that names each of them.
 
 `planc_vocabulary.recovery_exemptions` is their table.
 """
@@ -25,6 +25,7 @@ from planc_runtime.interfaces.client import Reply
 from planc_runtime.plan.entities import Client, Workload
 from planc_runtime.plan.flows import Flow
 from planc_vocabulary import recovery_exemptions as table
+from planc_vocabulary.excuses import Excused
 from planc_vocabulary.faults import HEALED_BY_START
 from planc_vocabulary.hunt_faults import SERVES_AGAIN
 from planc_vocabulary.recovery_exemptions import Checked, Exemption
@@ -41,9 +42,9 @@ class Excuse:
     line: str = ""
     node: str = ""
 
-    def remark(self, subject: str) -> str:
+    def used_for(self, subject: str) -> Excused:
         reason = self.exemption.reason.format(line=self.line, node=self.node)
-        return f"recovery of {subject} was not checked: {reason}"
+        return Excused(self.exemption.name, 1, f"recovery of {subject} was not checked: {reason}")
 
 
 def caused_by(exemption: Exemption, fault: ActiveFault) -> Excuse:
@@ -95,9 +96,7 @@ class Exemptions:
 
     def announce(self, excuse: Excuse, subject: str) -> None:
         """Say that a check is skipped. No exemption may be used without this."""
-        remark, remarks = excuse.remark(subject), self.recorder.summary.remarks
-        if remark not in remarks:
-            remarks.append(remark)
+        self.recorder.summary.add_excuse(excuse.used_for(subject))
 
     def of_nodes(
         self, nodes: Sequence[ClusterNode], checked: Checked, *, with_workers: bool = False

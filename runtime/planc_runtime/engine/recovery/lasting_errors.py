@@ -265,7 +265,7 @@ class LastingErrors:
         self, workload: Workload, excuse: Excuse, subject: str, operation: str | None = None
     ) -> None:
         if excuse.exemption in _KNOWN_TO_THE_DECLARED_RUN:
-            self.recorder.notes.outages[workload.name, operation] = excuse.remark(subject)
+            self.recorder.notes.outages[workload.name, operation] = excuse.used_for(subject)
         if not self.recorder.has_failed:
             self.exemptions.announce(excuse, subject)
 

@@ -32,7 +32,7 @@ class StuckLoads:
             for each in suspects:
                 subject = messages.subject_of(each.workload.on.name, [each.operation])
                 recorder.notes.outages.setdefault(
-                    (each.workload.name, each.operation), Excuse(NEVER_WORKED).remark(subject)
+                    (each.workload.name, each.operation), Excuse(NEVER_WORKED).used_for(subject)
                 )
             return
         if recorder.has_failed:

@@ -289,6 +289,7 @@ class Recorder:
                 further=[at for at, e in enumerate(verdict.evidence) if e in further],
                 at=None if result is Result.PASSED else self._events.now(),
                 witness=verdict.witness,
+                excuses=list(verdict.excuses) if result is Result.PASSED else [],
                 part=self.part.title if self.part else None,
             )
         )

@@ -9,6 +9,7 @@ from enum import Enum, auto
 
 from planc_runtime.engine.scenario_config import Refusal, RefusedLoad
 from planc_runtime.results.verdict_rule import Ending
+from planc_vocabulary.excuses import Excused
 
 SLOW_READING = "slow_reading"
 """The key in a pass's data for the seconds of a reading that outlasted the check's bound."""
@@ -61,8 +62,8 @@ class RunNotes:
     """The requests that a working service refused as too many, or served too late."""
     errors: Counter[str] = field(default_factory=Counter)
     """The operations of loads that ended with an error or a timeout before the first fault."""
-    outages: dict[tuple[str, str | None], str] = field(default_factory=dict)
-    """The remark for each workload and operation that the plan expects to end in an outage, or
+    outages: dict[tuple[str, str | None], Excused] = field(default_factory=dict)
+    """The excuse of each workload and operation that the plan expects to end in an outage, or
     that fails without a fault. The operation None stands for all.
     """
     refused: list[RefusedLoad] = field(default_factory=list)

@@ -18,6 +18,7 @@ from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.state.time_limit import TimeLimit
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.results.summary import ScenarioSummary
+from planc_vocabulary.excuses import LATE_WAIT
 
 _LAST_ATTEMPT = 30.0
 """Seconds for the attempt that is in flight when the longest extension ends."""
@@ -78,10 +79,11 @@ class WaitExtender:
         return Patience(self.overload, since, bound, max(0.0, backlog))
 
     def mention(self, subject: str, bound: float, extension: Extension) -> None:
-        """Remark that the scenario went on after a wait that ended only in its extension."""
-        self.summary.remarks.append(
-            f"{subject} took {extension.elapsed:.1f} s instead of at most {bound:g} s, "
-            f"but {extension.cause}"
+        """Record that the scenario went on after a wait that ended only in its extension."""
+        self.summary.add_excuse(
+            LATE_WAIT.used(
+                1, subject=subject, seconds=extension.elapsed, bound=bound, cause=extension.cause
+            )
         )
 
     async def _repeat(

@@ -20,6 +20,7 @@ from planc_runtime.results.summary import (
     ScenarioVerdict,
 )
 from planc_runtime.results.verdict_rule import AS_EXPECTED, Ending, set_verdict
+from planc_vocabulary.excuses import Excused
 from planc_vocabulary.result_kinds import ResultKind
 from planc_vocabulary.scenario_runs import Run
 
@@ -106,16 +107,16 @@ def _without_expected_outages(
     stress: FinishedRun, declared: FinishedRun
 ) -> tuple[FinishedRun, FinishedRun]:
     """Drop the outages that only the declared run can know to be exempt, and say so."""
-    outages, exempt, remarks = declared.notes.outages, [], []
+    outages, exempt, excuses = declared.notes.outages, [], []
     for each in (e for e in stress.summary.expectations if UNRECOVERED in e.data):
         workload, operation = each.data[UNRECOVERED]
-        if remark := outages.get((workload, None)) or outages.get((workload, operation)):
+        if excused := outages.get((workload, None)) or outages.get((workload, operation)):
             exempt.append(each)
-            remarks.append(remark)
+            excuses.append(excused)
 
     def remarked(run: FinishedRun) -> FinishedRun:
-        merged = list(dict.fromkeys([*run.summary.remarks, *remarks]))
-        return replace(run, summary=run.summary.model_copy(update={"remarks": merged}))
+        merged = list(dict.fromkeys([*run.summary.excuses, *excuses]))
+        return replace(run, summary=run.summary.model_copy(update={"excuses": merged}))
 
     return (
         (remarked(_without(exempt, stress)), remarked(declared)) if exempt else (stress, declared)
@@ -178,10 +179,14 @@ def _with_other(
             key not in own or _SEVERITY(others[key].result) > _SEVERITY(own[key].result)
         )
         results[key] = _moved(others[key], other) if is_worse else own[key]
+        if not is_worse and key in others and own[key].result is Result.PASSED:
+            excuses = _joint_excuses(own[key].excuses, others[key].excuses, other)
+            results[key] = own[key].model_copy(update={"excuses": excuses})
     assert other.run is not None
     joint = summary.model_copy()
     joint.expectations, joint.wall = list(results.values()), summary.wall + other.wall
     joint.remarks = list(summary.remarks)
+    joint.excuses = _joint_excuses(summary.excuses, other.excuses, other)
     joint.parts = list(_joint_parts(summary, other))
     joint.clean_up = [*other.clean_up, *summary.clean_up]
     if not summary.stacks and any(each.run is other.run for each in failures_of(joint)):
@@ -190,6 +195,14 @@ def _with_other(
     joint.added = Counter(summary.added) + Counter(other.added)
     joint.other_run = OtherRun(run=other.run, workloads=other.workloads)
     return joint
+
+
+def _joint_excuses(
+    own: Sequence[Excused], others: Sequence[Excused], other: ScenarioSummary
+) -> list[Excused]:
+    """Add the excuses that only the other run has needed, because a pass rests on both runs."""
+    names, where = {each.name for each in own}, f" (in the {other.run} run)"
+    return [*own, *(replace(e, text=e.text + where) for e in others if e.name not in names)]
 
 
 def _joint_parts(deciding: ScenarioSummary, other: ScenarioSummary) -> Iterator[PartSummary]:

@@ -14,15 +14,19 @@ OPPOSITE = {
 
 
 def negated(verdict: Verdict) -> Verdict:
-    return replace(verdict, result=OPPOSITE[verdict.result], wanted=f"not {verdict.wanted}")
+    result, wanted = OPPOSITE[verdict.result], f"not {verdict.wanted}"
+    return replace(verdict, result=result, wanted=wanted, excuses=())
 
 
 _WORST_FIRST = (Result.FAILED, Result.INCONCLUSIVE, Result.PASSED)
 
 
 def worst(*verdicts: Verdict) -> Verdict:
-    return min(verdicts, key=lambda verdict: _WORST_FIRST.index(verdict.result))
+    """Return the verdict on a conjunction, whose pass needs the excuses of all its parts."""
+    found = min(verdicts, key=lambda verdict: _WORST_FIRST.index(verdict.result))
+    return found.excused_by(*(e for each in verdicts if each is not found for e in each.excuses))
 
 
 def best(*verdicts: Verdict) -> Verdict:
-    return max(verdicts, key=lambda verdict: _WORST_FIRST.index(verdict.result))
+    """Return the verdict on a disjunction, which prefers a pass that needs no excuse."""
+    return max(verdicts, key=lambda each: (_WORST_FIRST.index(each.result), not each.excuses))

@@ -8,6 +8,7 @@ from typing import NamedTuple
 from planc.execution.runner.violation_classification import SAFETY
 from planc.optional.hunt.findings.standing import Standing
 from planc.optional.hunt.plurals import plural
+from planc_runtime.results.excuse_lines import excuse_lines
 from planc_runtime.results.failure_text import evidence_rows, row_lines
 from planc_runtime.results.summary import ExpectationSummary, ScenarioSummary, ScenarioVerdict
 
@@ -53,7 +54,7 @@ class OverlapResults:
             lines.append(NO_TIME)
         elif is_undecided or not counts:
             lines.append(f"{summary.verdict}: {summary.because}")
-        lines += summary.remarks
+        lines += [*excuse_lines(summary), *summary.remarks]
 
 
 def _is_harm(result: ExpectationSummary) -> bool:
