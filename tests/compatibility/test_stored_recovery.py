@@ -1,10 +1,11 @@
-"""The scenarios of recovery of releases 0.6.0 to 0.9.5 keep their verdicts, loads and reports.
+"""The scenarios of recovery of releases 0.6.0 to 0.10.0 keep their verdicts, loads and reports.
 
 In 0.6.0, `plans/recovery` has faults, flows, `tags serves-again`, and clusters whose nodes have the
 same name. Release 0.7.0 adds its new forms. The plan of 0.8.0 has only what is new: `steps`, the
 side probes of simulator 9, and a failure with a story. That of 0.9.0 has a module of version 5, a
 bundled library without a copy, the promises of a cluster, and the confirmations of simulator 10.
 That of 0.9.5 (8e6c2b48) has lines that read a status, and `steps` whose arguments choose nodes.
+That of 0.10.0 (a5dba293) has variables, parts, a clean-up, rows from a file and a forwarding mock.
 
 `stored/recovery_reports` is the run with seed 5, without the pages and the files that only join
 those of the scenarios. From 0.8.0 on, it also omits the trends and the messages between nodes.
@@ -31,6 +32,7 @@ TOTALS = {
     "eighth_release": "1 failed, 1 passed",
     "ninth_release": "1 failed, 1 passed",
     "tenth_release": "1 failed, 2 passed",
+    "eleventh_release": "1 failed, 4 passed",
 }
 SIMULATORS = {
     "sixth_release": "8",
@@ -38,6 +40,7 @@ SIMULATORS = {
     "eighth_release": "9",
     "ninth_release": "10",
     "tenth_release": "10",
+    "eleventh_release": "11",
 }
 OUTAGES = ("14 got 500", "still ends with timeout")
 STORY = ("POST /write/traffic-0", "during the request; n1 was the leader")
@@ -47,6 +50,7 @@ FAILURE_TEXTS = {
     "eighth_release": STORY,
     "ninth_release": ("n1 was the leader",),
     "tenth_release": ("n1 was the leader",),
+    "eleventh_release": ("n1 was the leader", "the answers of the leader are lost"),
 }
 REPORTS = Path("stored/recovery_reports")
 SCENARIOS = Path("recovery/stores/scenarios")
@@ -71,11 +75,12 @@ def digests(release: Path) -> dict[str, str]:
     ("release", "module"),
     [
         *((each, "stored") for each in TOTALS),
-        ("tenth_release", "recompiled"),
+        ("eleventh_release", "recompiled"),
         pytest.param("sixth_release", "recompiled", marks=pytest.mark.nightly),
         pytest.param("seventh_release", "recompiled", marks=pytest.mark.nightly),
         pytest.param("eighth_release", "recompiled", marks=pytest.mark.nightly),
         pytest.param("ninth_release", "recompiled", marks=pytest.mark.nightly),
+        pytest.param("tenth_release", "recompiled", marks=pytest.mark.nightly),
     ],
     indirect=["release"],
 )
