@@ -28,8 +28,9 @@ def check_backends(
     machine: HostProbe | None,
 ) -> list[Diagnostic]:
     """Report what the backends do not support and, with `machine`, what this host lacks."""
-    diagnostics = check_capabilities(results, on, machine)
-    reported_labels = {each.label for each in diagnostics}
+    obstacles = check_capabilities(results, on, machine)
+    diagnostics = [each.diagnostic for each in obstacles]
+    unable = {each.scenario for each in obstacles}
     build = Build(Inputs(root), None, config)
     for result in results:
         plan = None if result.index is None else build.model(result.path)
@@ -49,7 +50,7 @@ def check_backends(
             diagnostics += prerequisites.differences(selected)
             for scenario in selected:
                 # Prerequisites are irrelevant if the backend cannot run the scenario at all.
-                if f'needed by "{scenario.name}"' not in reported_labels:
+                if scenario.name not in unable:
                     unsupported = prerequisites.unsupported(scenario)
                     diagnostics += unsupported or (
                         prerequisites.missing(scenario) if machine else ()

@@ -68,6 +68,9 @@ class Prerequisites:
 
     def missing(self, scenario: m.Scenario) -> list[Diagnostic]:
         """Report what is not installed on this host."""
+        return self._to_diagnostics("not-installed", scenario, self.not_installed(scenario))
+
+    def not_installed(self, scenario: m.Scenario) -> list[Problem]:
         if self.backend == "kubernetes":
             return []  # Programs come from images.
         parts = self._parts(scenario)
@@ -79,7 +82,7 @@ class Prerequisites:
             for part in parts:
                 if isinstance(part, m.ExecCall):
                     found += self._program(part.command, services)
-        return self._to_diagnostics("not-installed", scenario, found)
+        return found
 
     def _started(self, scenario: m.Scenario) -> tuple[list[m.Cluster], list[m.Service]]:
         """Return the newest versions of a scenario's clusters, and their services."""

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, Protocol
+from typing import Any, NamedTuple, Protocol
 
 from planc.diagnostics import Diagnostic, Related, did_you_mean, find_code
 from planc.pipeline.result import PlanResult
@@ -94,19 +94,27 @@ class HostProbe(Protocol):
         """Probe the needed capabilities. Return None if the backend cannot be probed."""
 
 
+class Obstacle(NamedTuple):
+    """A reason why something cannot run on a backend."""
+
+    scenario: str | None
+    """The title of the scenario that cannot run, or None if the backend does not exist."""
+    diagnostic: Diagnostic
+
+
 def check_capabilities(
     results: Iterable[PlanResult], on: Sequence[str], machine: HostProbe | None = None
-) -> list[Diagnostic]:
+) -> list[Obstacle]:
     """Report the capabilities that scenarios need and the requested backends lack.
 
     With `machine`, also report those that only this host lacks. For a plug-in backend, only the
     name is checked.
     """
-    found: list[Diagnostic] = []
+    found: list[Obstacle] = []
     for name in on:
         if name not in BACKENDS:
             if name not in (plugins := plugin_backends()):
-                found.append(_unknown_backend(name, [*BACKENDS, *plugins]))
+                found.append(Obstacle(None, _unknown_backend(name, [*BACKENDS, *plugins])))
             continue
         scenarios = [
             scenario
@@ -115,7 +123,7 @@ def check_capabilities(
             if runs_on(scenario, name)
         ]
         for scenario in scenarios:
-            found += _missing_on_backend(scenario, name)
+            found += (Obstacle(scenario["title"], e) for e in _missing_on_backend(scenario, name))
         if machine is not None and BACKENDS[name].depends_on_host:
             found += _missing_on_host(scenarios, name, machine)
     return found
@@ -138,7 +146,7 @@ def runs_on(scenario: dict[str, Any], backend: str) -> bool:
 
 def _missing_on_host(
     scenarios: list[dict[str, Any]], backend: str, machine: HostProbe
-) -> list[Diagnostic]:
+) -> list[Obstacle]:
     """Report the capabilities that the backend has but this host does not permit."""
     capabilities = BACKENDS[backend].capabilities
     if backend == "docker":
@@ -149,12 +157,15 @@ def _missing_on_host(
     if here is None:
         return []
     return [
-        Diagnostic(
-            code_of("machine-cannot"),
-            f"`{backend}` cannot `{form}` on this host: {here.missing[capability]}",
-            Span(*span),
-            label=f'needed by "{scenario["title"]}"',
-            help=_host_fix(backend, here),
+        Obstacle(
+            scenario["title"],
+            Diagnostic(
+                code_of("machine-cannot"),
+                f"`{backend}` cannot `{form}` on this host: {here.missing[capability]}",
+                Span(*span),
+                label=f'needed by "{scenario["title"]}"',
+                help=_host_fix(backend, here),
+            ),
         )
         for scenario in scenarios
         for capability, form, span in scenario["needs"]

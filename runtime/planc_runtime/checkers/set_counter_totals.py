@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from collections.abc import Collection, Hashable, Iterable, Mapping, Sequence
 from math import isnan
-from typing import Any
+from typing import Any, NamedTuple
 
 from planc_runtime.checkers.budget import Budget
 from planc_runtime.checkers.canonical_values import canonical
@@ -23,11 +23,15 @@ from planc_runtime.history import History, Operation, Outcome, Verdict
 from planc_runtime.history.operation import READS
 
 _ADDS = frozenset({"add", "append"})
-_Anomaly = tuple[str, Operation, Operation | None]
-"""A description of an element's anomaly, the operation that shows it, and what contradicts that."""
-_MISSING = " is missing"
 _MAX_LISTED = 5
 """The maximum number of objects that a message names."""
+
+
+class _Anomaly(NamedTuple):
+    description: str
+    culprit: Operation
+    contradiction: Operation | None
+    is_missing: bool = False
 
 
 def set_total(history: History, *, options: Mapping[str, Any], budget: Budget) -> Verdict:
@@ -58,7 +62,7 @@ def set_total(history: History, *, options: Mapping[str, Any], budget: Budget) -
             # descriptions.
             times: Counter[str] = Counter()
             for anomaly in found:
-                description = anomaly[0]
+                description = anomaly.description
                 times[description] += 1
                 anomalies.setdefault((_object(final, 0), description, times[description]), anomaly)
             witnesses.append(final)
@@ -76,17 +80,17 @@ def set_total(history: History, *, options: Mapping[str, Any], budget: Budget) -
 def _set_violation(
     wanted: str, anomalies: Sequence[_Anomaly], finals: Iterable[Operation]
 ) -> Verdict:
-    missing = sum(description.endswith(_MISSING) for description, _, _ in anomalies)
+    missing = sum(each.is_missing for each in anomalies)
     kind = "missing" if missing == len(anomalies) else "wrong"
     are = "is" if len(anomalies) == 1 else "are"
     measured = f"{plural(len(anomalies), 'element')} of the set {are} {kind}"
     if 0 < missing < len(anomalies):
         measured += f", {missing:,} of them missing"
-    lines = [f"{description}: {describe(operation)}" for description, operation, _ in anomalies]
-    culprits = {o.index for _, o, _ in anomalies}
+    lines = [f"{each.description}: {describe(each.culprit)}" for each in anomalies]
+    culprits = {each.culprit.index for each in anomalies}
     mark = "lost" if kind == "missing" else "wrong"
-    proof = [*(o for _, o, _ in anomalies), *finals]
-    against = against_first((culprit, other) for _, culprit, other in anomalies)
+    proof = [*(each.culprit for each in anomalies), *finals]
+    against = against_first((each.culprit, each.contradiction) for each in anomalies)
     return violated(
         wanted, measured, proof, lines, culprits=culprits, against=against, mark=mark
     ).leading_with([each] for each in lines)
@@ -132,9 +136,9 @@ def _wrong_elements(
         for element in sorted(repeated(canonical(final.value)), key=value_text):
             adds, _ = by_element.get(element, ([], []))
             description = f"{value_text(element)} was found more than once"
-            anomalies.append((description, final, next(iter(adds), None)))
+            anomalies.append(_Anomaly(description, final, next(iter(adds), None)))
     unexpected = sorted(value_text(element) for element in present - by_element.keys() - known)
-    anomalies += [(f"{element} was never added", final, None) for element in unexpected]
+    anomalies += [_Anomaly(f"{element} was never added", final, None) for element in unexpected]
     return anomalies
 
 
@@ -144,7 +148,7 @@ def _absent(
     for add in adds:
         may_be_gone = any(r.outcome is not Outcome.FAIL and not precedes(r, add) for r in removes)
         if precedes(add, final) and not may_be_gone:
-            return [(f"{value_text(element)}{_MISSING}", add, final)]
+            return [_Anomaly(f"{value_text(element)} is missing", add, final, is_missing=True)]
     return []
 
 
@@ -154,10 +158,13 @@ def _present(
     possible = [add for add in adds if add.outcome is not Outcome.FAIL]
     if not possible:
         description = f"{value_text(element)} is present, although its add failed"
-        return [(description, adds[0], final) if adds else (description, final, None)]
+        return [
+            _Anomaly(description, adds[0], final) if adds else _Anomaly(description, final, None)
+        ]
     for remove in removes:
         if precedes(remove, final) and all(precedes(add, remove) for add in possible):
-            return [(f"{value_text(element)} is present, although it was removed", remove, final)]
+            description = f"{value_text(element)} is present, although it was removed"
+            return [_Anomaly(description, remove, final)]
     return []
 
 

@@ -26,11 +26,12 @@ from planc_runtime.checkers.subscriptions import (
 from planc_runtime.checkers.verdicts import inconclusive, passed, vacuous, violated
 from planc_runtime.checkers.watches import watch_ordered
 from planc_runtime.history import History, Operation, Outcome, Result, Verdict
-from planc_runtime.history.operation_kinds import SUBSCRIBERS, checked_operations, verb_of
+from planc_runtime.history.operation_kinds import checked_operations, is_stream_event, verb_of
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_vocabulary.result_kinds import ResultKind
 
 _WORST_FIRST = (Result.FAILED, Result.INCONCLUSIVE, Result.PASSED)
+_WATCH_PROPERTIES = ("watch-ordered", "watch-complete")
 _MAX_SHOWN = 50
 """The number of anomalies in a counterexample."""
 _MAX_DELIVERIES = 3
@@ -57,7 +58,7 @@ def with_subscribers(
     verdict = _check(name, found, writes)
     verdict = replace(verdict, data={**verdict.data, "subscribers": len(found)})
     rest = checked_operations(history.operations)
-    if name.startswith("watch-"):
+    if name in _WATCH_PROPERTIES:
         has_more = any(verb_of(o) == "watch" for o in rest)
     else:
         if not any(verb_of(o) in TAKES or o.f == "final_read" for o in rest):
@@ -76,7 +77,7 @@ def with_subscribers(
 def _check(name: str, found: Sequence[Subscription], writes: Sequence[Write]) -> Verdict:
     if name == "ordered-per-sender":
         verdicts = [order_per_sender([_as_channel(each) for each in found])]
-    elif name.startswith("watch-"):
+    elif name in _WATCH_PROPERTIES:
         watches = History(_as_watches(found, writes))
         verdicts = [replace(watch_ordered(watches, options={}, budget=Budget()), wanted=name)]
         verdicts += [_delivery(name, found, writes)] if name == "watch-complete" else []
@@ -131,7 +132,7 @@ def _delivery(name: str, found: Sequence[Subscription], writes: Sequence[Write])
             [line for each in shown for line in _evidence(each)],
             culprits={each.operations[-1].index for each in shown},
             against=against_first((each.operations[-1], each.contradiction) for each in shown),
-            mark={"lost": "lost", "duplicated": "again"}.get("".join(counts), "wrong"),
+            mark=_mark(set(counts)),
             symptom=anomalies[0].kind,
             **data,
         ).leading_with(list(_evidence(each)) for each in shown)
@@ -147,12 +148,19 @@ def _delivery(name: str, found: Sequence[Subscription], writes: Sequence[Write])
     return passed(name, measured, **data)
 
 
+def _mark(kinds: set[str]) -> str:
+    """Return the word with which a diagram marks the culprits of some kinds of anomalies."""
+    if kinds == {"lost"}:
+        return "lost"
+    return "again" if kinds == {"duplicated"} else "wrong"
+
+
 def _evidence(anomaly: _Anomaly) -> list[str]:
     """State an anomaly once, followed by its writes and its first deliveries."""
     if len(anomaly.operations) == 1:
         return [f"{anomaly.text}: {describe(anomaly.operations[0])}"]
-    deliveries = [o for o in anomaly.operations if o.workload.endswith(SUBSCRIBERS)]
-    lines = [describe(o) for o in anomaly.operations if not o.workload.endswith(SUBSCRIBERS)]
+    deliveries = [o for o in anomaly.operations if is_stream_event(o)]
+    lines = [describe(o) for o in anomaly.operations if not is_stream_event(o)]
     for each in deliveries[:_MAX_DELIVERIES]:
         source = f" by {each.display_node}" if each.display_node else ""
         lines.append(f"delivered{source} at {seconds(each.invoked)} s")

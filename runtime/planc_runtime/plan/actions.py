@@ -211,10 +211,14 @@ class Step(Action):
     location: SourceLocation | None = None
 
     def describe(self) -> str:
+        return f"call {self.describe_request()}" if self.kind == "call" else self.describe_request()
+
+    def describe_request(self) -> str:
+        """Describe the step without the word `call`, as in `shop.orders(7)`."""
         first, *rest = self.arguments
         descriptions = [describe(a) if isinstance(a, Expr) else str(a) for a in rest]
         if self.kind == "call":
-            return f"call {first.name}.{descriptions[0]}({', '.join(descriptions[1:])})"
+            return f"{first.name}.{descriptions[0]}({', '.join(descriptions[1:])})"
         shown = first if isinstance(first, str) else describe(first)
         return " ".join([self.kind.replace("_", " "), shown, *descriptions])
 

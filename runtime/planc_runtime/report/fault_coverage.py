@@ -86,7 +86,7 @@ def _loaded(scenario_events: ScenarioEvents, at: float) -> bool:
     running = 0
     for moment in scenario_events.moments:
         if moment.kind == "workload" and moment.at <= at:
-            running += 1 if moment.text.endswith(": start") else -1
+            running += 1 if moment.is_start else -1
     return running > 0
 
 

@@ -55,6 +55,8 @@ class Moment:
     """"step", "mark", "workload", "passed", "failed" or "inconclusive"."""
     text: str
     line: str = ""
+    is_start: bool = False
+    """Whether a workload starts, rather than ends."""
 
 
 @dataclass(slots=True)
@@ -203,7 +205,8 @@ def _moment(event: dict[str, Any]) -> Moment | None:
         case "mark":
             return Moment(at, "mark", str(event.get("name", "")), line)
         case "workload":
-            return Moment(at, "workload", f"{event.get('name')}: {event.get('phase')}", line)
+            name, phase = event.get("name"), event.get("phase")
+            return Moment(at, "workload", f"{name}: {phase}", line, is_start=phase == "start")
         case "expectation":
             text = f"{event.get('text', '')}: {event.get('measured', '')}"
             return Moment(at, str(event.get("result", "")), text, line)

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from math import inf, isinf
 
-from planc_runtime.checkers.measures.baseline_comparison import Answer, Ratio
+from planc_runtime.checkers.measures.baseline_comparison import Answer, Ratio, times
 from planc_runtime.report.plain_text import format_value
 from planc_runtime.report.regressions import MIN_RUNS, measure_trend
 from planc_runtime.report.sparklines import when
@@ -110,5 +110,5 @@ def _sentences(trend: MeasureTrend) -> Iterator[str]:
             yield f"the last five are far above {others}, {found.change}"
         else:
             seed = "; their seeds differ" if found.by_seed else ""
-            magnitude, _, confidence = ratio.text.partition(" (")
-            yield f"the last five are {magnitude} {others} ({confidence}, {found.change}{seed}"
+            comparison = f"{times(ratio.value)} {others} ({ratio.interval_text})"
+            yield f"the last five are {comparison}, {found.change}{seed}"

@@ -24,7 +24,7 @@ from planc.execution.impact.work_tree import WorkTree
 from planc.pipeline.diff_snapshots import snapshots
 from planc.project.project import CompiledPlan, Project
 from planc.tools.diff import Change, Verdict, compare
-from planc.tools.diff.git_repository import BaseCommit, GitError, Repository
+from planc.tools.diff.git_repository import BaseCommit, GitError, NoRepository, Repository
 from planc_runtime.results.line_coverage import read_line_coverage
 from planc_runtime.results.scenario_coverage import read_executed_lines
 
@@ -88,7 +88,7 @@ def analyze_impact(
         edited = _add_file_changes(impact, tree, changes, {*before, *tree.paths}, plans, run)
         _add_plan_changes(impact, repository, version, edited, run.profile)
     except GitError as error:
-        help = error.help if "planc diff" not in error.help else "omit `--changed-since`"
+        help = "omit `--changed-since`" if isinstance(error, NoRepository) else error.help
         raise UsageError(error.message, help) from error
     for plan in edited:
         if not is_below(plan, posixpath.normpath(project.config.plans)):

@@ -48,8 +48,5 @@ def missing_prerequisites(root: Path, config: Config, path: str) -> Iterator[str
     if plan is None:
         return  # `planc run` reports the errors.
     prerequisites = Prerequisites(root, config, plan, BACKEND)
-    found = (each for scenario in plan.scenarios for each in prerequisites.missing(scenario))
-    # The second half of the help says how to skip the scenario.
-    yield from dict.fromkeys(
-        f"{each.message}: {each.help.rpartition('; or ')[0]}" for each in found
-    )
+    found = (each for scenario in plan.scenarios for each in prerequisites.not_installed(scenario))
+    yield from dict.fromkeys(f"{message}: {fix}" for _, message, fix in found)

@@ -41,6 +41,13 @@ class GitError(Exception):
         self.help = help
 
 
+class NoRepository(GitError):
+    """There is no repository or no git, so the only fix is to do without revisions."""
+
+    def __init__(self, message: str) -> None:
+        super().__init__(message, "compare two folders instead: planc diff OLD NEW")
+
+
 @dataclass(frozen=True)
 class BaseCommit:
     """A commit to compare with."""
@@ -60,10 +67,8 @@ class Repository:
     def __init__(self, root: Path) -> None:
         self.root = root
         if self._query("rev-parse", "--is-inside-work-tree") is None:
-            raise GitError(
-                f"`{root}` is not in a readable git repository",
-                self._ownership_fix() or "compare two folders instead: planc diff OLD NEW",
-            )
+            message, fix = f"`{root}` is not in a readable git repository", self._ownership_fix()
+            raise GitError(message, fix) if fix else NoRepository(message)
 
     # --- commits ---
 
@@ -278,9 +283,7 @@ class Repository:
         try:
             return run_git(self.root, arguments, input)
         except FileNotFoundError:
-            raise GitError(
-                "git is not installed", "compare two folders instead: planc diff OLD NEW"
-            ) from None
+            raise NoRepository("git is not installed") from None
 
     def _ownership_fix(self) -> str:
         done = self._run(("rev-parse", "--is-inside-work-tree"))

@@ -34,6 +34,13 @@ _LISTED = 200
 """The maximum number of violations of each kind in the evidence."""
 _DRAWN = 3 * _FIRST
 _EXAMPLES = 3
+_MARKS: dict[Kind, str] = {
+    "missing": "missing",
+    "duplicated": "duplicated",
+    "refused but present": "refused",
+    "still present": "present",
+}
+"""The word with which the diagram marks the requests of a violation."""
 
 
 def appearance_verdict(
@@ -200,7 +207,7 @@ def _witness(findings: Findings, requests: Sequence[Request], rule: Rule) -> Wit
 def _counterexample(violations: Sequence[Violation]) -> dict[str, Any]:
     """Return the data of the report's diagram. Calls that the history omits are not part of it."""
     marks = {
-        request.operation.index: (request.operation, each.kind.removeprefix("still ").split()[0])
+        request.operation.index: (request.operation, _MARKS[each.kind])
         for each in violations
         for request in _blamed(each)
         if request.operation.index >= 0

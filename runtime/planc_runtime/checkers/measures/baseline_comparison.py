@@ -58,8 +58,12 @@ class Ratio:
 
     @property
     def text(self) -> str:
+        return f"{times(self.value)} ({self.interval_text})"
+
+    @property
+    def interval_text(self) -> str:
         high = "any" if isinf(self.high) else f"{self.high:.3g}"
-        return f"{times(self.value)} (95 % interval {self.low:.3g} to {high})"
+        return f"95 % interval {self.low:.3g} to {high}"
 
 
 def times(ratio: float) -> str:

@@ -307,7 +307,7 @@ class CrossServiceChecks:
         from planc_runtime.engine.verdicts.paged_reads import fault_times
 
         query, faults = wanted.query, self._faults()
-        source = f"`{query.describe().removeprefix('call ')}`"
+        source = f"`{query.describe_request()}`"
         if rule.never:
             page = paged_queries.page_of_survivors(query, requests, snapshots[-1], self._sent())
             return verdict if page is None else page.applied_to(verdict, source)
@@ -445,7 +445,7 @@ class CrossServiceChecks:
         self, wanted: Appears, requests: Sequence[Request], seen: Sequence[Snapshot], rule: Rule
     ) -> None:
         query, selection = wanted.query, wanted.operations
-        source = query.describe().removeprefix("call ")
+        source = query.describe_request()
         place = source, describe(query.options.get("on")), describe(wanted.id), wanted.never
         effects = (Effect(*each, source) for each in shown_effects(requests, seen, rule))
         name = f"{selection.client.name}.{selection.name}"
@@ -651,7 +651,7 @@ def _names(first: Step, second: Step) -> tuple[str, str]:
     """Describe two calls, with their targets if nothing else distinguishes them."""
 
     def name(step: Step) -> str:
-        text, on = step.describe().removeprefix("call "), step.options.get("on")
+        text, on = step.describe_request(), step.options.get("on")
         is_ambiguous = on is not None and first.describe() == second.describe()
         return f"{text} on {describe(on)}" if is_ambiguous else text
 
