@@ -8,11 +8,11 @@ from unittest.mock import Mock
 from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.optional.databases.contents import TableRows
 from planc_runtime.optional.overlaps.changes import Aspect, Place
+from planc_runtime.optional.overlaps.job_finder import JobFinder
 from planc_runtime.optional.overlaps.ledger import Ledger
 from planc_runtime.optional.overlaps.observer import Observer
 from planc_runtime.optional.overlaps.relevance import Relevance
 from planc_runtime.optional.overlaps.stages import Entry, Stage
-from planc_runtime.optional.overlaps.study import Study
 
 FIRST_TABLES = {
     "orders": [],
@@ -38,7 +38,7 @@ class Service:
         effects = SimpleNamespace(count=self.sent.copy, periodic=set())
         self.observer = Observer(self, self, Relevance(), effects, lambda: self.time)
         self.ledger = Ledger(self.observer, lambda sender: sender.rstrip("12"), {"worker"})
-        self.study = Study(self.ledger)
+        self.job_finder = JobFinder(self.ledger)
 
     async def sleep(self, seconds):
         self.time += seconds
@@ -56,11 +56,11 @@ class Service:
         self.due.append((self.time + seconds, work))
 
     def every(self, seconds, work):
-        def tick(_):
+        def fire(_):
             work(self)
-            self.after(seconds, tick)
+            self.after(seconds, fire)
 
-        self.after(seconds, tick)
+        self.after(seconds, fire)
 
     async def restore(self):
         self.tables = deepcopy(FIRST_TABLES)
@@ -90,7 +90,7 @@ class Service:
     def clear(self):
         self.statements = []
 
-    async def studied(self, job, delay=1.0):
+    async def with_job_found(self, job, delay=1.0):
         """Return an order as the trials would get it."""
 
         async def order(*_):
@@ -99,10 +99,10 @@ class Service:
         entry, stage = Entry(0, None, Mock(), None, 0, 0), await order()
         entry.call.name = "shop.order"
         recording = await self.ledger.after_response(stage.contents, stage.sent)
-        await self.study.follow(entry, recording)
-        self.study.note(entry, stage, recording)
-        await self.study.watch_end()
-        await self.study.confirm([entry], [entry], order)
+        await self.job_finder.follow(entry, recording)
+        self.job_finder.note(entry, stage, recording)
+        await self.job_finder.watch_end()
+        await self.job_finder.confirm([entry], [entry], order)
         return entry
 
 

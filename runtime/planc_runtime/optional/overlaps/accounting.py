@@ -118,15 +118,15 @@ def _untested_jobs(search: Search) -> Iterator[Gap]:
         calls = {entry.call.name, *earlier}
         return Gap(entry.call.name, reason, is_idle=True, tables=[table], job_of=calls)
 
-    study = session.study
-    for table, entry in sorted(study.unclaimed.items()):
+    job_finder = session.job_finder
+    for table, entry in sorted(job_finder.unclaimed.items()):
         reason = (
             f"the job of this or an earlier call does not always change {table} within "
-            f"{study.window_of(entry):g} s: add a line such as "
+            f"{job_finder.window_of(entry):g} s: add a line such as "
             f'`expect job by {entry.call.name} in "{table}" within 30s`'
         )
         yield gap(entry, reason, table)
-    for table, entry in sorted(study.beside_timer.items()):
+    for table, entry in sorted(job_finder.beside_timer.items()):
         reason = f"it and a timer change the same part of {table}: turn the timer off"
         yield gap(entry, reason, table)
 

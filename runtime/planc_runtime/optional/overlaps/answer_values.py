@@ -46,15 +46,17 @@ def dead_value(trial: Run, orders: Orders) -> DeadValue | None:
     return None
 
 
-def unlike_answer(trial: Run, studies: Sequence[Orders]) -> Telltale | None:
+def unlike_answer(trial: Run, references: Sequence[Orders]) -> Telltale | None:
     """Return a value that keeps the two answers from being those of one order."""
-    after_ab, after_ba = (next(_unlike(trial, runs), None) for runs in zip(*studies, strict=True))
+    after_ab, after_ba = (
+        next(_unlike(trial, runs), None) for runs in zip(*references, strict=True)
+    )
     return after_ba and after_ab
 
 
-def answer_of_no_order(trial: Run, studies: Sequence[Orders]) -> Telltale | None:
-    """Return a value that its call gets in neither order. The studies are equal runs."""
-    after_ab, after_ba = (list(_unlike(trial, runs)) for runs in zip(*studies, strict=True))
+def answer_of_no_order(trial: Run, references: Sequence[Orders]) -> Telltale | None:
+    """Return a value that its call gets in neither order. `references` repeats the same runs."""
+    after_ab, after_ba = (list(_unlike(trial, runs)) for runs in zip(*references, strict=True))
     others = {(id(each.reply), each.path) for each in after_ba}
     return next((each for each in after_ab if (id(each.reply), each.path) in others), None)
 

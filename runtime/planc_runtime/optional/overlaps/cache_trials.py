@@ -50,7 +50,7 @@ class CacheFill:
             if not write.late.places or point.statement.sender == write.trace[0].sender
         )
 
-    async def study(self) -> bool:
+    async def run_references(self) -> bool:
         runner = self._runner
         for pause in (0.0, CLOCK_STEP):
             await asyncio.sleep(pause)

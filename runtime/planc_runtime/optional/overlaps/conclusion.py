@@ -235,7 +235,7 @@ class Conclusion:
         for number, failure in self.lost_stacks.items():
             if failure:
                 yield f"the scenario failed on a further stack (see stack-{number}): {failure}"
-        for job in session.study.absent_jobs(session.entries.values()):
+        for job in session.job_finder.absent_jobs(session.entries.values()):
             yield (
                 f"the job of {job.call} did not always change {job.table} within "
                 f"{job.seconds:g} s: check that its worker runs, or correct the `expect job` line"
@@ -299,7 +299,7 @@ class Conclusion:
             total = plural(tally.left_out + tally.done.total() + tally.void, "trial")
             yield f"left out: the last {tally.left_out} of {total}; `planc hunt` runs them"
         yield from observer.databases.unread
-        if prompt := sorted(session.study.unfollowed):
+        if prompt := sorted(session.job_finder.unfollowed):
             yield f"no job was awaited, because the last run showed none: {_listed(prompt)}"
         if spared := " and ".join(sorted(set(tally.spared))):
             yield f"only some writes met {spared}; `planc hunt` tries the others"

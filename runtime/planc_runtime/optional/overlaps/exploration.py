@@ -34,12 +34,12 @@ async def explore(
     if seconds != 0 and search.services.workers:
         await workers.wait(search.services.workers, session.quiet)
     began = now()
-    missed_jobs = MissedJobs(session.study, session.send_again)
+    missed_jobs = MissedJobs(session.job_finder, session.send_again)
     conclusion = Conclusion(config, recorder, block, search, workers, missed_jobs)
     search.on_alarm = conclusion.announce_findings
     if not recorder.quiet:
         search.on_trial = partial(_show_progress, config)
-    session.study.is_sought = seconds != 0
+    session.job_finder.is_sought = seconds != 0
     # Only a scenario's first block is divided, because a further stack cannot wait for the next.
     pool = None if recorder.notes.explorations else config.options.stack_pool
     if config.options.stack > 1:
@@ -48,12 +48,12 @@ async def explore(
     first_stack = FirstStack(search, conclusion, pool)
     prompt_calls = PromptCalls(config, len(recorder.notes.explorations))
     if search.selection:
-        session.study.unfollowed = prompt_calls.read() - set(search.selection)
+        session.job_finder.unfollowed = prompt_calls.read() - set(search.selection)
     try:
         if seconds is None:
             await first_stack.invite()
         await session.run()
-        if session.study.is_sought:
+        if session.job_finder.is_sought:
             prompt_calls.write(session)
         if conclusion.record_broken_calls() and not block.is_whole_session:
             return
@@ -64,7 +64,7 @@ async def explore(
         if is_usable and seconds is None:
             await first_stack.run()
         elif is_usable and seconds:
-            await search.run_for(began + session.study.seconds, seconds)
+            await search.run_for(began + session.job_finder.seconds, seconds)
         await workers.review(session.entries.values())
         if is_usable and seconds != 0 and not search.has_new_finding():
             await _find_missed_jobs(search, workers, missed_jobs)

@@ -102,7 +102,7 @@ class IncidentTrials(Interruptions):
         runner, fault = self._runner, trial.incident
         assert fault is not None
         nodes = self._incidents.nodes_of(fault)
-        if self._starts != self._services.starts and not await self.study():
+        if self._starts != self._services.starts and not await self.run_references():
             raise Void
         if trial.is_thorough and (runner.is_patient or not self._sound_reads):
             self._sound_reads = await self._working_reads()
@@ -137,7 +137,7 @@ class IncidentTrials(Interruptions):
     async def _prepare(self, trial: Trial, fault: Fault) -> tuple[Stage, View]:
         """Also return the answers of the reads that have filled a cache, if one may be hit."""
         may_be_stale = not trial.is_thorough and self._incidents.may_hit_cache(fault, self._entry)
-        if may_be_stale and await self._stale_reads.study(self._start):
+        if may_be_stale and await self._stale_reads.run_references(self._start):
             return await self._stale_reads.fill(self._start)
         return await self._runner.session.stage(self._start), {}
 

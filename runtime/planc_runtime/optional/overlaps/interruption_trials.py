@@ -101,7 +101,7 @@ class Interruptions:
     def _start(self) -> Start:
         return Start(self._entry.home, self._entry.needs_fresh_records)
 
-    async def study(self) -> bool:
+    async def run_references(self) -> bool:
         whole = await repeatable_run(self._runner, self._entry)
         if whole is None and self._tally.done[Method.LOST_ANSWER]:
             # An earlier trial may have left a broken connection in a pool.
@@ -129,7 +129,7 @@ class Interruptions:
         assert watch is not None
         assert trial.point is not None
         # An earlier crash may have ended the login.
-        if self._starts != self._services.starts and not await self.study():
+        if self._starts != self._services.starts and not await self.run_references():
             raise Void
         stage = await runner.session.stage(self._start)
         hold = await watch.hold(trial.point.matcher())
@@ -363,7 +363,11 @@ class Interruptions:
             twice = self._twice[-1] if self._twice else self._whole
             return judge_retry(outcome(retried), outcome(self._whole), outcome(twice))
 
-        if difference() and self._starts != self._services.starts and not await self.study():
+        if (
+            difference()
+            and self._starts != self._services.starts
+            and not await self.run_references()
+        ):
             raise Void
         while difference() and len(self._twice) < 2:
             self._twice.append(await runner.in_order(self._start, (self._write, self._write)))

@@ -51,7 +51,7 @@ class JobAndCall:
                 rank = Rank(Round.SECOND if turn < _SURE_HOLDS else Round.FURTHER, tier, turn)
                 held = point.of_job(trace) if is_of_worker else point
                 if self._has_timer(point):
-                    # The ticks before the response would shift its number.
+                    # The periodic writes before the response would shift its number.
                     later = points_of([each for each in trace if each.time > whole.answered])
                     held = next((e for e in later if e.statement is point.statement), held)
                 trials.append(
@@ -59,7 +59,7 @@ class JobAndCall:
                 )
         return trials
 
-    async def study(self) -> bool:
+    async def run_references(self) -> bool:
         runner, (write, later) = self._runner, self._writes
         earlier = self._in_series
         if not runner.has_worked(alone := await runner.alone(self._start, write)):
@@ -83,7 +83,7 @@ class JobAndCall:
     def _has_timer(self, point: Point) -> bool:
         session, own = self._runner.session, point.statement
         cluster = session.ledger.cluster_of(own.sender)
-        return own.is_embedded and Kind(cluster, "") in session.study.ticks.idle
+        return own.is_embedded and Kind(cluster, "") in session.job_finder.periodic_writes.idle
 
     async def _attempt(self, trial: Trial, *, has_timer: bool) -> list[Alarm]:
         runner, observer, (write, later) = self._runner, self._runner.observer, self._writes

@@ -8,9 +8,9 @@ from typing import NamedTuple
 
 from planc_runtime.optional.overlaps.answers import is_broken, is_throttled
 from planc_runtime.optional.overlaps.changes import Aspect, Change, Facts, Place, change_between
+from planc_runtime.optional.overlaps.expected_commits import await_jobs
 from planc_runtime.optional.overlaps.points import tables_of
 from planc_runtime.optional.overlaps.runs import Run, Runner
-from planc_runtime.optional.overlaps.scripts import await_scripts
 from planc_runtime.optional.overlaps.stages import Entry, Start, Write
 from planc_runtime.optional.overlaps.trials import Tally
 
@@ -52,7 +52,7 @@ async def last_accepting_start(runner: Runner, entry: Entry, tally: Tally) -> St
             return None
         before, contents = contents, await observer.read()
         if contents == before and entry.late.places:
-            job = await await_scripts(session.ledger, [entry.late], before, sent, entry.late.limit)
+            job = await await_jobs(session.ledger, [entry.late], before, sent, entry.late.limit)
             contents = job.contents
         change = change_between(before, contents)
         facts = observer.relevance.of(change)

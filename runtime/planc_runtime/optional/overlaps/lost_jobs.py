@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from planc_runtime.optional.overlaps.changes import Aspect, Change, Place
+from planc_runtime.optional.overlaps.expected_commits import new_values
 from planc_runtime.optional.overlaps.oracle import Outcome, Serial, is_missing
-from planc_runtime.optional.overlaps.scripts import new_values
 from planc_runtime.optional.overlaps.stages import Entry
 
 

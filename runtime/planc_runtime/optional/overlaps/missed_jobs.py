@@ -1,7 +1,8 @@
 """The search for jobs that the run in order has missed, because their worker was still starting.
 
-Neither a probe nor a connection proves that a worker takes jobs, but a script does. A write is
-therefore sent once more after the trials if some cluster had not done a job by its first run.
+Neither a probe nor a connection proves that a worker takes jobs, but the commits of a job do. A
+write is therefore sent once more after the trials if some cluster had not done a job by its first
+run.
 """
 
 from __future__ import annotations
@@ -10,15 +11,15 @@ from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass, field
 
 from planc_runtime.optional.overlaps.changes import Aspect, parts_of
+from planc_runtime.optional.overlaps.job_finder import JobFinder, Repeat, send_from_home
 from planc_runtime.optional.overlaps.ledger import Posting
 from planc_runtime.optional.overlaps.stages import Entry
-from planc_runtime.optional.overlaps.study import Repeat, Study, send_from_home
 from planc_vocabulary.overlaps import JOB_WINDOW
 
 
 @dataclass(slots=True)
 class MissedJobs:
-    study: Study
+    job_finder: JobFinder
     repeat: Repeat
     tables: dict[Entry, frozenset[str]] = field(default_factory=dict)
     """The tables and mocks that the missed job of each write changes."""
@@ -27,14 +28,14 @@ class MissedJobs:
 
     async def find(self, writes: Sequence[Entry], uncalled: Iterable[str]) -> None:
         """Send the writes again for which one of some nodes may have started too late."""
-        clusters, suspects = set(map(self.study.ledger.cluster_of, uncalled)), {}
+        clusters, suspects = set(map(self.job_finder.ledger.cluster_of, uncalled)), {}
         for write in sorted(writes, key=lambda each: each.position):
             clusters = clusters - {kind.cluster for kind in write.late.commits}
             if clusters and (postings := await self._further_work(write, clusters)):
                 suspects[write] = clusters, {each.part for each in postings}
         if suspects:
             # The timers of a late worker have begun late too.
-            await self.study.watch_again(writes)
+            await self.job_finder.watch_again(writes)
         for write, (silent, parts) in suspects.items():
             again = await self._further_work(write, silent)
             if tables := frozenset(each.part.table for each in again if each.part in parts):
@@ -44,24 +45,26 @@ class MissedJobs:
         if (stage := await send_from_home(self.repeat, write)) is None:
             self.refused.append(write)
             return []
-        recording = await self.study.ledger.after_response(stage.contents, stage.sent)
+        recording = await self.job_finder.ledger.after_response(stage.contents, stage.sent)
         await recording.follow(JOB_WINDOW)
         known = parts_of([*write.change.facts, *write.sent, *write.late.places])
         # Workers of several clusters may share a queue.
         known_sql = {kind.sql for kind in write.late.commits}
         # A server behind a gateway gets no call either, but its commits are those of the request.
-        first = self.study.ledger.kinds_of(each for each in write.statements if each.sql)
-        of_request = first.keys() - self.study.ticks.idle
+        first = self.job_finder.ledger.kinds_of(each for each in write.statements if each.sql)
+        of_request = first.keys() - self.job_finder.periodic_writes.idle
 
         def is_further(posting: Posting) -> bool:
             kinds = [kind for kind in posting.kinds - of_request if kind.cluster in silent]
             if posting.part in known:
-                # A script does not count the statements that the idle system sends too.
+                # Expected commits leave out the statements that the idle system sends too.
                 new = (kind for kind in kinds if kind not in first and kind.sql not in known_sql)
                 return posting.is_late and any(new)
             # A known job may take another path after a restore, as when its file is gone.
             is_unseen_job = posting.is_late and not (posting.kinds or write.late.places)
             return bool(kinds) or is_unseen_job or posting.part.aspect is Aspect.SENT
 
-        own = (each for each in recording.postings if not self.study.ticks.explain(each))
+        own = (
+            each for each in recording.postings if not self.job_finder.periodic_writes.explain(each)
+        )
         return list(filter(is_further, own))

@@ -14,7 +14,7 @@ from planc_runtime.optional.overlaps.mock_effects import MockEffects
 from planc_runtime.optional.overlaps.relevance import Relevance
 from planc_runtime.optional.overlaps.sql_traces import named_in
 
-TICK = 0.003
+SHORT_POLL = 0.003
 LATE_WAIT = 1.5
 """The least number of seconds for which a worker's known work is awaited."""
 POLL = 0.04
@@ -52,12 +52,12 @@ class Observer:
     async def await_commits(self, ended: Collection[str] = ()) -> None:
         """Wait until no transaction is open, except on the connections `ended`."""
         deadline = self.now() + _COMMIT_WAIT
-        await asyncio.sleep(TICK)
+        await asyncio.sleep(SHORT_POLL)
         while self._open_transactions().difference(ended) and self.now() < deadline:  # noqa: ASYNC110
-            await asyncio.sleep(TICK)
+            await asyncio.sleep(SHORT_POLL)
 
     async def settle(self, quiet: float, longest: float = 0.0) -> Contents:
-        """Read until nothing has changed for `quiet` seconds, when no script says what will come.
+        """Read until nothing has changed for `quiet` seconds, when it is unknown what will come.
 
         Changes prolong that for `longest` seconds and twice `quiet`, because some never end.
         """

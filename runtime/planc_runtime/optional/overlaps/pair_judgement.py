@@ -39,9 +39,9 @@ class PairJudge:
     runner: Runner
     reads: BrokenReads
     views: Views
-    studies: list[Sequence[Run]]
+    references: list[Sequence[Run]]
     """Each has the runs A, B, AB and BA. The last one is the reference."""
-    study_again: Callable[[], Awaitable[bool]]
+    repeat_references: Callable[[], Awaitable[bool]]
 
     def outcome(self, run: Run) -> Outcome:
         renewed = self.runner.observer.relevance.renewals(run.change)
@@ -49,11 +49,11 @@ class PairJudge:
 
     @property
     def serial(self) -> Serial:
-        return Serial(*map(self.outcome, self.studies[-1]))
+        return Serial(*map(self.outcome, self.references[-1]))
 
     @property
     def _equal_runs(self) -> list[Orders]:
-        return [Orders(*each[2:]) for each in self.studies]
+        return [Orders(*each[2:]) for each in self.references]
 
     async def alarms(self, alarm: Alarm, *, were_apart: bool) -> list[Alarm]:
         """Judge the latest run. `alarm` has its evidence, and any kind."""
@@ -77,9 +77,11 @@ class PairJudge:
             broken, _ = await self.reads.after(run.stage, run.stage.start, self._orders(run))
             alarm = replace(alarm, broken=broken)
         is_doubtful = is_open and (difference or self._has_unusual_answer(run))
-        if is_doubtful and len(self.studies) == 1:
-            await asyncio.sleep(self.studies[0][-1].answered + CLOCK_STEP - runner.observer.now())
-            await self.study_again()
+        if is_doubtful and len(self.references) == 1:
+            await asyncio.sleep(
+                self.references[0][-1].answered + CLOCK_STEP - runner.observer.now()
+            )
+            await self.repeat_references()
             difference = self._difference(run)
         if difference is not None:
             alarm = replace(
@@ -118,7 +120,7 @@ class PairJudge:
 
     def _is_one_call(self, run: Run) -> bool:
         """Return whether a double click is stored once, and both of its answers say so."""
-        (a, b), (alone, _, in_series, _) = run.writes, self.studies[-1]
+        (a, b), (alone, _, in_series, _) = run.writes, self.references[-1]
         is_as_one = a == b and self.outcome(run).has_effect_of(self.outcome(alone))
         return is_as_one and answer_values.name_one_new_row(run, in_series)
 
@@ -144,16 +146,16 @@ class PairJudge:
         return None
 
     def _wrong_answer(self, alarm: Alarm) -> Alarm | None:
-        run, studies = alarm.run, self._equal_runs
+        run, references = alarm.run, self._equal_runs
         if not all(self.outcome(run).acknowledged):
             return None
-        if dead := answer_values.dead_value(run, studies[-1]):
+        if dead := answer_values.dead_value(run, references[-1]):
             culprit = run.writes[1 - dead.call].entry
             lost = replace(alarm, kind=Harm.LOST_UPDATE, culprit=culprit)
             return replace(lost, places=[dead.place], telltale=dead.answer)
-        if len(studies) == 1 or not (unusual := self._unusual_answer(run)):
+        if len(references) == 1 or not (unusual := self._unusual_answer(run)):
             return None
-        if wrong := answer_values.answer_of_no_order(run, studies):
+        if wrong := answer_values.answer_of_no_order(run, references):
             return replace(alarm, kind=Harm.NOT_SERIAL, telltale=wrong)
         return replace(alarm, kind=Advisory.MIXED_ANSWERS, telltale=unusual)
 
@@ -168,7 +170,7 @@ class PairJudge:
 
     def _server_error(self, alarm: Alarm) -> list[Alarm]:
         """A failed call that leaves the tables intact is no harm, but its caller still sees it."""
-        if any(is_broken(reply) for each in self.studies[-1] for reply in each.replies):
+        if any(is_broken(reply) for each in self.references[-1] for reply in each.replies):
             return []
         calls = zip(alarm.run.writes, alarm.run.replies, strict=True)
         failed = [write.entry for write, reply in calls if is_broken(reply)]

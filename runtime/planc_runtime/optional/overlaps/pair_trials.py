@@ -16,7 +16,7 @@ from planc_runtime.optional.overlaps.broken_reads import BrokenReads
 from planc_runtime.optional.overlaps.changes import tables_at
 from planc_runtime.optional.overlaps.invariants import Violation, violation_in
 from planc_runtime.optional.overlaps.limits import is_stored_refusal
-from planc_runtime.optional.overlaps.observer import TICK
+from planc_runtime.optional.overlaps.observer import SHORT_POLL
 from planc_runtime.optional.overlaps.oracle import differing
 from planc_runtime.optional.overlaps.pair_judgement import PairJudge, orders_of
 from planc_runtime.optional.overlaps.pending_jobs import ignores_repetition
@@ -78,7 +78,7 @@ class Pair:
         self._observer = runner.observer
         self._services = services
         self._reads = BrokenReads(runner, services)
-        self._judge = PairJudge(runner, self._reads, Views(runner), [], self.study)
+        self._judge = PairJudge(runner, self._reads, Views(runner), [], self.run_references)
         self._tally = tally
         self._choices = choices
         self._distance = distance
@@ -89,7 +89,7 @@ class Pair:
         self._serial: Sequence[Run] = ()
         self.pending = self._plan([each.entry.trace for each in self._writes])
 
-    async def study(self) -> bool:
+    async def run_references(self) -> bool:
         earlier = self._serial
         is_fresh = any(entry.needs_fresh_records for entry in self.entries)
         if is_fresh and not self._start.is_fresh:
@@ -102,7 +102,7 @@ class Pair:
                 for old, new in zip(earlier, serial, strict=False):
                     self._observer.relevance.learn_repetition(old.change, new.change)
                 self._observer.relevance.learn_counters([run.change for run in serial])
-                self._judge.studies = [*self._judge.studies, serial] if earlier else [serial]
+                self._judge.references = [*self._judge.references, serial] if earlier else [serial]
                 if not earlier:
                     await self._learn_times()
                     self.pending = self._plan([each.trace for each in serial[:2]])
@@ -125,7 +125,7 @@ class Pair:
 
     async def _in_series(self, start: Start, a: Write, b: Write) -> Sequence[Run]:
         runner = self._runner
-        # A second study must show which values are random, so it repeats every run.
+        # A second set of reference runs must show which values are random, so it repeats every run.
         alone = runner.alone if self._serial else runner.shared
         if not runner.has_worked(only_b := await alone(start, b)):
             return ()
@@ -340,7 +340,7 @@ class Pair:
         began = last = observer.now()
         count = start = len(observer.statements)
         while observer.now() < min(last, began + _MAX_STALL) + stall:
-            await asyncio.wait([call], timeout=TICK + (observer.now() - began) / 4)
+            await asyncio.wait([call], timeout=SHORT_POLL + (observer.now() - began) / 4)
             if call.done():
                 break
             # Until the other call is parked, it is the one that waits.

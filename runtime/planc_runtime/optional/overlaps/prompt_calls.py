@@ -33,8 +33,8 @@ class PromptCalls:
         entries = session.entries.values()
         slow = {each.call.name for each in entries if each.late.places or each.late.declared}
         prompt = {each.call.name for each in entries} - slow - set(session.skipped)
-        # A job that is in no script may belong to any call.
-        names = () if session.study.unclaimed else sorted(prompt)
+        # A job that follows no write reliably may belong to any call.
+        names = () if session.job_finder.unclaimed else sorted(prompt)
         with suppress(OSError):
             self._file.parent.mkdir(parents=True, exist_ok=True)
             write_whole(self._file, "\n".join(names))

@@ -9,10 +9,10 @@ from decimal import Decimal
 from planc_runtime.optional.overlaps.answers import is_throttled
 from planc_runtime.optional.overlaps.cell_values import is_reference
 from planc_runtime.optional.overlaps.changes import Aspect, Change, Facts
+from planc_runtime.optional.overlaps.expected_commits import Effect, ExpectedCommits
 from planc_runtime.optional.overlaps.observer import LATE_WAIT
 from planc_runtime.optional.overlaps.points import cached_reads
 from planc_runtime.optional.overlaps.runs import Run, Runner
-from planc_runtime.optional.overlaps.scripts import Effect, Script
 from planc_runtime.optional.overlaps.session import NoFreshRecords
 from planc_runtime.optional.overlaps.stages import Entry, Start, Write
 
@@ -82,14 +82,18 @@ async def _after_restore(runner: Runner, entry: Entry) -> Run | None:
 
 async def _after_late_work(runner: Runner, run: Run, entry: Entry) -> Run:
     """Work after the answer may have been so quick in the first run that it was not noticed."""
-    ledger, ticks = runner.session.ledger, runner.session.study.ticks
+    ledger, periodic_writes = runner.session.ledger, runner.session.job_finder.periodic_writes
     recording = await ledger.after_response(run.stage.contents, run.stage.sent)
     await recording.follow(LATE_WAIT)
     if runner.has_worked(run := await runner.reread(run)):
         own = [
-            replace(e, follows_response=True) for e in recording.postings if not ticks.explain(e)
+            replace(e, follows_response=True)
+            for e in recording.postings
+            if not periodic_writes.explain(e)
         ]
-        entry.late = Script.of(ledger, own, run.answered, Effect(run.change, run.sent), ticks.idle)
+        entry.late = ExpectedCommits.of(
+            ledger, own, run.answered, Effect(run.change, run.sent), periodic_writes.idle
+        )
     return run
 
 

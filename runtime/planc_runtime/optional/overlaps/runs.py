@@ -14,18 +14,18 @@ from planc_runtime.interfaces.sql_statements import SqlStatement
 from planc_runtime.optional.databases.contents import Contents
 from planc_runtime.optional.overlaps.answers import is_refusal, is_served, values_in
 from planc_runtime.optional.overlaps.changes import Change, Place, change_between
+from planc_runtime.optional.overlaps.expected_commits import await_jobs
 from planc_runtime.optional.overlaps.invariants import Invariants, Violation
+from planc_runtime.optional.overlaps.job_finder import LONGEST_DELAY
 from planc_runtime.optional.overlaps.observer import LATE_WAIT, Observer
 from planc_runtime.optional.overlaps.oracle import Outcome
-from planc_runtime.optional.overlaps.scripts import await_scripts
 from planc_runtime.optional.overlaps.sender import Sender
 from planc_runtime.optional.overlaps.session import Session
 from planc_runtime.optional.overlaps.sql_traces import interpreted
 from planc_runtime.optional.overlaps.stages import Entry, Stage, Start, State, Write
-from planc_runtime.optional.overlaps.study import LONGEST_DELAY
 
 _PATIENCE = 0.3
-"""The least seconds for which a confirmation awaits commits that are in no script."""
+"""The least seconds for which a confirmation awaits commits that no job is known to make."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -199,13 +199,13 @@ class Runner:
     async def _settled(
         self, before: Stage, writes: Sequence[Entry], ended: Collection[str], limit: float = 0.0
     ) -> Contents:
-        """Return the tables once the scripts of some writes have come, or at their limit."""
-        if not (scripts := [write.late for write in writes if write.late.places]):
+        """Return the tables once the jobs of some writes are done, or at their limit."""
+        if not (jobs := [write.late for write in writes if write.late.places]):
             return await self.observer.read(ended)
-        limit = max(limit, *(each.limit for each in scripts))
+        limit = max(limit, *(each.limit for each in jobs))
         ledger = self.session.ledger
-        progress = await await_scripts(ledger, scripts, before.contents, before.sent, limit)
+        progress = await await_jobs(ledger, jobs, before.contents, before.sent, limit)
         if not self.is_patient:
             return progress.contents
-        seconds = max(each.seconds for each in scripts)
+        seconds = max(each.seconds for each in jobs)
         return await self.observer.settle(_PATIENCE + min(3 * seconds, LATE_WAIT))

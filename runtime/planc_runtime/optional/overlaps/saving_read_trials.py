@@ -32,7 +32,7 @@ class SavingRead:
         _, write = self.entries
         return Start(write.home, write.needs_fresh_records)
 
-    async def study(self) -> bool:
+    async def run_references(self) -> bool:
         runner, (read, write) = self._runner, self._writes
         alone = await runner.extended(await runner.begin(self._start), read)
         read_first = await runner.extended(alone, write)

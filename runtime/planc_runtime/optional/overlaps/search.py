@@ -58,7 +58,7 @@ class Search:
     subjects: list[Subject] = field(default_factory=list)
     planned: list[list[Rank]] = field(default_factory=list)
     """The ranks of each subject's trials before any of them has run."""
-    _studied: set[Subject] = field(default_factory=set)
+    _with_references: set[Subject] = field(default_factory=set)
     _harmed: set[Subject] = field(default_factory=set)
 
     async def prepare(self) -> None:
@@ -148,12 +148,12 @@ class Search:
             subject, trial = min(trials, key=lambda each: self.priority(*each))
             self.on_trial(subject, trial)
             try:
-                if subject in self._studied:
+                if subject in self._with_references:
                     subject.pending.remove(trial)
                     further_trials += trial.rank.round is Round.FURTHER
                     self._list(subject, [trial], await self._try(subject, trial))
-                elif await subject.study():
-                    self._studied.add(subject)
+                elif await subject.run_references():
+                    self._with_references.add(subject)
                 elif len(set(subject.entries)) > 1 or not await self._renews(subject):
                     subject.pending.clear()
             except Void:
@@ -176,7 +176,9 @@ class Search:
         """Return whether a refused write works on fresh records, which it gets from now on."""
         for entry in dict.fromkeys(subject.entries):
             if await turns_to_fresh_records(self.runner, entry):
-                self._studied = {each for each in self._studied if entry not in each.entries}
+                self._with_references = {
+                    each for each in self._with_references if entry not in each.entries
+                }
                 return True
         return False
 
@@ -236,10 +238,13 @@ class Search:
         self.tally.done[trial.method] += 1
         if trial.method.is_overlap and len(set(subject.entries)) == 1:
             self.tally.overlapped.update(subject.entries)
-        # Ticks would use up the repetitions, and the confirmation may show those of another timer.
-        alarms = await self._without_ticks(subject, alarms)
+        # Periodic writes would use up the repetitions, and the confirmation may show those of
+        # another timer.
+        alarms = await self._without_periodic_writes(subject, alarms)
         if failures := [alarm for alarm in alarms if alarm.fails]:
-            alarms = await self._without_ticks(subject, await self._confirmed(subject, failures))
+            alarms = await self._without_periodic_writes(
+                subject, await self._confirmed(subject, failures)
+            )
         for alarm in alarms:
             self._report(alarm)
         # Whether another subject has shown the same cause before depends on the stack.
@@ -249,7 +254,7 @@ class Search:
         is_allowed = self.tally.allowed[allowed:] and not found
         return trial_list.ALLOWED if is_allowed else trial_list.result_of(found)
 
-    async def _without_ticks(self, subject: Subject, alarms: list[Alarm]) -> list[Alarm]:
+    async def _without_periodic_writes(self, subject: Subject, alarms: list[Alarm]) -> list[Alarm]:
         """Drop the alarms of a trial that has met an unknown timer, and repeat that trial."""
         session = self.runner.session
         doubtful = [each for each in alarms if each.fails or each.kind is Advisory.BOOKKEEPING]
@@ -258,9 +263,11 @@ class Search:
         places = [place for alarm in doubtful for place in alarm.places]
         runs = (run for alarm in doubtful for run in (alarm.run, *alarm.references.values()))
         statements = [each for run in runs for each in run.statements]
-        if not await session.study.finds_further_ticks(places, statements, session.writes):
+        if not await session.job_finder.finds_further_periodic_writes(
+            places, statements, session.writes
+        ):
             return alarms
-        # The ticks may have hidden another harm, so the repetition must not be left out.
+        # The periodic writes may have hidden another harm, so the repetition must not be left out.
         trial = alarms[0].trial
         if trial.rank.round is Round.FURTHER:
             trial = trial._replace(rank=Rank(Round.SECOND))
@@ -295,7 +302,7 @@ class Search:
         repetitions = _REPETITIONS_WITHOUT_HOLD if trial.method is Method.NO_HOLD else _REPETITIONS
         is_repeated = False
         with self.runner.patiently(), suppress(NoFreshRecords):
-            for _ in range(repetitions if await subject.study() else 0):
+            for _ in range(repetitions if await subject.run_references() else 0):
                 with suppress(Void):
                     again = await self._attempt(subject, trial)
                     if any(each.fails or each.kind is Advisory.REPAIRED for each in again):

@@ -29,11 +29,11 @@ from planc_runtime.optional.overlaps.changes import (
     names_of_new_rows,
 )
 from planc_runtime.optional.overlaps.earlier_steps import Definition, needed_by, substituted
+from planc_runtime.optional.overlaps.job_finder import JobFinder
 from planc_runtime.optional.overlaps.ledger import Ledger, Recording
 from planc_runtime.optional.overlaps.sender import Call, Sender
 from planc_runtime.optional.overlaps.sql_traces import mentions
 from planc_runtime.optional.overlaps.stages import Entry, Stage, Start, State, links_with_own_effect
-from planc_runtime.optional.overlaps.study import Study
 from planc_runtime.plan.actions import Step
 from planc_runtime.plan.expr import Expr, NamedValue, var
 from planc_runtime.plan.overlaps import ExploreTogether
@@ -80,7 +80,7 @@ class Session:
         self.ledger = ledger
         self._databases = observer.databases
         self.quiet = _WORKER_QUIET if ledger.workers else _QUIET
-        self.study = Study(ledger, block.jobs)
+        self.job_finder = JobFinder(ledger, block.jobs)
         self._states: dict[int, State] = {}
         self._before_slow_work: State | None = None
         """The state that the last write has left at first, if a slow job has changed it since."""
@@ -134,7 +134,7 @@ class Session:
                 result = NamedValue(await self._sender.value_of(source), step.name)
             if step.name:
                 self._results[step.name], available[step.name] = result, earliest
-        await self.study.watch_end()
+        await self.job_finder.watch_end()
         await self._remember(len(self.steps))
         self._restore_mocks = self._observer.effects.checkpoint()
         self._learn_bookkeeping()
@@ -143,7 +143,7 @@ class Session:
         calls = [each for each in self.entries.values() if each.call.name not in self.skipped]
         intended = self._intended_writes()
         writes = [each for each in calls if each in intended or each.is_link]
-        await self.study.confirm(writes, calls, self.send_again)
+        await self.job_finder.confirm(writes, calls, self.send_again)
         failed = [entry for entry in self.entries.values() if not is_served(entry.reply)]
         self.refused += (self.entries.pop(entry.position) for entry in failed)
         self._classify()
@@ -284,7 +284,7 @@ class Session:
         recording = await self._send(entry, stage)
         if is_served(entry.reply) and (entry.is_link or not entry.call.is_declared_read):
             await self._follow(entry, recording, quiet)
-        self.study.note(entry, stage, recording)
+        self.job_finder.note(entry, stage, recording)
         has_effect = bool(entry.change.facts or entry.sent)
         entry.is_read = entry.call.is_declared_read and not (entry.is_link and has_effect)
         # Only an expectation could tell that a page is stale.
@@ -306,8 +306,8 @@ class Session:
             quiet = _WORKER_QUIET
         await recording.follow(quiet)
         early, count = self.state_with(recording.contents), len(recording.postings)
-        if is_awaited and self.study.is_sought:
-            await self.study.follow(write, recording)
+        if is_awaited and self.job_finder.is_sought:
+            await self.job_finder.follow(write, recording)
         has_slow_work = len(recording.postings) > count
         if has_slow_work or not write.is_link:
             self._before_slow_work = early if has_slow_work else None

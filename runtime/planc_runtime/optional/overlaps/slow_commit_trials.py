@@ -34,7 +34,7 @@ class SlowCommits:
             Trial(Method.SLOW_COMMIT, Rank(Round.SECOND), point) for point in _before_commits(whole)
         ]
 
-    async def study(self) -> bool:
+    async def run_references(self) -> bool:
         whole = await repeatable_run(self._runner, self._entry)
         if whole and whole.stage.start == self._whole.stage.start:
             self._runner.observer.relevance.learn_repetition(self._whole.change, whole.change)

@@ -17,7 +17,7 @@ from planc_runtime.optional.overlaps.changes import (
     RowNames,
     parts_of,
 )
-from planc_runtime.optional.overlaps.scripts import Script
+from planc_runtime.optional.overlaps.expected_commits import ExpectedCommits
 from planc_runtime.optional.overlaps.sender import Call, User
 from planc_runtime.optional.overlaps.sql_traces import interpreted
 from planc_runtime.plan.expr import Expr
@@ -47,7 +47,7 @@ class Entry:
     """The same statements; see `sql_traces.interpreted`."""
     prompt: Change = field(default_factory=Change)
     """What has changed by the time of its response."""
-    late: Script = field(default_factory=Script)
+    late: ExpectedCommits = field(default_factory=ExpectedCommits)
     sent: Counter[Place] = field(default_factory=Counter)
     needs_fresh_records: bool = False
     was_refused_later: bool = False

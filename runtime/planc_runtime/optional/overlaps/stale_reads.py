@@ -34,7 +34,7 @@ class StaleReads:
     _changed: set[tuple[Entry, tuple[str, ...]]] = field(default_factory=set)
     """The values that the write changes each time."""
 
-    async def study(self, start: Start) -> bool:
+    async def run_references(self, start: Start) -> bool:
         """Return whether a read shows the write, also if it has been sent just before."""
         session = self.runner.session
         reads = [each for each in distinct(session.reads) if each.is_view]

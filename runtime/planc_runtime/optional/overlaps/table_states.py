@@ -21,9 +21,9 @@ from planc_runtime.optional.overlaps.database_access import open_databases
 from planc_runtime.optional.overlaps.ledger import POLL_WITHOUT_COMMITS, Ledger
 from planc_runtime.optional.overlaps.mock_effects import MockEffects
 from planc_runtime.optional.overlaps.observer import LATE_WAIT, Observer
+from planc_runtime.optional.overlaps.periodic_writes import PeriodicWrites
 from planc_runtime.optional.overlaps.relevance import Relevance
 from planc_runtime.optional.overlaps.services import Services
-from planc_runtime.optional.overlaps.ticks import Ticks
 from planc_vocabulary.overlaps import JOB_WINDOW
 
 _ID_DISTANCE = 1000
@@ -40,7 +40,7 @@ class TableStates:
 
     def __init__(self, clients: ClientFactory, waiter: StartWaiter) -> None:
         self._clients, self._waiter = clients, waiter
-        self._ticks = Ticks()
+        self._periodic_writes = PeriodicWrites()
         self._databases: Databases | None = None
         self._states: list[_State] = []
         self._error: str | None = None
@@ -74,14 +74,14 @@ class TableStates:
 
     async def _watch_idle(self) -> dict[str, float]:
         began = time.monotonic()
-        postings = await self._ticks.watch(await self._ledger())
+        postings = await self._periodic_writes.watch(await self._ledger())
         return {each.part.table: each.time - began for each in postings}
 
     async def _await_changes(self, tables: Sequence[str], seconds: float) -> dict[str, float]:
         recording = await (await self._ledger()).from_now()
 
         def delays() -> dict[str, float]:
-            own = (each for each in recording.postings if not self._ticks.explain(each))
+            own = (each for each in recording.postings if not self._periodic_writes.explain(each))
             late = (each for each in own if each.time > recording.began + JOB_WINDOW)
             return {e.part.table: e.time - recording.began for e in late if e.part.table in tables}
 

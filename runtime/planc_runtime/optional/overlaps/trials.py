@@ -274,9 +274,9 @@ class Subject(Protocol):
 
     @property
     def pending(self) -> list[Trial]:
-        """Before the first `study`, they are an estimate."""
+        """Before the first `run_references`, they are an estimate."""
 
-    async def study(self) -> bool:
+    async def run_references(self) -> bool:
         """Make the runs that trials are compared with, and return whether that was possible."""
 
     async def attempt(self, trial: Trial) -> list[Alarm]:

@@ -11,11 +11,11 @@ from planc_runtime.interfaces.client import Reply
 from planc_runtime.optional.overlaps.answers import Leaves, Path, leaves_of
 from planc_runtime.optional.overlaps.cell_values import masked
 from planc_runtime.optional.overlaps.changes import tables_at
+from planc_runtime.optional.overlaps.periodic_writes import LONGEST_PERIOD
 from planc_runtime.optional.overlaps.relevance import CLOCK_STEP
 from planc_runtime.optional.overlaps.runs import Runner
 from planc_runtime.optional.overlaps.sql_traces import mentions
 from planc_runtime.optional.overlaps.stages import Entry, Stage, Start, Write
-from planc_runtime.optional.overlaps.ticks import LONGEST_PERIOD
 
 View = Mapping[Entry, Reply]
 Order = tuple[Write, ...]
@@ -65,8 +65,8 @@ class Views:
             wanted = max(2, len(seen) + self._runner.is_patient)
             while len(seen) < wanted and (not seen or telltale_among(view, seen)):
                 seen.append(await self.read((await self._runner.in_order(start, order)).stage))
-            if (found := telltale_among(view, seen)) and self._may_show_ticks(found.read):
-                await self._read_during_ticks(view, start, order)
+            if (found := telltale_among(view, seen)) and self._may_show_periodic_writes(found.read):
+                await self._read_during_periodic_writes(view, start, order)
             if (found := telltale_among(view, seen)) is None:
                 return None
         if unrepeated := [e for e in orders if (start, e) not in self._repeated_later]:
@@ -91,7 +91,11 @@ class Views:
         view = await self.read(stage, only_declared=True)
         first = changed = _values_unlike(view, before)
         end = now() + LONGEST_PERIOD
-        while changed and all(self._may_show_ticks(read) for read, _ in changed) and now() < end:
+        while (
+            changed
+            and all(self._may_show_periodic_writes(read) for read, _ in changed)
+            and now() < end
+        ):
             await asyncio.sleep(_POLL)
             later = await self.read(stage, only_declared=True)
             changed = changed - _values_unlike(later, [view])
@@ -117,12 +121,12 @@ class Views:
             restless &= _values_unlike(view, [earlier])
         return values - restless
 
-    def _may_show_ticks(self, read: Entry) -> bool:
+    def _may_show_periodic_writes(self, read: Entry) -> bool:
         timed = tables_at(self._runner.observer.relevance.timed)
         # The queries of a read are unknown on SQLite, and behind a view.
         return bool(timed) and (not read.trace or any(mentions(each, timed) for each in read.trace))
 
-    async def _read_during_ticks(self, view: View, start: Start, order: Order) -> None:
+    async def _read_during_periodic_writes(self, view: View, start: Start, order: Order) -> None:
         """Two quick runs agree on a value that a timer changes, so one of them has to last."""
         if (start, order) in self._outlasted:
             return

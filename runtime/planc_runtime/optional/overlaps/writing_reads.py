@@ -14,9 +14,9 @@ from planc_runtime.optional.overlaps.changes import (
     parts_of,
     tables_at,
 )
+from planc_runtime.optional.overlaps.job_finder import renews_time, send_from_home
 from planc_runtime.optional.overlaps.runs import Runner
 from planc_runtime.optional.overlaps.stages import Entry
-from planc_runtime.optional.overlaps.study import renews_time, send_from_home
 
 
 class WritingRead(NamedTuple):

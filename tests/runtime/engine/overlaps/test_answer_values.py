@@ -46,16 +46,16 @@ def test_a_code_must_be_stored_if_each_order_stores_it(ab, ba, trial, loser):
     [("1 2", False, False), ("2 1", False, False), ("1 1", True, False), ("1 3", True, True)],
 )
 def test_each_value_must_be_that_of_some_order(answers, is_mixed, is_wrong):
-    studies = [Orders(run("1 2"), run("2 1"))] * 2
+    references = [Orders(run("1 2"), run("2 1"))] * 2
 
-    assert bool(answer_values.unlike_answer(run(answers), studies)) == is_mixed
-    assert bool(answer_values.answer_of_no_order(run(answers), studies)) == is_wrong
+    assert bool(answer_values.unlike_answer(run(answers), references)) == is_mixed
+    assert bool(answer_values.answer_of_no_order(run(answers), references)) == is_wrong
 
 
 def test_a_value_that_differs_between_equal_runs_is_not_compared():
-    studies = [Orders(run("1 2"), run("2 1")), Orders(run("3 4"), run("4 3"))]
+    references = [Orders(run("1 2"), run("2 1")), Orders(run("3 4"), run("4 3"))]
 
-    assert answer_values.unlike_answer(run("5 6"), studies) is None
+    assert answer_values.unlike_answer(run("5 6"), references) is None
 
 
 @pytest.mark.parametrize(

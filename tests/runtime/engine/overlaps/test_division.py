@@ -34,7 +34,7 @@ class Subject:
         self._harms = {each: random.choice("ab") for each in self.pending if random.random() < 0.1}
         self._number, self._log, self._pace = number, log, pace
 
-    async def study(self):
+    async def run_references(self):
         return True
 
     async def attempt(self, trial):
@@ -87,7 +87,9 @@ def explore(seed, lives):
 @pytest.mark.parametrize("seed", range(3))
 @pytest.mark.parametrize("lives", [[1000], [1000] * 3, [0], [2, 1000], [9]])
 def test_the_trials_and_the_alarms_are_those_of_one_stack(seed, lives, monkeypatch):
-    monkeypatch.setattr(Search, "_without_ticks", AsyncMock(side_effect=lambda _, alarms: alarms))
+    monkeypatch.setattr(
+        Search, "_without_periodic_writes", AsyncMock(side_effect=lambda _, alarms: alarms)
+    )
     trials, alarms = explore(seed, [])
 
     assert alarms

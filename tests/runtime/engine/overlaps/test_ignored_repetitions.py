@@ -38,7 +38,7 @@ class Recounts:
 
 
 def is_excused(service, recounts):
-    """Study one request and two in series, and then ask about an early second one."""
+    """Run one request and two in series, and then ask about an early second one."""
 
     async def restore(*_):
         return await service.restore()
@@ -50,7 +50,7 @@ def is_excused(service, recounts):
 
     async def ask():
         service.order = order
-        entry = await service.studied(None)
+        entry = await service.with_job_found(None)
         entry.acknowledgement = Mock()
         entry.prompt = change_between((await order()).contents, await service.read())
         await service.sleep(JOB_DELAY)

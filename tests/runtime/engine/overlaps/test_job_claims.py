@@ -3,9 +3,9 @@
 from unittest.mock import Mock
 
 from planc_runtime.interfaces.sql_statements import SqlStatement
+from planc_runtime.optional.overlaps.expected_commits import ExpectedCommits
 from planc_runtime.optional.overlaps.job_claims import begun_job_matcher, claim_matcher
 from planc_runtime.optional.overlaps.ledger import Ledger
-from planc_runtime.optional.overlaps.scripts import Script
 
 
 def statement(sender, sql, *, commits=True):
@@ -35,12 +35,14 @@ def test_a_claim_in_a_transaction_is_held_at_its_commit():
 
 
 def held_at(*work):
-    """Return the SQL at which a job is interrupted, whose last statement is in its script."""
+    """Return the SQL at which a job is interrupted, whose last statement is among its expected
+    commits.
+    """
     start = ["insert into jobs values (1)", "update jobs set taken = true"]
     statements = [*map(statement, ("web", "worker"), start), *work]
     ledger = Ledger(Mock(), lambda machine: machine, {"worker"})
-    script = Script(commits=ledger.kinds_of(work[-1:]))
-    whole = Mock(statements=statements, writes=[Mock(entry=Mock(late=script))])
+    expected = ExpectedCommits(commits=ledger.kinds_of(work[-1:]))
+    whole = Mock(statements=statements, writes=[Mock(entry=Mock(late=expected))])
     whole.end.contents = ["jobs", "pages"]
     matches = begun_job_matcher(whole, {"worker"}, ledger)
     return matches and next(each.sql for each in statements if matches(each))

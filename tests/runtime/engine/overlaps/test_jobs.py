@@ -20,10 +20,14 @@ from tests.support.virtual_service import (
 )
 
 from planc_runtime.optional.overlaps.changes import Change
+from planc_runtime.optional.overlaps.expected_commits import (
+    Effect,
+    ExpectedCommits,
+    missing_changes,
+)
 from planc_runtime.optional.overlaps.pair_trials import Pair
 from planc_runtime.optional.overlaps.points import Distance
 from planc_runtime.optional.overlaps.runs import Runner
-from planc_runtime.optional.overlaps.scripts import Effect, Script, missing_changes
 from planc_runtime.optional.overlaps.stages import Write
 from planc_runtime.optional.overlaps.trials import Round
 from planc_runtime.optional.overlaps.worker_start import WorkerStart
@@ -42,9 +46,9 @@ def reply(status):
 @pytest.mark.parametrize(
     "job", [count("totals", "sold"), update("orders", 0, item="packed"), post(MAIL)]
 )
-def test_a_run_ends_when_the_script_of_its_write_has_come(service, job, delay, visibility):
+def test_a_run_ends_when_the_expected_commits_have_come(service, job, delay, visibility):
     service.visibility = visibility
-    entry = asyncio.run(service.studied(job, delay=0.02))
+    entry = asyncio.run(service.with_job_found(job, delay=0.02))
     stage = asyncio.run(service.order(job, delay))
     began, service.reads = service.time, 0
 
@@ -64,7 +68,7 @@ def test_a_poll_is_not_taken_for_the_job_that_has_its_sql(service, visibility):
 
     due, service.visibility = 0, visibility
     service.every(0.1, poll)
-    entry = asyncio.run(service.studied(None))
+    entry = asyncio.run(service.with_job_found(None))
     due, stage = service.time + 1, asyncio.run(service.order(None, 0))
 
     run = asyncio.run(runner_of(service).conclude(stage, [Write(entry)], [reply(200)]))
@@ -99,7 +103,7 @@ def test_the_job_of_each_call_that_is_not_refused_is_awaited(
     service, job, status, is_held, jobs, visibility
 ):
     service.visibility = visibility
-    write = Write(asyncio.run(service.studied(job, delay=0.3)))
+    write = Write(asyncio.run(service.with_job_found(job, delay=0.3)))
     stage = asyncio.run(service.order(job, 0.3))
     service.take_order(job, 5 if is_held else 1.2)
     replies = [reply(200), reply(status)]
@@ -197,9 +201,9 @@ def test_the_debit_and_the_credit_of_a_job_do_not_cancel(jobs):
     def transfer(amount):
         return Change({SOLD._replace(row="id = 1"): -amount, SOLD._replace(row="id = 2"): amount})
 
-    script = Script(frozenset([SOLD]), whole=Effect(transfer(30), Counter()))
+    expected = ExpectedCommits(frozenset([SOLD]), whole=Effect(transfer(30), Counter()))
 
-    missing = missing_changes([script] * 2, [SOLD], Effect(transfer(30 * jobs), Counter()))
+    missing = missing_changes([expected] * 2, [SOLD], Effect(transfer(30 * jobs), Counter()))
 
     assert bool(missing) == (jobs == 1)
 

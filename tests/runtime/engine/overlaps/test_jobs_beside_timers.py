@@ -40,7 +40,7 @@ TIMERS = [
 @pytest.mark.parametrize("visibility", VISIBILITIES)
 @pytest.mark.parametrize("seed", range(24))
 def test_a_job_is_awaited_and_compared_unless_a_timer_has_its_cell(service, seed, visibility):
-    chance, study, observer = random.Random(seed), service.study, service.observer
+    chance, job_finder, observer = random.Random(seed), service.job_finder, service.observer
     (job, place), (timer, shared) = chance.choice(JOBS), chance.choice(TIMERS)
     period = round(chance.uniform(0.5, 10), 2)
     service.visibility = visibility
@@ -48,9 +48,9 @@ def test_a_job_is_awaited_and_compared_unless_a_timer_has_its_cell(service, seed
     service.time = round(chance.uniform(0, period), 2)
     delay = round(chance.uniform(0.01, 5.2), 2)
 
-    late = asyncio.run(service.studied(job, delay)).late
+    late = asyncio.run(service.with_job_found(job, delay)).late
 
-    named = study.unclaimed | study.beside_timer
+    named = job_finder.unclaimed | job_finder.beside_timer
     is_compared = place and not place.is_within(
         observer.relevance.timed | observer.effects.periodic
     )

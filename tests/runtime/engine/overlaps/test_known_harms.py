@@ -9,7 +9,7 @@ import pytest
 from planc_runtime.optional.overlaps.accounting import Gap
 from planc_runtime.optional.overlaps.changes import Aspect, Place
 from planc_runtime.optional.overlaps.conclusion import Conclusion
-from planc_runtime.optional.overlaps.study import Study
+from planc_runtime.optional.overlaps.job_finder import JobFinder
 from planc_runtime.optional.overlaps.trials import Alarm, Method, Tally, Trial, findings_among
 from planc_runtime.plan.overlaps import CallRule
 from planc_vocabulary.overlaps import ADVISORY, UNTESTED, Harm
@@ -49,7 +49,7 @@ def test_a_known_harm_excuses_no_unconfirmed_one_of_another_kind(monkeypatch):
         alarms=[TWICE],
         tally=Tally(done=Counter([Method.HOLD]), unconfirmed=[TWICE, LOST]),
         runner=SimpleNamespace(
-            session=SimpleNamespace(writes=[VOTE], entries={}, study=Study(None))
+            session=SimpleNamespace(writes=[VOTE], entries={}, job_finder=JobFinder(None))
         ),
     )
 

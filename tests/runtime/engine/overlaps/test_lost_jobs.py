@@ -6,9 +6,9 @@ from unittest.mock import Mock
 import pytest
 
 from planc_runtime.optional.overlaps.changes import Aspect, Change, Place, facts_of_new_rows
+from planc_runtime.optional.overlaps.expected_commits import ExpectedCommits
 from planc_runtime.optional.overlaps.oracle import Outcome
 from planc_runtime.optional.overlaps.pair_judgement import PairJudge
-from planc_runtime.optional.overlaps.scripts import Script
 from planc_runtime.optional.overlaps.stages import Entry, Write
 from planc_vocabulary.overlaps import Harm
 
@@ -32,7 +32,7 @@ def run_with(states, acknowledged=(True, True)):
     ],
 )
 def test_only_an_acknowledged_row_that_no_job_has_touched_is_lost(alone, in_series, trial, harm):
-    late = Script(frozenset([Place(Aspect.CELL, "tasks", "id = 1", "state")]))
+    late = ExpectedCommits(frozenset([Place(Aspect.CELL, "tasks", "id = 1", "state")]))
     write = Write(Entry(0, None, Mock(), None, 0, 0, prompt=run_with("new").change, late=late))
     runner = Mock(outcome=lambda run: run.outcome)
     runner.observer.relevance.bookkeeping.notes_in.return_value = ()

@@ -35,7 +35,7 @@ def search(service, write, job, delay=0.5, works=lambda start: True, uncalled=("
             job(service)
         return stage
 
-    missed = MissedJobs(service.study, repeat)
+    missed = MissedJobs(service.job_finder, repeat)
     asyncio.run(missed.find([write], uncalled))
     return missed
 
@@ -43,7 +43,7 @@ def search(service, write, job, delay=0.5, works=lambda start: True, uncalled=("
 @pytest.fixture
 def write(service):
     """An order whose first run has had no job."""
-    return asyncio.run(service.studied(None))
+    return asyncio.run(service.with_job_found(None))
 
 
 @pytest.mark.parametrize(
@@ -69,7 +69,7 @@ def test_such_a_job_may_share_its_cell_with_a_timer(service, write):
 @pytest.mark.parametrize("job", [each.values[0] for each in JOBS])
 def test_a_known_job_is_not_named(service, job, first_delay, visibility):
     service.visibility = visibility
-    write = asyncio.run(service.studied(job, first_delay))
+    write = asyncio.run(service.with_job_found(job, first_delay))
 
     assert not search(service, write, job).tables
 
@@ -90,17 +90,17 @@ def count_runs_from_none(service):
     service.log("INSERT into scheduler values (2) on conflict do update set runs = runs + 1")
 
 
-@pytest.mark.parametrize("tick", [pack_what_is_new, count_runs_from_none])
-def test_a_known_job_may_consist_of_a_statement_that_the_idle_system_sends(service, tick):
-    service.every(1.0, tick)
-    write = asyncio.run(service.studied(None))
+@pytest.mark.parametrize("timer", [pack_what_is_new, count_runs_from_none])
+def test_a_known_job_may_consist_of_a_statement_that_the_idle_system_sends(service, timer):
+    service.every(1.0, timer)
+    write = asyncio.run(service.with_job_found(None))
 
     assert write.late.places
     assert not search(service, write, None).tables
 
 
 def test_no_write_is_sent_again_if_each_worker_has_done_a_job(service):
-    write = asyncio.run(service.studied(PACK))
+    write = asyncio.run(service.with_job_found(PACK))
 
     assert not search(service, write, PACK, works=lambda _: False, uncalled=["worker2"]).refused
 
@@ -109,7 +109,7 @@ def test_no_write_is_sent_again_if_each_worker_has_done_a_job(service):
 @pytest.mark.parametrize("taker", ["worker2", "packer"])
 def test_another_worker_may_take_a_known_job(service, visibility, taker):
     service.visibility = visibility
-    write = asyncio.run(service.studied(PACK))
+    write = asyncio.run(service.with_job_found(PACK))
 
     assert not search(service, write, sent_by(taker, PACK)).tables
 
@@ -117,7 +117,7 @@ def test_another_worker_may_take_a_known_job(service, visibility, taker):
 @pytest.mark.parametrize("visibility", [SERVER, SQLITE])
 def test_the_job_of_a_second_worker_is_not_taken_for_the_known_one(service, visibility):
     service.visibility = visibility
-    write = asyncio.run(service.studied(PACK))
+    write = asyncio.run(service.with_job_found(PACK))
 
     other = sent_by("packer", insert("events", kind="sale"))
     assert search(service, write, other).tables == {write: {"events"}}
@@ -125,7 +125,7 @@ def test_the_job_of_a_second_worker_is_not_taken_for_the_known_one(service, visi
 
 @pytest.mark.parametrize("period", [0.7, 4.0, 60.0])
 @pytest.mark.parametrize(
-    "tick",
+    "timer",
     [
         count("scheduler", "runs"),
         post(METRICS),
@@ -133,9 +133,9 @@ def test_the_job_of_a_second_worker_is_not_taken_for_the_known_one(service, visi
         lambda service: service.log("UPDATE orders set item = ? where expired"),
     ],
 )
-def test_a_timer_that_starts_late_is_no_job(service, write, tick, period):
-    service.after(0.5, tick)
-    service.every(period, tick)
+def test_a_timer_that_starts_late_is_no_job(service, write, timer, period):
+    service.after(0.5, timer)
+    service.every(period, timer)
 
     assert not search(service, write, None).tables
 

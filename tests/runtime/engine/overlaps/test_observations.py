@@ -10,11 +10,11 @@ from planc_runtime.engine.options import Options
 from planc_runtime.engine.startup.mock_server import MockServer
 from planc_runtime.optional.overlaps import exploration
 from planc_runtime.optional.overlaps.changes import Aspect, Place
+from planc_runtime.optional.overlaps.expected_commits import ExpectedCommits
 from planc_runtime.optional.overlaps.further_stacks import FirstStack
 from planc_runtime.optional.overlaps.mock_effects import MockEffects
 from planc_runtime.optional.overlaps.pair_trials import Pair
 from planc_runtime.optional.overlaps.points import Distance, points_of
-from planc_runtime.optional.overlaps.scripts import Script
 from planc_runtime.optional.overlaps.search import Search
 from planc_runtime.optional.overlaps.sender import Call
 from planc_runtime.optional.overlaps.session import RestoreFailed
@@ -86,7 +86,7 @@ def test_refused_and_periodic_requests_are_no_effects():
 )
 def test_a_hold_after_a_change_outlasts_the_worker(monkeypatch, late_tables, has_written, waits):
     late, hold, pauses = (
-        Script(frozenset(Place(Aspect.ADDED, e) for e in late_tables), 7.0),
+        ExpectedCommits(frozenset(Place(Aspect.ADDED, e) for e in late_tables), 7.0),
         AsyncMock(),
         [],
     )
@@ -115,7 +115,7 @@ def test_a_hold_after_a_change_outlasts_the_worker(monkeypatch, late_tables, has
 
 def new_search():
     runner = MagicMock(observer=Mock(now=lambda: 0.0))
-    runner.session.study.finds_further_ticks = AsyncMock(return_value=False)
+    runner.session.first_run.finds_further_periodic_writes = AsyncMock(return_value=False)
     return Search(
         runner,
         None,
@@ -153,8 +153,8 @@ def test_an_interrupt_keeps_the_findings_so_far(monkeypatch):
     conclusion().record_findings.assert_called_once()
 
 
-@pytest.mark.parametrize(("polls_in_study", "polls_in_trial"), [(0, 1), (2, 0)])
-def test_a_worker_is_held_at_the_poll_that_finds_the_job(polls_in_study, polls_in_trial):
+@pytest.mark.parametrize(("polls_in_first_run", "polls_in_trial"), [(0, 1), (2, 0)])
+def test_a_worker_is_held_at_the_poll_that_finds_the_job(polls_in_first_run, polls_in_trial):
     def trace(polls):
         senders = [*["worker"] * polls, "web", "worker"]
         return [
@@ -162,8 +162,8 @@ def test_a_worker_is_held_at_the_poll_that_finds_the_job(polls_in_study, polls_i
             for time, sender in enumerate(senders)
         ]
 
-    *_, point = points_of(study := trace(polls_in_study))
-    *earlier, last = map(point.of_job(study).matcher(), trace(polls_in_trial))
+    *_, point = points_of(first_run := trace(polls_in_first_run))
+    *earlier, last = map(point.of_job(first_run).matcher(), trace(polls_in_trial))
 
     assert last
     assert not any(earlier)

@@ -1,4 +1,4 @@
-"""The study of jobs and timers, on a service whose tables follow a virtual clock."""
+"""The finder of jobs and timers, on a service whose tables follow a virtual clock."""
 
 import asyncio
 from datetime import UTC, datetime
@@ -29,9 +29,9 @@ from planc_runtime.optional.overlaps.changes import (
     facts_of_new_rows,
     parts_of,
 )
+from planc_runtime.optional.overlaps.expected_commits import ExpectedCommits
 from planc_runtime.optional.overlaps.pair_trials import Pair
 from planc_runtime.optional.overlaps.points import Distance
-from planc_runtime.optional.overlaps.scripts import Script
 from planc_runtime.optional.overlaps.search import Search
 from planc_runtime.optional.overlaps.stages import Write
 from planc_runtime.optional.overlaps.trials import Method, Rank, Round, Trial
@@ -39,8 +39,8 @@ from planc_runtime.optional.overlaps.views import Views
 from planc_runtime.plan.overlaps import DeclaredJob
 
 
-def studied(service, job, delay=1.0):
-    return asyncio.run(service.studied(job, delay))
+def with_job_found(service, job, delay=1.0):
+    return asyncio.run(service.with_job_found(job, delay))
 
 
 @pytest.mark.parametrize("visibility", [SERVER, SQLITE])
@@ -56,29 +56,29 @@ def test_a_job_that_is_too_slow_is_named(service, job, table, visibility):
     service.visibility = visibility
     service.every(3, count("scheduler", "runs"))
 
-    entry = studied(service, job, delay=9.0)
+    entry = with_job_found(service, job, delay=9.0)
 
-    assert (list(service.study.unclaimed), entry.late.tables) == ([table], set())
+    assert (list(service.job_finder.unclaimed), entry.late.tables) == ([table], set())
 
 
 @pytest.mark.parametrize(("delay", "is_tested"), [(25, True), (300, False)])
 def test_a_declared_job_is_awaited_or_missed(service, delay, is_tested):
     line = DeclaredJob("shop.order", "events", 30)
-    service.study.declared = [line]
+    service.job_finder.declared = [line]
 
-    entry = studied(service, insert("events", item="tea"), delay)
+    entry = with_job_found(service, insert("events", item="tea"), delay)
 
-    assert service.study.absent_jobs([entry]) == ([] if is_tested else [line])
+    assert service.job_finder.absent_jobs([entry]) == ([] if is_tested else [line])
     assert (entry.late.limit >= delay) == is_tested
-    assert not service.study.unclaimed
+    assert not service.job_finder.unclaimed
 
 
 def test_a_job_that_takes_another_path_in_its_second_run_is_named(service):
     paths = [count("totals", "sold")]
 
-    entry = studied(service, lambda _: (paths.pop() if paths else insert("events"))(service))
+    entry = with_job_found(service, lambda _: (paths.pop() if paths else insert("events"))(service))
 
-    assert (list(service.study.unclaimed), entry.change.tables) == (["totals"], {"orders"})
+    assert (list(service.job_finder.unclaimed), entry.change.tables) == (["totals"], {"orders"})
 
 
 def test_a_job_that_only_renews_a_time_is_awaited_and_a_heartbeat_is_not(service, monkeypatch):
@@ -89,12 +89,12 @@ def test_a_job_that_only_renews_a_time_is_awaited_and_a_heartbeat_is_not(service
         monkeypatch.setitem(FIRST_TABLES[table][0], "seen_at", datetime.now(UTC).isoformat())
     service.every(2, renew("scheduler"))
 
-    assert studied(service, renew("totals")).late.tables == {"totals"}
+    assert with_job_found(service, renew("totals")).late.tables == {"totals"}
     assert {place.table for place in service.observer.relevance.timed} == {"scheduler"}
 
 
 def test_a_system_without_late_commits_needs_no_control(service):
-    studied(service, None)
+    with_job_found(service, None)
 
     assert service.time < 6
 
@@ -103,10 +103,10 @@ def test_a_system_without_late_commits_needs_no_control(service):
 def test_upkeep_without_a_link_to_the_calls_is_only_ignored(service, upkeep):
     service.after(2, upkeep)
 
-    studied(service, None)
+    with_job_found(service, None)
 
     assert service.observer.relevance.timed
-    assert not service.study.unclaimed
+    assert not service.job_finder.unclaimed
 
 
 @pytest.mark.parametrize("visibility", VISIBILITIES)
@@ -118,10 +118,10 @@ def test_a_summary_that_a_timer_keeps_is_awaited_for_a_whole_period(service, per
     )
     service.time = period - 0.05
 
-    script = studied(service, None).late
+    expected = with_job_found(service, None).late
 
-    assert parts_of(script.places) == {SOLD}
-    assert script.seconds == pytest.approx(period, abs=0.3)
+    assert parts_of(expected.places) == {SOLD}
+    assert expected.seconds == pytest.approx(period, abs=0.3)
 
 
 @pytest.mark.parametrize("visibility", VISIBILITIES)
@@ -136,10 +136,10 @@ def test_a_periodic_task_in_a_queue_is_not_awaited_with_a_write(service, period,
     service.every(period, enqueue)
     service.time = period - 0.3
 
-    script = studied(service, job, delay=0.2).late
+    expected = with_job_found(service, job, delay=0.2).late
 
-    assert parts_of(script.places) == ({SOLD} if job else set())
-    assert not service.study.unclaimed | service.study.beside_timer
+    assert parts_of(expected.places) == ({SOLD} if job else set())
+    assert not service.job_finder.unclaimed | service.job_finder.beside_timer
 
 
 @pytest.mark.parametrize("visibility", VISIBILITIES)
@@ -148,19 +148,19 @@ def test_the_rows_of_a_timer_are_no_copies_of_a_write(service, item, compared, v
     service.visibility = visibility
     service.every(5, sent_by("web", insert("orders", item=item)))
 
-    studied(service, None)
+    with_job_found(service, None)
 
     rows = [{"item": "tea"}, {"item": "tea"}, {"item": item}]
     change = Change(dict(facts_of_new_rows("orders", rows)), added={"orders": rows})
     assert service.observer.relevance.of(change).get(Place(Aspect.ADDED, "orders")) == compared
-    assert list(service.study.beside_timer) == ([] if compared else ["orders"])
+    assert list(service.job_finder.beside_timer) == ([] if compared else ["orders"])
 
 
 def test_one_late_request_makes_no_route_periodic(service):
     service.every(8, post(METRICS))
     service.after(10, post(MAIL))
 
-    studied(service, count("totals", "sold"))
+    with_job_found(service, count("totals", "sold"))
 
     assert service.observer.effects.periodic == {METRICS}
 
@@ -168,12 +168,12 @@ def test_one_late_request_makes_no_route_periodic(service):
 @pytest.mark.parametrize(("method", "repetitions"), [(Method.HOLD, 1), (Method.NO_HOLD, 40)])
 def test_a_trial_that_an_unknown_timer_has_spoilt_is_repeated(service, method, repetitions):
     service.every(9, insert("events", kind="beat"))
-    session = Mock(writes=[studied(service, None)], study=service.study)
+    session = Mock(writes=[with_job_found(service, None)], job_finder=service.job_finder)
     search = Search(Mock(observer=service.observer, session=session), None, (), None, None)
     alarm = MagicMock(places=[EVENTS], trial=Trial(method, Rank(Round.FURTHER)))
     subject = Mock(pending=[])
 
-    assert asyncio.run(search._without_ticks(subject, [alarm])) == []
+    assert asyncio.run(search._without_periodic_writes(subject, [alarm])) == []
     assert subject.pending == [Trial(method, Rank(Round.SECOND))] * repetitions
     assert service.observer.relevance.timed >= {EVENTS}
 
@@ -203,7 +203,7 @@ def test_a_read_is_compared_except_for_what_a_timer_changes(service, sold, path)
 
 
 @pytest.mark.parametrize("sales", [0, 1])
-def test_a_tick_during_a_search_is_not_its_effect(service, sales):
+def test_a_periodic_write_during_a_search_is_not_its_effect(service, sales):
     async def call(*_):
         service.tables["totals"][0]["sold"] += sales
         await service.sleep(3)
@@ -240,7 +240,7 @@ def test_an_update_is_lost_only_if_the_next_poll_does_not_make_it(service, delay
     service.after(delay, count("totals", "sold"))
     runner = Mock(observer=service.observer, outcome=lambda run: run, session=Mock(reads=()))
     runner.reread = AsyncMock(side_effect=lambda _: run_with(service.tables["totals"][0]["sold"]))
-    write = Write(Mock(trace=(), late=Script(frozenset([SOLD]))))
+    write = Write(Mock(trace=(), late=ExpectedCommits(frozenset([SOLD]))))
     pair = Pair(runner, None, None, [(write, write, None)], Distance.SAME_ROWS, 1)
     pair._serial = [run_with(1)] * 4
 
@@ -263,7 +263,7 @@ def test_a_job_that_has_emptied_its_queue_before_the_first_read_is_awaited(servi
 
     service.take_order = take_order
 
-    script = studied(service, deliver, delay=0.5).late
+    expected = with_job_found(service, deliver, delay=0.5).late
 
-    assert [kind.sql.split()[0] for kind in script.commits] == ["DELETE"]
-    assert script.seconds == pytest.approx(0.5, abs=0.1)
+    assert [kind.sql.split()[0] for kind in expected.commits] == ["DELETE"]
+    assert expected.seconds == pytest.approx(0.5, abs=0.1)

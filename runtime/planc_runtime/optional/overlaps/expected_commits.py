@@ -1,6 +1,6 @@
-"""The script of a write: the commits and the requests to mocks that its job makes.
+"""The expected commits of a write: the commits and the requests to mocks that its job makes.
 
-A run ends when the scripts of its writes have come. A commit is recognised by its sender and SQL.
+A run ends when those of all its writes have come. A commit is recognised by its sender and SQL.
 If it has no visible SQL, or the idle system sends the same, it is recognised by its change.
 """
 
@@ -39,7 +39,7 @@ class Effect(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class Script:
+class ExpectedCommits:
     places: frozenset[Place] = frozenset()
     seconds: float = 0.0
     """The longest time from a response to the end of the job."""
@@ -53,7 +53,7 @@ class Script:
     """What the request and its job leave together."""
     unfinished: frozenset[tuple[Place, Hashable]] = frozenset()
     """The cells that the new rows have only before their job."""
-    tick_rows: Mapping[str, RowMarks] = field(default_factory=dict)
+    periodic_rows: Mapping[str, RowMarks] = field(default_factory=dict)
     """What the new rows of timers have in common, by table."""
 
     @classmethod
@@ -64,11 +64,11 @@ class Script:
         answered: float,
         whole: Effect,
         idle: Collection[Kind],
-    ) -> Script:
-        """Return the script among the postings of one run, which must not include ticks."""
+    ) -> ExpectedCommits:
+        """Take them from the postings of one run, which must not include periodic writes."""
         late = [each for each in postings if each.is_late]
         of_job = {kind for each in late for kind in each.kinds if kind not in idle}
-        # A commit without SQL may be a tick, but the job cannot have ended before it.
+        # A commit without SQL may be a periodic write, but the job cannot have ended before it.
         of_job |= {kind for each in late for kind in each.kinds if not kind.sql}
         counts = ledger.kinds_of({statement for each in postings for statement in each.statements})
         kinds = {}
@@ -95,20 +95,20 @@ class Script:
         """The seconds after which a run ends without it."""
         return max(LATE_WAIT, 2 * self.seconds, self.declared)
 
-    def narrowed_to(self, progress: Progress) -> Script:
+    def narrowed_to(self, progress: Progress) -> ExpectedCommits:
         """Return what a repetition has in common with it."""
         commits = self.commits & progress.commits
         kinds = {part: own for part, own in self.kinds.items() if all(map(commits.get, own))}
         missing = missing_changes([self], parts_of(self.places) - kinds.keys(), progress.effect)
         places = frozenset(place for place in self.places if place.part not in missing)
         if not places:
-            return Script()
+            return ExpectedCommits()
         seconds = max(self.seconds, progress.seconds)
         return replace(self, places=places, seconds=seconds, commits=commits, kinds=kinds)
 
 
 class Progress(NamedTuple):
-    """The end of a wait for scripts."""
+    """The end of a wait for jobs."""
 
     contents: Contents
     effect: Effect
@@ -117,9 +117,9 @@ class Progress(NamedTuple):
     """The time until the last awaited thing that has come."""
 
 
-async def await_scripts(
+async def await_jobs(
     ledger: Ledger,
-    scripts: Sequence[Script],
+    jobs: Sequence[ExpectedCommits],
     before: Contents,
     sent: Counter[Place],
     limit: float,
@@ -127,8 +127,8 @@ async def await_scripts(
     """Wait for the jobs that have been started since a state, and since the last `clear`."""
     observer, reader = ledger.observer, Commits()
     began = last = observer.now()
-    wanted, commits = sum((each.commits for each in scripts), Counter[Kind]()), Counter[Kind]()
-    unsure = {part for each in scripts for part in parts_of(each.places) - each.kinds.keys()}
+    wanted, commits = sum((each.commits for each in jobs), Counter[Kind]()), Counter[Kind]()
+    unsure = {part for each in jobs for part in parts_of(each.places) - each.kinds.keys()}
     routes = {part for part in unsure if part.aspect is Aspect.SENT}
     missing = unsure
 
@@ -148,7 +148,7 @@ async def await_scripts(
             effect = Effect(Change(), observer.effects.count() - sent)
         else:
             _, effect = await read()
-        earlier, missing = missing, missing_changes(scripts, unsure, effect)
+        earlier, missing = missing, missing_changes(jobs, unsure, effect)
         if earlier - missing:
             last = observer.now()
         if not missing:
@@ -160,11 +160,16 @@ async def await_scripts(
     return Progress(*await read(), commits, last - began)
 
 
-def missing_changes(scripts: Sequence[Script], parts: Iterable[Place], now: Effect) -> set[Place]:
+def missing_changes(
+    jobs: Sequence[ExpectedCommits], parts: Iterable[Place], now: Effect
+) -> set[Place]:
     """Return those of some parts that do not yet look as the jobs leave them."""
-    ticks = {table: marks for each in scripts for table, marks in each.tick_rows.items()}
-    present, wanted = _amounts([now], ticks), _amounts([each.whole for each in scripts], ticks)
-    unfinished = {cell for each in scripts for cell in each.unfinished}
+    periodic_writes = {table: marks for each in jobs for table, marks in each.periodic_rows.items()}
+    present, wanted = (
+        _amounts([now], periodic_writes),
+        _amounts([each.whole for each in jobs], periodic_writes),
+    )
+    unfinished = {cell for each in jobs for cell in each.unfinished}
 
     def is_missing(part: Place) -> bool:
         new_rows = Place(Aspect.ADDED, part.table)
@@ -184,7 +189,9 @@ def new_values(change: Change, table: str, column: str) -> set[object]:
     return {row.get(column) for row in change.added.get(table, ())}
 
 
-def _amounts(effects: Iterable[Effect], ticks: Mapping[str, RowMarks]) -> dict[Place, Decimal]:
+def _amounts(
+    effects: Iterable[Effect], periodic_writes: Mapping[str, RowMarks]
+) -> dict[Place, Decimal]:
     """Return what adds up over several jobs: requests, new rows, and differences of numbers."""
     amounts = defaultdict[Place, Decimal](Decimal)
     for change, sent in effects:
@@ -192,8 +199,10 @@ def _amounts(effects: Iterable[Effect], ticks: Mapping[str, RowMarks]) -> dict[P
         for place in facts:
             # The debit and the credit of a transfer are in one column.
             amounts[place.part] += abs(amount_at(place, facts))
-        for table in ticks.keys() & change.added.keys():
-            amounts[Place(Aspect.ADDED, table)] -= sum(map(ticks[table].match, change.added[table]))
+        for table in periodic_writes.keys() & change.added.keys():
+            amounts[Place(Aspect.ADDED, table)] -= sum(
+                map(periodic_writes[table].match, change.added[table])
+            )
     return dict(amounts)
 
 

@@ -1,4 +1,6 @@
-"""The study of a block's jobs: what follows a write each time, and is no tick, belongs to it."""
+"""The finder of each write's job: the commits that follow the write each time, and that are no
+periodic writes.
+"""
 
 from __future__ import annotations
 
@@ -16,18 +18,20 @@ from planc_runtime.optional.overlaps.changes import (
     change_between,
     parts_of,
 )
+from planc_runtime.optional.overlaps.expected_commits import Effect, ExpectedCommits, await_jobs
 from planc_runtime.optional.overlaps.ledger import Commits, Kind, Ledger, Posting, Recording
-from planc_runtime.optional.overlaps.scripts import Effect, Script, await_scripts
+from planc_runtime.optional.overlaps.periodic_writes import PeriodicWrites
 from planc_runtime.optional.overlaps.sql_traces import mentions
 from planc_runtime.optional.overlaps.stages import Entry, Stage, Start
-from planc_runtime.optional.overlaps.ticks import Ticks
 from planc_runtime.plan.overlaps import DeclaredJob
 from planc_vocabulary.overlaps import JOB_WINDOW
 
 LONGEST_DELAY = 5.5
 """The window in a system with a worker, and after the last write. Some queues poll every 5 s."""
 _COINCIDENCE = 0.1
-"""The chance of a tick during a request below which two such ticks in a row are no coincidence."""
+"""The chance of a periodic write during a request below which two such writes in a row are no
+coincidence.
+"""
 
 Repeat = Callable[[Entry, Start], Awaitable[Stage | None]]
 """Sends a write again, and returns the state before it unless that fails."""
@@ -48,24 +52,24 @@ class FirstRun(NamedTuple):
 
 
 @dataclass(slots=True)
-class Study:
+class JobFinder:
     ledger: Ledger
     declared: Sequence[DeclaredJob] = ()
     is_sought: bool = True
-    """A run without trials needs no scripts."""
+    """A run without trials awaits no jobs."""
     unfollowed: Collection[str] = ()
     """The calls of which a replay knows that they have no job."""
     seconds: float = 0.0
-    """The time spent on the study, which a block's `for` does not count."""
-    ticks: Ticks = field(default_factory=Ticks)
+    """The time spent on finding jobs, which a block's `for` does not count."""
+    periodic_writes: PeriodicWrites = field(default_factory=PeriodicWrites)
     unclaimed: dict[str, Entry] = field(default_factory=dict)
-    """The tables and mocks of the jobs that are in no script, each with the write before."""
+    """The tables and mocks of the jobs that came unreliably, each with the write before."""
     beside_timer: dict[str, Entry] = field(default_factory=dict)
     """The same for the writes that change what a timer changes too."""
     _first_runs: dict[Entry, FirstRun] = field(default_factory=dict)
     _last_write: Entry | None = None
     _after_last_write: list[Posting] = field(default_factory=list)
-    _has_control: bool = False
+    _has_watched_idle: bool = False
     _watched: set[Place] = field(default_factory=set)
 
     @property
@@ -85,12 +89,12 @@ class Study:
         self._last_write = write
 
     def note(self, entry: Entry, stage: Stage, recording: Recording) -> None:
-        """Keep the first run of a call, and give the call all of it that is no known tick."""
+        """Keep the first run of a call, and attribute to the call all but the periodic writes."""
         observer = self.ledger.observer
         change = change_between(stage.contents, recording.contents, stage.fresh)
         whole = Effect(change, observer.effects.count() - stage.sent)
         self._first_runs[entry] = FirstRun(recording, whole, tuple(observer.statements))
-        self._attribute(entry, self._first_script(entry))
+        self._attribute(entry, self._first_commits(entry))
 
     async def watch_end(self) -> None:
         """Follow the last write for longer, and watch the idle system if anything came late."""
@@ -100,16 +104,16 @@ class Study:
             await recording.follow(left)
             self.seconds += max(0.0, left)
             self._after_last_write = recording.postings
-            await self._control_if_needed()
+            await self._watch_idle_if_needed()
 
     async def confirm(self, writes: Sequence[Entry], calls: Sequence[Entry], send: Repeat) -> None:
-        """Leave each write only its own script, and stop comparing what else has changed."""
+        """Keep the commits that follow each write reliably, and stop comparing the other changes."""
         if not self.is_sought:
             return
-        await self._control_if_needed()
+        await self._watch_idle_if_needed()
         began = self.ledger.observer.now()
         for write in writes:
-            self._attribute(write, await self._recurring_script(write, send))
+            self._attribute(write, await self._recurring_commits(write, send))
             for posting in await self._postings_in_timed_places(write, send):
                 if not self._is_bookkeeping(posting):
                     self.beside_timer[posting.part.table] = write
@@ -117,30 +121,30 @@ class Study:
         for entry, posting in strays:
             if self._may_be_job(posting, calls):
                 self.unclaimed.setdefault(posting.part.table, entry)
-        self._ignore_ticks(writes)
+        self._ignore_periodic_writes(writes)
         # One request to a mock does not show that its route is periodic.
         parts = {each.part for _, each in strays if each.part.aspect is not Aspect.SENT}
         self.ledger.observer.relevance.timed |= parts - _parts_of_writes(writes)
         self.seconds += self.ledger.observer.now() - began
 
-    async def finds_further_ticks(
+    async def finds_further_periodic_writes(
         self, places: Iterable[Place], statements: Sequence[SqlStatement], writes: Sequence[Entry]
     ) -> bool:
         """Watch the idle system if a trial has an unknown commit, which may be a slow timer's."""
         unknown = parts_of(places) - _parts_of_writes(writes) - self._watched
         known = self._committed(each for write in writes for each in write.statements)
-        if not unknown and (self._has_control or self._committed(statements) <= known):
+        if not unknown and (self._has_watched_idle or self._committed(statements) <= known):
             return False
         self._watched |= unknown
         return await self.watch_again(writes)
 
     async def watch_again(self, writes: Sequence[Entry]) -> bool:
-        """Return whether the idle system now has further ticks, and stop comparing those."""
-        earlier = set(self.ticks.places)
-        await self.ticks.watch(self.ledger)
-        self._has_control = True
-        self._ignore_ticks(writes)
-        further = self.ticks.places - earlier
+        """Return whether there are now further periodic writes, and stop comparing those."""
+        earlier = set(self.periodic_writes.places)
+        await self.periodic_writes.watch(self.ledger)
+        self._has_watched_idle = True
+        self._ignore_periodic_writes(writes)
+        further = self.periodic_writes.places - earlier
         for write in filter(self._first_runs.__contains__, writes):
             for posting in self._own_postings(write):
                 if self._shares(posting, further) and not self._is_bookkeeping(posting):
@@ -155,47 +159,51 @@ class Study:
             if not any(e.call.name == job.call and job.table in e.late.tables for e in entries)
         ]
 
-    async def _control_if_needed(self) -> None:
+    async def _watch_idle_if_needed(self) -> None:
         late = (e for run in self._first_runs.values() for e in run.recording.postings if e.is_late)
-        if self._has_control or not (self._after_last_write or any(late)):
+        if self._has_watched_idle or not (self._after_last_write or any(late)):
             return
         began = self.ledger.observer.now()
-        self._after_last_write += await self.ticks.watch(self.ledger)
-        self._has_control = True
+        self._after_last_write += await self.periodic_writes.watch(self.ledger)
+        self._has_watched_idle = True
         self.seconds += self.ledger.observer.now() - began
         for entry in self._first_runs:
-            self._attribute(entry, self._first_script(entry))
+            self._attribute(entry, self._first_commits(entry))
 
     def _own_postings(self, entry: Entry) -> list[Posting]:
         """A worker's poll that shares a read with a request does not make that request a job."""
-        polls = {kind for kind in self.ticks.idle if kind.sql}
+        polls = {kind for kind in self.periodic_writes.idle if kind.sql}
         return [
             replace(each, job_kinds=each.job_kinds - polls)
             for each in self._first_runs[entry].recording.postings
-            if not self.ticks.explain(each)
+            if not self.periodic_writes.explain(each)
         ]
 
-    def _first_script(self, entry: Entry) -> Script:
+    def _first_commits(self, entry: Entry) -> ExpectedCommits:
         run = self._first_runs[entry]
         own = self._own_postings(entry)
-        idle = self.ticks.idle | {kind for kind in run.recording.without_effect if kind.sql}
-        script = Script.of(self.ledger, own, run.recording.answered, run.whole, idle)
-        tick_rows = {table: marks for table, marks in self.ticks.marks.items() if marks.values}
-        return replace(script, declared=self._declared_time(entry), tick_rows=tick_rows)
+        idle = self.periodic_writes.idle | {
+            kind for kind in run.recording.without_effect if kind.sql
+        }
+        expected = ExpectedCommits.of(self.ledger, own, run.recording.answered, run.whole, idle)
+        periodic_rows = {
+            table: marks for table, marks in self.periodic_writes.marks.items() if marks.values
+        }
+        return replace(expected, declared=self._declared_time(entry), periodic_rows=periodic_rows)
 
     def _declared_time(self, entry: Entry) -> float:
         own = (job.seconds for job in self.declared if job.call == entry.call.name)
         return max(own, default=0.0)
 
-    def _attribute(self, entry: Entry, script: Script) -> None:
-        """Give a call the effects and the statements of its request and of its script."""
+    def _attribute(self, entry: Entry, expected: ExpectedCommits) -> None:
+        """Give a call the effects and the statements of its request and of its job."""
         recording, (change, sent), statements = self._first_runs[entry]
-        late = parts_of(script.places)
+        late = parts_of(expected.places)
         own = [e for e in self._own_postings(entry) if not e.is_late or e.part in late]
         parts = {each.part for each in own}
         foreign = {each.part for each in recording.postings} - parts
         end = max([recording.first_read, *(each.time for each in own)])
-        entry.late = script
+        entry.late = expected
         entry.note_effects(
             change.without(foreign),
             Counter({place: count for place, count in sent.items() if place in parts}),
@@ -203,57 +211,65 @@ class Study:
             recording.contents,
         )
 
-    async def _recurring_script(self, write: Entry, send: Repeat) -> Script:
+    async def _recurring_commits(self, write: Entry, send: Repeat) -> ExpectedCommits:
         first = write.late
-        script = await self._repeated(write, first, send, is_fresh=False)
-        if script.places == first.places:
-            return script
+        expected = await self._repeated(write, first, send, is_fresh=False)
+        if expected.places == first.places:
+            return expected
         # A queue may drop a job that it has done before, and a file may be gone.
         on_fresh_records = await self._repeated(write, first, send, is_fresh=True)
-        return max(script, on_fresh_records, key=lambda each: len(each.places))
+        return max(expected, on_fresh_records, key=lambda each: len(each.places))
 
     async def _repeated(
-        self, write: Entry, script: Script, send: Repeat, *, is_fresh: bool
-    ) -> Script:
+        self, write: Entry, expected: ExpectedCommits, send: Repeat, *, is_fresh: bool
+    ) -> ExpectedCommits:
         """The second repetition follows a poll of the queue, and so waits the longest."""
-        limit = max(LONGEST_DELAY, script.declared)
+        limit = max(LONGEST_DELAY, expected.declared)
         for _ in range(2):
-            if not script.places or not (stage := await send(write, Start(write.home, is_fresh))):
-                return Script()
-            progress = await await_scripts(self.ledger, [script], stage.contents, stage.sent, limit)
-            script = script.narrowed_to(progress)
-        return script
+            if not expected.places or not (stage := await send(write, Start(write.home, is_fresh))):
+                return ExpectedCommits()
+            progress = await await_jobs(self.ledger, [expected], stage.contents, stage.sent, limit)
+            expected = expected.narrowed_to(progress)
+        return expected
 
     async def _postings_in_timed_places(self, write: Entry, send: Repeat) -> list[Posting]:
         """Return what a write changes itself, although a timer changes it too."""
         run, late = self._first_runs[write], parts_of(write.late.places)
         duration = run.recording.first_read - run.recording.began
-        shared = [each for each in run.recording.postings if self._shares(each, self.ticks.places)]
-        of_job = [e for e in shared if e.is_late and e.part in late and not self.ticks.explain(e)]
+        shared = [
+            each
+            for each in run.recording.postings
+            if self._shares(each, self.periodic_writes.places)
+        ]
+        of_job = [
+            e
+            for e in shared
+            if e.is_late and e.part in late and not self.periodic_writes.explain(e)
+        ]
         of_request = [
             each
             for each in shared
             if not each.is_late
             and not (
-                self.ticks.explain(each)
-                and self.ticks.expected_in(each.part, duration) > _COINCIDENCE
+                self.periodic_writes.explain(each)
+                and self.periodic_writes.expected_in(each.part, duration) > _COINCIDENCE
             )
         ]
         if not of_request or not (stage := await send_from_home(send, write)):
             return of_job
         again = (await self.ledger.after_response(stage.contents, stage.sent)).postings
-        parts = {each.part for each in again if self._shares(each, self.ticks.places)}
+        parts = {each.part for each in again if self._shares(each, self.periodic_writes.places)}
         if write.late.places:
             job = write.late
-            await await_scripts(self.ledger, [job], stage.contents, stage.sent, job.limit)
+            await await_jobs(self.ledger, [job], stage.contents, stage.sent, job.limit)
         return of_job + [each for each in of_request if each.part in parts]
 
     def _shares(self, posting: Posting, timed: Collection[Place]) -> bool:
-        """Return whether a change is not compared once the ticks in some places are left out."""
+        """Return whether leaving out the periodic writes in some places would hide a change."""
         part = posting.part
         if part.aspect is Aspect.ADDED:
             rows = posting.change.added[part.table]
-            return part in timed and all(map(self.ticks.marks[part.table].match, rows))
+            return part in timed and all(map(self.periodic_writes.marks[part.table].match, rows))
         return any(place.is_within(timed) for place in posting.places)
 
     def _is_bookkeeping(self, posting: Posting) -> bool:
@@ -261,28 +277,28 @@ class Study:
         change = posting.change
         return all(renews_time(e, change) or bookkeeping.covers(e, change) for e in posting.places)
 
-    def _ignore_ticks(self, writes: Sequence[Entry]) -> None:
+    def _ignore_periodic_writes(self, writes: Sequence[Entry]) -> None:
         observer, own = self.ledger.observer, _parts_of_writes(writes)
-        for place in self.ticks.places:
+        for place in self.periodic_writes.places:
             if place.aspect is Aspect.SENT:
                 observer.effects.periodic.add(place)
             elif place.aspect is Aspect.ADDED and place in own:
-                observer.relevance.timer_rows[place.table] = self.ticks.marks[place.table]
+                observer.relevance.timer_rows[place.table] = self.periodic_writes.marks[place.table]
             else:
                 observer.relevance.timed.add(place)
         # The rows that one timer adds are often deleted by a slower one.
-        removals = {Place(Aspect.REMOVED, table) for table in self.ticks.marks}
+        removals = {Place(Aspect.REMOVED, table) for table in self.periodic_writes.marks}
         observer.relevance.timed |= removals - own
 
     def _strays(self, writes: Sequence[Entry]) -> Iterable[tuple[Entry, Posting]]:
-        """Yield the late changes that are neither ticks nor in a script."""
+        """Yield the late changes that are neither periodic writes nor expected of a job."""
         for write in writes:
             for posting in self._own_postings(write):
                 if posting.is_late and posting.part not in parts_of(write.late.places):
                     yield write, posting
         if self._last_write is not None:
             for posting in self._after_last_write:
-                if not self.ticks.explain(posting):
+                if not self.periodic_writes.explain(posting):
                     yield self._last_write, posting
 
     def _may_be_job(self, stray: Posting, calls: Sequence[Entry]) -> bool:
@@ -290,8 +306,10 @@ class Study:
         part = stray.part
         if part.aspect is Aspect.SENT:
             return True
-        is_polled = stray.kinds and all(e.sql and e in self.ticks.idle for e in stray.kinds)
-        is_renewed = (part.table, part.column) in self.ticks.renewed
+        is_polled = stray.kinds and all(
+            e.sql and e in self.periodic_writes.idle for e in stray.kinds
+        )
+        is_renewed = (part.table, part.column) in self.periodic_writes.renewed
         if is_polled or is_renewed:
             return False
         # A job's new rows look like a log, because no call reads them.

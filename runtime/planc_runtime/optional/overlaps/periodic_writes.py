@@ -1,4 +1,4 @@
-"""The control: what a system changes while no call is running. Each such change is a tick."""
+"""The periodic writes of a system: what its timers change while no call is running."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ from planc_runtime.optional.overlaps.relevance import RowMarks
 LONGEST_PERIOD = 10.5
 """Seconds. A slower timer rarely fires both in a trial and in its confirmation."""
 _SHORTEST_REPETITION = 1.1
-"""Seconds. Within one second, a time would seem to be the same in each tick."""
+"""Seconds. Within one second, a time would seem to be the same in each period."""
 
 
 @dataclass(slots=True)
-class Ticks:
+class PeriodicWrites:
     places: set[Place] = field(default_factory=set)
     """Their parts, with single cells instead of a column whose other rows are left alone."""
     marks: dict[str, RowMarks] = field(default_factory=dict)
@@ -53,7 +53,7 @@ class Ticks:
         """Return whether the idle system makes the same change in the same way."""
         part, marks = posting.part, self.marks.get(posting.part.table)
         if marks and marks.values and part.aspect in (Aspect.CELL, Aspect.REMOVED):
-            # The later states of a timer's own rows may be too brief to show in the control.
+            # The later states of a timer's own rows may be too brief to show while idle.
             rows = [posting.change.rows[part.table, e.row][0] for e in posting.places if e.row]
             if rows and all(map(marks.match, rows)):
                 return True
@@ -64,7 +64,7 @@ class Ticks:
         return all(place.is_within(self.places) for place in posting.places)
 
     def expected_in(self, part: Place, seconds: float) -> float:
-        """Return how many ticks change a part in some time, at most."""
+        """Return how many periodic writes change a part in some time, at most."""
         return len(self._postings.get(part, ())) * seconds / LONGEST_PERIOD
 
     def _learn(self, first: Sequence[Posting], later: Sequence[Posting], tables: Contents) -> None:
