@@ -115,8 +115,8 @@ class Lifecycle:
                     self._mention_project_files(started)
                 finally:
                     self._store()
-                if completed:
-                    await self.missed_deadlines.finish(self.recorder.summary)
+                if completed and await self.missed_deadlines.finish(self.recorder.summary):
+                    self.outcome.explain_again()
                 if self.hold is not None:
                     await self.hold(parameters)
             finally:
@@ -262,8 +262,7 @@ class Lifecycle:
         ):
             from planc_runtime.engine.startup.environment_advice import environment_advice
 
-            advice = environment_advice(self.topology.nodes(), self.config.root)
-            summary.because = "\n".join([summary.because, *advice])
+            summary.add_context(*environment_advice(self.topology.nodes(), self.config.root))
 
     def _store(self) -> None:
         """Write the history and the monitors' data. The event log is written continuously."""

@@ -70,14 +70,13 @@ def hits(summary: ScenarioSummary, scenario_events: ScenarioEvents) -> list[Hit]
     for fault in summary.faults:
         if fault.hold is not InjectionStatus.INSTALLED:
             continue
-        kind = fault.kind or fault.name.split(" ", 1)[0]
         loaded = _loaded(scenario_events, fault.start)
         for target in fault.targets or [LINKS]:
             lane = scenario_events.lane(target)
             segment = lane.at(fault.start) if lane else None
             role = segment.role if segment else LINKS if lane is None else "down"
             role = NO_ROLE if role == UNKNOWN else role
-            found.append(Hit(kind, class_of(fault), role, loaded, summary.title))
+            found.append(Hit(fault.kind, class_of(fault), role, loaded, summary.title))
     return found
 
 

@@ -106,8 +106,7 @@ class ScenarioEvents:
 
 def class_of(fault: FaultSummary) -> str:
     """Return a fault's colour class: process, network, clock, disk, resource or honesty."""
-    kind = fault.kind or fault.name.split(" ", 1)[0]
-    return CLASSES[FAULTS[kind].category] if kind in FAULTS else "network"
+    return CLASSES[FAULTS[fault.kind].category] if fault.kind in FAULTS else "network"
 
 
 def read_events(folder: Path, summary: ScenarioSummary) -> ScenarioEvents:
@@ -141,10 +140,7 @@ def _versions(events: Sequence[dict[str, Any]], length: float) -> list[tuple[flo
 
 
 def _is_pause(fault: FaultSummary) -> bool:
-    return (
-        fault.hold is InjectionStatus.INSTALLED
-        and (fault.kind or fault.name.split(" ")[0]) == "pause"
-    )
+    return fault.hold is InjectionStatus.INSTALLED and fault.kind == "pause"
 
 
 def _segments(

@@ -306,6 +306,8 @@ class ScenarioSummary(Record):
     verdict: ScenarioVerdict = ScenarioVerdict.INTERRUPTED
     because: str = ""
     """The reason for the verdict. It is empty if the scenario passed."""
+    context: list[str] = Field(default_factory=list, exclude=True)
+    """The lines that `add_context` has appended to `because`. They are stored only there."""
     reasons: list[Reason] = Field(default_factory=list)
     """Everything besides the expectations that keeps the run from passing."""
     errors: list[Exchange] = Field(default_factory=list)
@@ -375,6 +377,11 @@ class ScenarioSummary(Record):
     @property
     def has_excuses(self) -> bool:
         return bool(self.excuses) or any(each.excuses for each in self.expectations)
+
+    def add_context(self, *lines: str) -> None:
+        """Append lines that help to understand the verdict to its reason."""
+        self.context = [*self.context, *lines]
+        self.because = "\n".join([self.because, *lines])
 
     def is_routine(self, remark: str) -> bool:
         return isinstance(remark, Routine) or remark in self.routine_remarks
@@ -508,6 +515,8 @@ def _with_kinds(summary: ScenarioSummary) -> ScenarioSummary:
     The texts here are those of the old files, and must not follow changes to today's messages. Old
     reasons were joined into one sentence, so they become one reason of an unknown kind.
     """
+    for fault in summary.faults:
+        fault.kind = fault.kind or fault.name.partition(" ")[0]
     if "reasons" in summary.model_fields_set:
         return summary
     if summary.verdict is ScenarioVerdict.INCONCLUSIVE:

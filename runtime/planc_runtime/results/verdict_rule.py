@@ -86,3 +86,4 @@ def set_verdict(
     """
     results = [each.result for each in summary.expectations if has_all_results]
     summary.verdict, summary.because = verdict_of(results, summary.reasons, ending), because
+    summary.context = []

@@ -40,7 +40,7 @@ def add_remarks(
     nodes = [each for each in own if not runs_from_image(each.service, topology.world)]
     if summary.verdict in (ScenarioVerdict.ERROR, ScenarioVerdict.FAILED):
         advice = (start_advice(each, config) for each in nodes)
-        summary.because = "\n".join([summary.because, *dict.fromkeys(filter(None, advice))])
+        summary.add_context(*dict.fromkeys(filter(None, advice)))
     of_setups = list(_copied_setups(nodes, summary.verdict))
     of_setups += (remark for each in nodes for remark in each.setup_remarks)
     nodes = list({each.service: each for each in nodes if each.starts}.values())

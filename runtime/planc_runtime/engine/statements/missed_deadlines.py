@@ -81,20 +81,18 @@ class MissedDeadlines:
         is_hunted = options.verdict_only or SERVES_AGAIN in declaration.all_tags
         return min(max(within, _MIN_REAL), _MAX_EXTRA if is_hunted else _MAX_AWAITED)
 
-    async def finish(self, summary: ScenarioSummary) -> None:
-        """Wait for the conditions of a failed scenario, and add the results to its summary."""
+    async def finish(self, summary: ScenarioSummary) -> bool:
+        """Wait for the conditions of a failed scenario. Return whether a result has changed."""
         if summary.verdict is not ScenarioVerdict.FAILED:
-            return
+            return False
         misses = [e for e in self._misses if any(e.expectation is x for x in summary.expectations)]
         await asyncio.gather(*(each.watcher or self._watch(each) for each in misses))
         for miss in (each for each in misses if each.outcome):
             failed = miss.expectation
-            before = f"{failed.text}: {failed.measured}"
-            if f"{before}; " not in summary.because:
-                summary.because = summary.because.replace(before, f"{before}; {miss.outcome}", 1)
             failed.measured += f"; {miss.outcome}"
             if failed.story:
                 failed.story.found = [*failed.story.found, miss.outcome]
+        return any(each.outcome for each in misses)
 
     def close(self) -> None:
         for miss in self._misses:

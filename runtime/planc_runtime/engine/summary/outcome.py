@@ -107,6 +107,12 @@ class ScenarioOutcome:
             failed = [e for e in summary.expectations if e.result is Result.XFAILED]
         self._explain(failed)
 
+    def explain_again(self) -> None:
+        """Renew the explanation of the verdict, after its results have gained details."""
+        summary = self.recorder.summary
+        if self.recorder.notes.ending is not Ending.FAILED_STEP:
+            summary.because = "\n".join([explain_results(summary), *summary.context])
+
     def _ending_of_backend(self) -> tuple[Ending, str] | None:
         """Return the ending and its text if the backend has made the results void."""
         world = self.topology.world
@@ -144,7 +150,7 @@ class ScenarioOutcome:
         self._mention_rejected_load()
         if summary.verdict is ScenarioVerdict.FAILED:
             for node in (each for each in self.topology.nodes() if each.failed_probe):
-                summary.because += f"\n{node.display_name} was not ready: {node.failed_probe}"
+                summary.add_context(f"{node.display_name} was not ready: {node.failed_probe}")
 
     def _tell_stories(self, failed: list[ExpectationSummary]) -> None:
         """Add the story of each failure, and all that the nodes logged for the report."""
@@ -246,8 +252,7 @@ class ScenarioOutcome:
             if each.node in down or any(start <= each.at <= end for start, end in periods)
         ]
         if summary.verdict in (ScenarioVerdict.FAILED, ScenarioVerdict.INCONCLUSIVE):
-            for text in describe_expected_exits(exits, failure_text(summary)):
-                summary.because += f"\n{text}"
+            summary.add_context(*describe_expected_exits(exits, failure_text(summary)))
 
     def _mention_idle_faults(self) -> None:
         """Name the faults that the plan allows to be idle."""
