@@ -433,10 +433,10 @@ def hidden_fields(page: Any, selector: Any) -> Expr:
 
 
 def _hidden_fields(page: Any, selector: Any) -> Mapping[str, Any]:
-    from planc_runtime.plan.html_elements import parse_page
+    from planc_runtime.plan.html_elements import Document
     from planc_runtime.plan.html_selectors import hidden_fields_at
 
-    fields = hidden_fields_at(parse_page(as_text(page)), as_text(selector))
+    fields = hidden_fields_at(Document(as_text(page)), as_text(selector))
     if fields is None:
         raise Missing(f"the page has no form at `{as_text(selector)}`")
     return fields
@@ -448,22 +448,22 @@ def page_values(page: Any, selector: Any) -> Expr:
 
 
 def _page_values(page: Any, selector: Any) -> list[str]:
-    from planc_runtime.plan.html_elements import parse_page
+    from planc_runtime.plan.html_elements import Document
     from planc_runtime.plan.html_selectors import values_at
 
-    return values_at(parse_page(as_text(page)), as_text(selector))
+    return values_at(Document(as_text(page)), as_text(selector))
 
 
 def unescape(x: Any) -> Expr:
     """Decode the escapes of HTML, of scripts and of URLs."""
-    from planc_runtime.plan.html_forms import unescaped
+    from planc_runtime.plan.html_text import unescaped
 
     return Call("unescape", lambda value: unescaped(as_text(value)), (x,))
 
 
 def crlf(x: Any) -> Expr:
     """End each line as a browser does when it submits a form."""
-    from planc_runtime.plan.html_forms import with_crlf
+    from planc_runtime.plan.html_text import with_crlf
 
     return Call("crlf", lambda value: with_crlf(as_text(value)), (x,))
 

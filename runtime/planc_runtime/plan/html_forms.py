@@ -1,101 +1,87 @@
-"""The values of the named fields in an HTML page, such as the CSRF token of a form."""
+"""The fields of the forms in an HTML page, such as a CSRF token, by the rules of the standard."""
 
 from __future__ import annotations
 
-import html
-import re
-from html.parser import HTMLParser
-from urllib.parse import unquote
+from collections.abc import Iterator
+from itertools import pairwise
 
-_REFERENCE = re.compile(r"&#?\w{1,32};")
-_SCRIPT_ESCAPE = re.compile(r"""\\(?:([/"'])|(?:x|u00)[0-7][0-9A-Fa-f])""")
-_HIDDEN_CONTENT = frozenset({"textarea", "title"})
-"""Elements whose content is text, although older versions of Python parse tags in it."""
+from planc_runtime.plan.html_elements import Document, Element
+from planc_runtime.plan.html_text import with_crlf
+
+_ENCODING_FIELD = "_charset_"
+"""A browser sends the encoding of the form as the value of a hidden field with this name."""
+_FOREIGN = frozenset({"svg", "math"})
+_HTML_IN_FOREIGN = frozenset({"foreignobject", "desc", "title", "mi", "mo", "mn", "ms", "mtext"})
 
 
-def field_value(page: str, name: str) -> str | None:
+def field_value(text: str, name: str) -> str | None:
     """Return the value of the first field with a name, or None if the page has none.
 
-    Among radio buttons, the checked one counts.
+    Among radio buttons, the checked one counts. A field in a `template` or a `noscript` counts
+    only if there is no other.
     """
-    finder = _FieldFinder(name)
-    try:
-        finder.feed(page.replace("\r\n", "\n"))
-        finder.close()
-    except _Found as found:
-        return found.value
-    except AssertionError:  # The parser's error for a marked section such as `<![x`.
-        pass
-    # The page may have been cut short, so an unfinished element does not count.
-    return finder.first_button
+    page = Document(text)
+    value = _first_value(page, name)
+    return _first_value(page.as_written(with_inert=True), name) if value is None else value
 
 
-def unescaped(text: str) -> str:
-    """Decode the escapes with which a page puts a value into an attribute, a script or a URL."""
-    # `html.unescape` alone would also take the `&copy` in `?a=1&copy=2` for a reference.
-    text = _REFERENCE.sub(lambda found: html.unescape(found[0]), text)
-    text = _SCRIPT_ESCAPE.sub(lambda found: found[1] or chr(int(found[0][2:], 16)), text)
-    return unquote(text)
+def controls_of(page: Document, form: Element) -> Iterator[Element]:
+    """Yield the enabled fields and buttons that belong to a form."""
+    with_id = {each.attributes["id"]: each for each in reversed(page.find("[id]:not([id=''])"))}
+    for each in page.find("input, select, textarea, button"):
+        if "form" in each.attributes:
+            owner = with_id.get(each.attributes["form"])
+        else:
+            around = (outer for outer in each.ancestors() if outer.tag == "form")
+            owner = page.open_forms.get(each) or next(around, None)
+        if owner == form and not _is_disabled(each) and not _is_foreign(each):
+            yield each
 
 
-def with_crlf(text: str) -> str:
-    return re.sub(r"\r\n?|\n", "\r\n", text)
+def hidden_values(page: Document, form: Element) -> dict[str, str | list[str]]:
+    """Return the hidden fields that a browser submits with a form. A list is a repeated name."""
+    found: dict[str, list[str]] = {}
+    for each in controls_of(page, form):
+        name, kind = each.attributes.get("name"), each.attributes.get("type", "")
+        if name and each.tag == "input" and kind.lower() == "hidden":
+            value = "UTF-8" if name.lower() == _ENCODING_FIELD else each.attributes.get("value", "")
+            found.setdefault(with_crlf(name), []).append(with_crlf(value))
+    return {name: values if values[1:] else values[0] for name, values in found.items()}
 
 
-class _Found(Exception):
-    def __init__(self, value: str) -> None:
-        self.value = value
+def _is_disabled(control: Element) -> bool:
+    """A disabled `fieldset` disables everything in it, except for its first `legend`."""
+    return "disabled" in control.attributes or any(
+        outer.tag == "fieldset"
+        and "disabled" in outer.attributes
+        and not (inner.tag == "legend" and inner.position == 1)
+        for inner, outer in pairwise((control, *control.ancestors()))
+    )
 
 
-class _FieldFinder(HTMLParser):
-    def __init__(self, name: str) -> None:
-        super().__init__()
-        self._name = name
-        self.first_button: str | None = None
-        self._inside: str | None = None
-        """The `textarea` or `select` that has the name, while it is open."""
-        self._text_element: str | None = None
-        self._text: list[str] = []
-        """The text of the current `textarea` or `option`."""
-        self._options: list[tuple[dict[str, str], list[str]]] = []
+def _is_foreign(control: Element) -> bool:
+    """An `input` in an image or a formula is no field."""
+    borders = (e.tag for e in control.ancestors() if e.tag in _FOREIGN or e.tag in _HTML_IN_FOREIGN)
+    return next(borders, "") in _FOREIGN
 
-    def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
-        if self._text_element is not None:
-            self._text.append(self.get_starttag_text() or "")
-            return
-        self._text_element = tag if tag in _HIDDEN_CONTENT else None
-        # The first of two equal attributes counts.
-        attributes = {name: value or "" for name, value in reversed(attrs)}
-        self._text = []
-        if tag == "option" and self._inside == "select":
-            self._options.append((attributes, self._text))
-        if attributes.get("name") != self._name or self._inside is not None:
-            return
-        if attributes.get("type", "").lower() == "radio" and "checked" not in attributes:
-            if self.first_button is None:
-                self.first_button = attributes.get("value", "")
-        elif tag in ("input", "meta"):
-            raise _Found(attributes.get("value" if tag == "input" else "content", ""))
-        if tag in ("textarea", "select"):
-            self._inside = tag
 
-    def handle_data(self, data: str) -> None:
-        self._text.append(data)
+def _first_value(page: Document, name: str) -> str | None:
+    named = page.find("input[name], meta[name], textarea[name], select[name]")
+    fields = [each for each in named if each.attributes["name"] == name]
+    values = map(_value, sorted(fields, key=_is_unchecked_radio))
+    return next((each for each in values if each is not None), None)
 
-    def handle_endtag(self, tag: str) -> None:
-        if self._text_element not in (None, tag):
-            self._text.append(f"</{tag}>")
-            return
-        if tag == self._inside == "textarea":
-            raise _Found("".join(self._text).removeprefix("\n"))
-        if tag == self._inside == "select":
-            self._choose()
-        self._text_element, self._text = None, []
 
-    def _choose(self) -> None:
-        """Take the selected option, or else the first one that a browser would select."""
-        selected = [each for each in self._options if "selected" in each[0]]
-        enabled = [each for each in self._options if "disabled" not in each[0]]
-        for attributes, text in selected or enabled:
-            raise _Found(attributes.get("value", " ".join("".join(text).split())))
-        self._inside, self._options = None, []
+def _is_unchecked_radio(field: Element) -> bool:
+    return field.attributes.get("type", "").lower() == "radio" and "checked" not in field.attributes
+
+
+def _value(field: Element) -> str | None:
+    if field.tag == "textarea":
+        return field.node.text()
+    if field.tag != "select":
+        return field.attributes.get("content" if field.tag == "meta" else "value", "")
+    options = [each for each in field.descendants() if each.tag == "option"]
+    selected = [each for each in options if "selected" in each.attributes]
+    enabled = [each for each in options if "disabled" not in each.attributes]
+    return next((each.attributes.get("value", each.text) for each in selected or enabled), None)

@@ -1,91 +1,113 @@
-"""The CSS selectors with which a plan names a place in an HTML page."""
+"""The CSS selectors with which a plan names a place in an HTML page.
+
+The parser's library runs them. This module adds `:contains()` and `::attr()`, and spells out what
+CSS would need escaped, such as `[wire:key=7]`.
+"""
 
 from __future__ import annotations
 
-import operator
 import re
-from collections.abc import Callable, Sequence
 
-from planc_runtime.plan.html_elements import Element, hidden_values
+from selectolax.lexbor import SelectolaxError
 
-_Test = Callable[[Element], bool]
+from planc_runtime.plan.html_elements import Document, Element
+from planc_runtime.plan.html_forms import hidden_values
+
 _QUOTED = r"""(?:"[^"]*"|'[^']*')"""
-_COMPOUND = re.compile(rf"""(?:{_QUOTED}|[^\s"'])+""")
-_SIMPLE = re.compile(
-    r"(?P<tag>[A-Za-z][\w-]*)|#(?P<id>[\w-]+)|\.(?P<class>[\w-]+)"
-    rf"|\[(?P<attribute>[\w:-]+)(?:(?P<operator>[$^*]?=)(?P<value>{_QUOTED}|[\w-]+))?\]"
-    rf"|:contains\((?P<text>{_QUOTED})\)|:nth-of-type\((?P<position>\d{{1,9}})\)"
-    rf"""|:has\((?P<inner>(?:{_QUOTED}|[^()"'])+)\)"""
+_PART = re.compile(
+    rf"""\\. | :contains\((?P<text>{_QUOTED})\) | (?P<quoted>{_QUOTED})
+    | \[(?P<attribute>[\w:-]+)(?:(?P<operator>[$^*]?=)(?P<value>{_QUOTED}|[\w-]+))?\]
+    | (?P<sign>[.\#])(?P<name>-?\d[\w-]*)""",
+    re.VERBOSE,
 )
 _ATTRIBUTE = re.compile(r"::attr\(([\w:-]+)\)$")
-_COMPARISONS: dict[str, Callable[[str, str], bool]] = {
-    "=": operator.eq,
-    "^=": str.startswith,
-    "$=": str.endswith,
-    "*=": operator.contains,
-}
+_NAMES_INERT = re.compile(r"(?<![\w.#=\[-])(?:template|noscript)(?![\w-])", re.IGNORECASE)
 
 
-def select(root: Element, selector: str) -> list[Element]:
-    """Return the matching elements in the order of the page. Raises ValueError."""
-    texts = _COMPOUND.findall(selector)
-    if not texts or _COMPOUND.sub("", selector).strip():
-        raise ValueError(f"the selector {selector!r} is incomplete")
-    *outer, own = map(_compound, texts)
-    return [each for each in root.descendants() if own(each) and _is_inside(each, outer)]
-
-
-def values_at(root: Element, selector: str) -> list[str]:
+def values_at(page: Document, selector: str) -> list[str]:
     """Return the text of each match, or its attribute after `::attr(NAME)`. Raises ValueError."""
-    if not (wanted := _ATTRIBUTE.search(selector)):
-        return [each.text for each in select(root, selector)]
-    name, elements = wanted[1].lower(), select(root, selector[: wanted.start()])
+    wanted = _ATTRIBUTE.search(selector)
+    css = selector[: wanted.start()] if wanted else selector
+    with_inert = page.is_fragment or _names_inert(css)
+    elements = _select(page, css) or _select(page.as_written(with_inert=with_inert), css)
+    if not wanted:
+        return [each.text for each in elements]
+    name = wanted[1].lower()
     return [each.attributes[name] for each in elements if name in each.attributes]
 
 
-def hidden_fields_at(root: Element, selector: str) -> dict[str, str | list[str]] | None:
+def hidden_fields_at(page: Document, selector: str) -> dict[str, str | list[str]] | None:
     """Return those of the first matching form, or None if there is none. Raises ValueError."""
-    form = next((each for each in select(root, selector) if each.tag == "form"), None)
-    return None if form is None else hidden_values(root, form)
+    if form := _first_form(page, selector):
+        return hidden_values(page, form)
+    written = page.as_written(with_inert=_names_inert(selector))
+    form = _first_form(written, selector)
+    return None if form is None else hidden_values(written, form)
 
 
-def _is_inside(element: Element, outer: Sequence[_Test]) -> bool:
-    # Each test continues with the ancestors that the one after it has left.
-    ancestors = (each for each in element.ancestors() if each.tag)
-    return all(any(map(test, ancestors)) for test in reversed(outer))
+def _first_form(page: Document, selector: str) -> Element | None:
+    return next((each for each in _select(page, selector) if each.tag == "form"), None)
 
 
-def _compound(text: str) -> _Test:
-    tests, at = [], 0
-    while at < len(text):
-        if not (found := _SIMPLE.match(text, at)):
-            raise ValueError(f"a selector cannot have {text[at:]!r}")
-        tests.append(_simple(found))
-        at = found.end()
-    return lambda element: all(test(element) for test in tests)
+def _names_inert(selector: str) -> bool:
+    return bool(_NAMES_INERT.search(_PART.sub(" ", selector)))
 
 
-def _simple(found: re.Match[str]) -> _Test:
-    if tag := found["tag"]:
-        return lambda element: element.tag == tag.lower()
-    if name := found["id"]:
-        return lambda element: element.attributes.get("id") == name
-    if name := found["class"]:
-        return lambda element: name in element.attributes.get("class", "").split()
-    if text := found["text"]:
-        return lambda element: text[1:-1] in element.text
-    if position := found["position"]:
-        return lambda element: position_of(element) == int(position)
-    if found["inner"]:
-        inner = _compound(found["inner"])
-        return lambda element: any(map(inner, element.descendants()))
-    name, value = found["attribute"].lower(), found["value"] or ""
-    wanted = value[1:-1] if value.startswith(("'", '"')) else value
-    compare = _COMPARISONS[found["operator"] or "*="]
-    return lambda element: name in element.attributes and compare(element.attributes[name], wanted)
+def _select(page: Document, selector: str) -> list[Element]:
+    """The elements that a `:contains()` matches have an attribute while the selector runs."""
+    # CSS itself closes whatever is open at the end, which would hide a typo.
+    rest = _PART.sub("", selector)
+    if re.search("[\"']", rest) or any(rest.count(a) != rest.count(b) for a, b in ("[]", "()")):
+        raise ValueError(f"the selector {selector!r} is incomplete")
+    marks = [
+        (element.node, _mark(part))
+        for part in _PART.finditer(selector)
+        if part["text"]
+        for element in _containing(page, part["text"][1:-1])
+    ]
+    for node, name in marks:
+        node.attrs[name] = ""
+    try:
+        return page.find(_PART.sub(_standard, selector))
+    except SelectolaxError:
+        raise ValueError(f"the selector {selector!r} is not valid CSS") from None
+    finally:
+        for node, name in marks:
+            del node.attrs[name]
 
 
-def position_of(element: Element) -> int:
-    """Return the number of an element among its siblings with the same tag, beginning with 1."""
-    siblings = element.parent.children if element.parent else [element]
-    return [each for each in siblings if each.tag == element.tag].index(element) + 1
+def _containing(page: Document, text: str) -> list[Element]:
+    found, pending = [], [page.root]
+    while pending:
+        if text in (element := pending.pop()).text:
+            found.append(element)
+            pending += element.children
+    return found
+
+
+def _mark(part: re.Match[str]) -> str:
+    return f"planc-contains-{part.start()}"
+
+
+def _standard(part: re.Match[str]) -> str:
+    if part["text"]:
+        return f"[{_mark(part)}]"
+    if part["quoted"]:
+        return _string(part["quoted"][1:-1])
+    if part["sign"]:
+        return f"[{'id' if part['sign'] == '#' else 'class~'}={_string(part['name'])}]"
+    if not part["attribute"]:
+        return part[0]
+    name, value = _escaped(part["attribute"].lower()), part["value"] or ""
+    value = value[1:-1] if value.startswith(("'", '"')) else value
+    if not value and part["operator"] != "=":
+        return f"[{name}]"  # Every text begins with the empty one, although CSS matches none.
+    return f"[{name}{part['operator']}{_string(value)}]"
+
+
+def _string(text: str) -> str:
+    return f'"{_escaped(text)}"'
+
+
+def _escaped(text: str) -> str:
+    return re.sub("[^A-Za-z]", lambda found: f"\\{ord(found[0]):x} ", text)

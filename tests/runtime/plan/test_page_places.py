@@ -54,16 +54,56 @@ def test_the_first_form_counts_and_a_missing_one_is_named():
         ("ul.wide a[href^='/notes/8']::attr(href)", ["/notes/8/edit?a=1&b=2"]),
         ("li ul a", []),
         ("a::attr(title)", []),
+        ("ul > li:first-child > b", ["milk"]),
+        ("td.sum, b, li b", ["milk", "12.50"]),
+        ("li:not(:contains('milk'))", ["Call home edit"]),
+        ("li:contains('milk') + li:contains('home')", ["Call home edit"]),
+        ("table > tbody > tr > td.sum", ["12.50"]),
     ],
 )
 def test_a_selector_finds_texts_and_attributes(selector, expected):
     assert value(planc.page_values(PAGE, selector)) == expected
 
 
-@pytest.mark.parametrize("selector", ["", "ul > li", "a, b", "a[href='x", "a:hover"])
+@pytest.mark.parametrize("selector", ["", "ul >", "a[href='x", "a:has(b", "a:frist-child"])
 def test_an_unknown_selector_is_an_error_and_not_an_empty_list(selector):
     with pytest.raises((ValueError, Missing), match="selector"):
         value(planc.page_values(PAGE, selector))
+
+
+@pytest.mark.parametrize(
+    ("page", "selector", "expected"),
+    [
+        ("<p id=7 class='a 2xl'>x", "#7.2xl", ["x"]),
+        ("<p wire:key=7 data-n=1>x", "[wire:key=7][data-n=1][data-n^='']", ["x"]),
+        (r"<p title='\d+ :contains(é)'>x", r"[title='\d+ :contains(é)']", ["x"]),
+        ("<p class=md:flex>x", r".md\:flex", ["x"]),
+        ("<svg viewBox='0 1'/>", "SVG::attr(viewBox)", ["0 1"]),
+        ("<p>x", "p:contains('x')::attr(planc-contains-1)", []),
+    ],
+)
+def test_a_name_or_a_value_needs_no_escapes(page, selector, expected):
+    assert value(planc.page_values(page, selector)) == expected
+
+
+@pytest.mark.parametrize(
+    ("page", "selector", "expected"),
+    [
+        ("<tr class=new><td>1<td>2", "tr.new td", ["1", "2"]),
+        (PAGE, "form#old td.sum", ["12.50"]),
+        ("<turbo-stream><template><tr><td>1</template></turbo-stream>", "td", ["1"]),
+        ("<template><li>{name}</template><li>pen", "li", ["pen"]),
+        ("<!doctype html><template><li>{name}</template>", "li", []),
+        ("<!doctype html><template><li>{name}</template>", "template li", ["{name}"]),
+        ("<!doctype html><body><noscript><p>Sorry</noscript>", "noscript p", ["Sorry"]),
+    ],
+)
+def test_a_selector_finds_what_a_browser_moves_or_sets_aside(page, selector, expected):
+    assert value(planc.page_values(page, selector)) == expected
+
+
+def test_a_form_in_a_table_is_found_by_its_fields():
+    assert value(planc.hidden_fields(PAGE, "form:has([name=row])")) == {"row": "1", "foreign": "1"}
 
 
 def test_a_page_may_be_deeper_than_the_stack():

@@ -11,6 +11,9 @@ FIELDS = {
     "<input type=radio name=t value=1><input type=radio name=t value=2 checked>": "2",
     "<input type=radio name=t value=1><input type=radio name=t value=2>": "1",
     '<input name="t">': "",
+    '<input name="t" value="?a=1&region=eu&copy=2">': "?a=1&region=eu&copy=2",
+    "<template><input name=t value=1></template><input name=t value=2>": "2",
+    "<!doctype html><template><template><input name=t value=1></template></template>": "1",
     '<input data-name="t" value="1"><input name="t" title=">" value="2">': "2",
     '<!-- <input name="t" value="1"> --><input name="t" value="2">': "2",
     "<script>'<input name=t value=1>'</script><input name=t value=2>": "2",
@@ -29,7 +32,7 @@ def test_the_value_of_a_form_field(page, value):
 
 
 @pytest.mark.parametrize(
-    "page", ["", None, "{}", "<input name=T value=1>", "<textarea name=t>cut", "<![x <a>"]
+    "page", ["", None, "{}", "<input name=T value=1>", "<input name=t value='cut", "<![x <a>"]
 )
 def test_a_page_without_the_field_has_no_value(page):
     with pytest.raises(Missing):

@@ -33,9 +33,10 @@ from planc.optional.init.recording.exchanges import Answer, header
 from planc.optional.init.recording.survey.request_templates import NUMBER, Place, leaves, part_at
 from planc_runtime.clients.http_cookies import CookieJar
 from planc_runtime.plan.builtin_functions import items_with_text
-from planc_runtime.plan.html_elements import Element, parse_page
-from planc_runtime.plan.html_forms import field_value, unescaped, with_crlf
+from planc_runtime.plan.html_elements import Document
+from planc_runtime.plan.html_forms import field_value
 from planc_runtime.plan.html_selectors import hidden_fields_at, values_at
+from planc_runtime.plan.html_text import unescaped, with_crlf
 
 SCHEMES = ("Bearer ", "Token ", "")
 """What may precede a token in the header `Authorization`."""
@@ -101,15 +102,15 @@ class Page:
         return unescaped(self.text).encode(errors="replace")
 
     @cached_property
-    def root(self) -> Element:
-        return parse_page(self.text)
+    def document(self) -> Document:
+        return Document(self.text)
 
     def __deepcopy__(self, _: object) -> Page:
-        """A page never changes, and its elements may be too deep for a copy."""
+        """A page never changes, and the parser's elements cannot be copied."""
         return self
 
     def values_at(self, place: PageValue) -> list[str]:
-        values = values_at(self.root, place.selector)
+        values = values_at(self.document, place.selector)
         if not place.pattern:
             return values
         return [found for each in values for found in re.findall(place.pattern, each)]
@@ -176,7 +177,7 @@ class Page:
             case JsonValue():
                 return self._json_value(source)
             case HiddenFields(selector):
-                return hidden_fields_at(self.root, selector)
+                return hidden_fields_at(self.document, selector)
             case HeaderPart(name, ""):
                 return header(self.headers, name) or None
             case HeaderPart(name, pattern):

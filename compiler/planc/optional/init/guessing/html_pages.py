@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from html.parser import HTMLParser
+
+from planc_runtime.plan.html_elements import Document, Element
+from planc_runtime.plan.html_forms import controls_of
 
 
 @dataclass
@@ -14,28 +16,24 @@ class Form:
     hidden: dict[str, str] = field(default_factory=dict)
 
 
-class HtmlPage(HTMLParser):
+class HtmlPage:
     def __init__(self, text: str) -> None:
-        super().__init__()
-        self.links: list[str] = []
-        self.scripts: list[str] = []
-        self.forms: list[Form] = []
+        # A script may show what a template contains, so its links and forms lead to routes too.
+        page = Document(text).as_written(with_inert=True)
+        self.links = [each.attributes.get("href", "") for each in page.find("a")]
+        self.scripts = [each.attributes["src"] for each in page.find("script[src]")]
+        self.forms = [_form(page, each) for each in page.find("form[method=post i]")]
         """Those that are posted."""
-        self._open = Form("")
-        self.feed(text)
 
-    def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
-        given = {name: value or "" for name, value in attrs}
-        if tag == "a":
-            self.links.append(given.get("href", ""))
-        elif tag == "script" and "src" in given:
-            self.scripts.append(given["src"])
-        elif tag == "form":
-            self._open = Form(given.get("action", ""))
-            self.forms += [self._open] if given.get("method", "").lower() == "post" else []
-        elif tag in ("input", "textarea", "button") and (name := given.get("name")):
-            kind, value = given.get("type", ""), given.get("value", "")
-            if kind == "hidden":
-                self._open.hidden[name] = value
-            elif kind != "file":
-                self._open.fields.setdefault(name, (kind, value))
+
+def _form(page: Document, element: Element) -> Form:
+    form = Form(element.attributes.get("action", ""))
+    for control in controls_of(page, element):
+        name, kind, value = (control.attributes.get(each, "") for each in ("name", "type", "value"))
+        if not name or control.tag == "select":
+            continue
+        if kind.lower() == "hidden":
+            form.hidden[name] = value
+        elif kind.lower() != "file":
+            form.fields.setdefault(name, (kind, value))
+    return form

@@ -26,8 +26,7 @@ from planc.optional.init.recording.exchanges import Answer
 from planc.optional.init.recording.survey.request_templates import leaves
 from planc.optional.init.story.story import Story, words_of
 from planc.optional.init.story.value_places import patterns_for
-from planc_runtime.plan.html_elements import Element
-from planc_runtime.plan.html_selectors import position_of
+from planc_runtime.plan.html_elements import Document, Element
 
 _MARK = "9081726354"
 """It replaces a short value, such as the id 1, at the one place at which its pattern found it."""
@@ -92,9 +91,10 @@ class _Search:
     """The words that a place must not have, because a user has typed them."""
 
     def in_html(self) -> list[PageValue]:
+        document = self.marked.document.as_written(with_inert=True)
         places = [
             PageValue(selector, pattern, self.is_last)
-            for selector, text in _selections(self.marked.root, self.mark, self.label, self.typed)
+            for selector, text in _selections(document, self.mark, self.label, self.typed)
             for pattern in self._patterns(text)
         ]
         places = list(filter(self._finds, places))
@@ -144,39 +144,41 @@ def _label_of(story: Story, given: Given) -> str:
     return next((" ".join(str(e.value).split()) for e in origins if isinstance(e, Fixed)), "")
 
 
-def _selections(root: Element, mark: str, label: str, typed: set[str]) -> Iterator[tuple[str, str]]:
+def _selections(
+    page: Document, mark: str, label: str, typed: set[str]
+) -> Iterator[tuple[str, str]]:
     """Yield selectors for the elements with a value, each with the text that it selects."""
-    for element, end, text in islice(_holders(root, mark), _MAX_HOLDERS):
+    for element, end, text in islice(_holders(page, mark), _MAX_HOLDERS):
         selectors = _in_row(element, label, typed) if label else _anywhere(element, typed)
         yield from ((selector + end, text) for selector in selectors)
 
 
-def _holders(root: Element, mark: str) -> Iterator[tuple[Element, str, str]]:
-    for element in root.descendants():
+def _holders(page: Document, mark: str) -> Iterator[tuple[Element, str, str]]:
+    for element in page.find("*"):
         for name, text in element.attributes.items():
             if mark in text and _STABLE_NAME.fullmatch(name):
                 yield element, f"::attr({name})", text
-        if any(isinstance(each, str) and mark in each for each in element.content):
+        if mark in element.node.text(deep=False):
             yield element, "", element.text
 
 
 def _anywhere(element: Element, typed: set[str]) -> Iterator[str]:
     own = names_of(element, typed)
     yield from own
-    outer = [each for each in islice(element.ancestors(), _MAX_ANCESTORS) if each.tag]
+    outer = list(islice(element.ancestors(), _MAX_ANCESTORS))
     around = [name for each in outer for name in names_of(each, typed)]
     yield from (f"{name} {inner}" for name in around for inner in (*own[:1], element.tag))
     yield element.tag
-    numbered = f"{element.tag}:nth-of-type({position_of(element)})"
+    numbered = f"{element.tag}:nth-of-type({element.position})"
     yield from (f"{name} {numbered}" for name in around)
     for each in outer[:2]:
-        yield f"{each.tag}:nth-of-type({position_of(each)}) {numbered}"
+        yield f"{each.tag}:nth-of-type({each.position}) {numbered}"
 
 
 def _in_row(element: Element, label: str, typed: set[str]) -> Iterator[str]:
     """The row of a record is the smallest element that has both its text and its value."""
     row = next((each for each in (element, *element.ancestors()) if label in each.text), None)
-    if row is None or not row.tag or "'" in label:
+    if row is None or "'" in label:
         return
     for name in (row.tag, *names_of(row, typed)):
         start = f"{name}:contains('{label}')"

@@ -26,7 +26,8 @@ from planc.optional.init.binding.steps import (
 )
 from planc.optional.init.story.page_places import names_of
 from planc.optional.init.story.story import Purpose, Request, Story, words_of
-from planc_runtime.plan.html_elements import Element, controls_of, hidden_values
+from planc_runtime.plan.html_elements import Element
+from planc_runtime.plan.html_forms import controls_of, hidden_values
 
 _MAX_PAGES = 5
 """The number of earlier pages in which a form is sought, since a user may have gone back."""
@@ -80,10 +81,10 @@ class _FormSearch:
         self._sent = {self._value(name): value for each in records for name, value in each.items()}
 
     def best(self) -> SubmittedForm | None:
-        forms = [e for e in self._page.root.descendants() if e.tag == "form" and self._targets(e)]
+        forms = filter(self._targets, self._page.document.find("form"))
         if (form := max(forms, key=self._likeness, default=None)) is None:
             return None
-        fields, button = hidden_values(self._page.root, form), self._button(form)
+        fields, button = hidden_values(self._page.document, form), self._button(form)
         # A server may rely on the order of repeated fields that alternate, which a record loses.
         if fields and isinstance(self._step.body, dict) and self._has_sent_hidden(form):
             for place in map(HiddenFields, self._selectors(form)):
@@ -107,7 +108,8 @@ class _FormSearch:
 
     def _targets(self, form: Element) -> list[str]:
         """Return the queries with which a form or its buttons lead to the path of the write."""
-        buttons = (each.attributes.get("formaction") for each in form.descendants())
+        controls = controls_of(self._page.document, form)
+        buttons = (each.attributes.get("formaction") for each in controls)
         found = []
         for action in (form.attributes.get("action", ""), *filter(None, buttons)):
             with suppress(ValueError):
@@ -118,14 +120,14 @@ class _FormSearch:
 
     def _likeness(self, form: Element) -> tuple[int, ...]:
         """Several forms may have one target, such as those for a login and for a sign-up."""
-        names = {each.attributes.get("name") for each in controls_of(self._page.root, form)}
+        names = {each.attributes.get("name") for each in controls_of(self._page.document, form)}
         query = {(slot.name, self._value(slot)) for _, slot in self._step.query}
         in_query = max(len(query.intersection(parse_qsl(each))) for each in self._targets(form))
         shared = len(names.intersection(self._sent))
         return in_query, shared, self._has_sent_hidden(form), -len(names)
 
     def _has_sent_hidden(self, form: Element) -> bool:
-        hidden = hidden_values(self._page.root, form).items()
+        hidden = hidden_values(self._page.document, form).items()
         return all(self._is_unchanged(_first(self._sent.get(name)), each) for name, each in hidden)
 
     def _is_unchanged(self, sent: object, value: object) -> bool:
@@ -160,7 +162,7 @@ class _FormSearch:
         yield "form"
 
     def _button(self, form: Element) -> str:
-        buttons = list(filter(_submits, controls_of(self._page.root, form)))
+        buttons = list(filter(_submits, controls_of(self._page.document, form)))
         pressed = [each for each in buttons if self._was_pressed(each)]
         unnamed = [each for each in buttons if "name" not in each.attributes]
         candidates = pressed or unnamed or buttons
