@@ -135,7 +135,7 @@ class HostAdmission:
         with self._changed:
             self._waiting.append(slot)
             # Replays go first, or each would wait for a whole round of new schedules.
-            # The later stages have their shares of the workers, so they need no order here.
+            # The later stages have their shares of the threads, so they need no order here.
             self._waiting.sort(key=lambda e: (min(e.priority, Priority.POINTS), not e.alone))
         while not cancelled():
             with self._changed:

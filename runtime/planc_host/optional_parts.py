@@ -46,7 +46,7 @@ BACKENDS = {
 # Programs that run with `python -m`
 DOCTOR = f"{_RUNTIME}.doctor"
 PORTABLE_DOCTOR = f"{_RUNTIME}.portable_doctor"
-FIXTURE_WORKER = f"{_COMPILER}.cli.fixture_worker"
+FIXTURE_PROCESS = f"{_COMPILER}.cli.fixture_process"
 
 # Compose
 load_stack = Entry(f"{_COMPILER}.compose.stack_loader:load_used_stack")
@@ -85,7 +85,7 @@ dask_executor = Entry(f"{_COMPILER}.dask.dask_executor:DaskExecutor")
 # Loads, workers and builds on real backends
 drive_in_processes = Entry(f"{_RUNTIME}.process_pool:drive_in_processes")
 namespace_hosts = Entry(f"{_RUNTIME}.namespace_hosts:NamespaceHosts")
-guard_worker = Entry(f"{_RUNTIME}.backends.external.audit_filter:guard_worker")
+guard_python_process = Entry(f"{_RUNTIME}.backends.external.audit_filter:guard_python_process")
 loss_in_restart = Entry(f"{_RUNTIME}.databases.server_memory:loss_in_restart")
 withheld_changes = Entry(f"{_RUNTIME}.linux.netns.file_view.withheld:WithheldChanges")
 compiled_forms = Entry(f"{_RUNTIME}.linux.netns.file_view.withheld:compiled_forms")

@@ -19,7 +19,7 @@ def pod_fault_targets(plan: m.Plan, scenario: m.Scenario) -> dict[str, tuple[str
 def user_code(plan: m.Plan, scenario: m.Scenario) -> tuple[str | m.Client, ...]:
     """Return the Python functions and clients that a scenario may run, sorted by name.
 
-    There are none if the worker process of the probes can do all of it, which saves a second one.
+    There are none if the Python process of the probes can do all of it, which saves a second one.
     """
     own, implied = tuple(m.walk_scenario(plan, scenario)), _implied_steps(plan, scenario)
     services = (each for each in plan.declarations if isinstance(each, m.Service))

@@ -1,4 +1,4 @@
-"""Parser of the stacks that Go, the JVM and Python's faulthandler print for all threads."""
+"""Parser of the stack traces that Go, the JVM and Python's faulthandler print for all threads."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ class Frame(NamedTuple):
     """0 if it is unknown, as at the entry of a method that JaCoCo measures."""
 
 
-class Stack(NamedTuple):
+class StackTrace(NamedTuple):
     state: str
     """The runtime's word for what the thread waits for, if it has one."""
     frames: tuple[Frame, ...]
@@ -29,7 +29,7 @@ _FORMATS = {
         r"^goroutine [1-9]\d* [^\[\n]*\[([^,\]]*).*:$",
         r"^(?:\S*/)?(?P<function>\S+)\(.*\)\n\t(?P<file>.+):(?P<line>\d+)\b",
     ),
-    # The JVM's report of a deadlock repeats some stacks, but without a state.
+    # The JVM's report of a deadlock repeats some stack traces, but without a state.
     Language.JAVA: (
         r"^ +java\.lang\.Thread\.State: (\w+).*$",
         r"^\tat (?P<function>\S+)\((?:\S*/)?(?P<file>[^:\s]+)(?::(?P<line>\d+))?\)",
@@ -52,13 +52,13 @@ def omits_virtual_threads(dump: StackDump) -> bool:
     return dump.language is Language.JAVA and bool(_VIRTUAL_THREAD_HELPER.search(dump.text))
 
 
-def parse_stacks(dump: StackDump) -> Iterator[Stack]:
+def parse_stack_traces(dump: StackDump) -> Iterator[StackTrace]:
     heading, frame = (re.compile(each, re.MULTILINE) for each in _FORMATS[dump.language])
     _, *parts = heading.split(dump.text.replace("\r\n", "\n"))
     for state, text in zip(parts[::2], parts[1::2], strict=True):
         matches = frame.finditer(text.partition("\n\n")[0].rpartition(_COVERAGE_HOOK)[2])
         if frames := tuple(_frame(each, dump.language) for each in matches):
-            yield Stack(state, frames)
+            yield StackTrace(state, frames)
 
 
 def _frame(match: re.Match[str], language: Language) -> Frame:

@@ -290,13 +290,13 @@ class Lifecycle:
         await self.monitors.close()
         try:
             # Nothing watches for exits any more, and a node that waits for a mock still does.
-            await self._take_stacks()
+            await self._take_stack_traces()
         finally:
             if self.mocks is not None:
                 await self.mocks.close()
             await self.user_code.close()
 
-    async def _take_stacks(self) -> None:
+    async def _take_stack_traces(self) -> None:
         """Show where the nodes hang that were silent, or that did not get ready after a restart."""
         summary = self.recorder.summary
         is_unread = (
@@ -307,6 +307,6 @@ class Lifecycle:
         from planc_runtime.engine.summary.hanging_nodes import hanging_nodes
 
         if hung := hanging_nodes(self.topology.nodes(), summary, self.oplog.history.operations):
-            from planc_runtime.engine.summary.hang_stacks import describe_hangs
+            from planc_runtime.engine.summary.hang_traces import describe_hangs
 
             summary.stacks = await describe_hangs(hung, self.config)

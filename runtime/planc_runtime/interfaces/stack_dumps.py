@@ -18,5 +18,5 @@ class StackDump(NamedTuple):
 class DumpsStacks(Protocol):
     """Only a node that planc has started, and is about to discard, may have this capability."""
 
-    async def kill_with_stacks(self) -> list[StackDump]:
-        """Save the coverage, take the stacks and kill the node. Its log stays as it was."""
+    async def kill_with_stack_traces(self) -> list[StackDump]:
+        """Save the coverage, take the stack traces and kill the node. Its log stays as it was."""

@@ -1,4 +1,4 @@
-"""The hosts of a worker for user code, on a test network that consists of namespaces."""
+"""The hosts of a Python process for user code, on a test network that consists of namespaces."""
 
 from __future__ import annotations
 

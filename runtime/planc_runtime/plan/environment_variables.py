@@ -33,7 +33,7 @@ class EnvironmentVariable(Expr):
 
 def env(name: str) -> Expr:
     """Return the value of a variable in planc's environment, which is redacted from the results."""
-    # Another process, such as a worker of a load, may be the only one to evaluate it.
+    # Another process, such as one that drives a load, may be the only one to evaluate it.
     SECRETS.add_variable(name)
     return EnvironmentVariable(name)
 

@@ -1,8 +1,8 @@
 """The load generator, which chooses operations, schedules them on clients and times them.
 
-With `processes N`, each of N forked workers drives a share of the clients. The workers draw values
+With `processes N`, each of N forked processes drives a share of the clients. They draw values
 and process numbers from different residue classes, so they never collide. Their histories are
-merged by the monotonic clock when the block ends. Python and SQL clients use N user-code worker
+merged by the monotonic clock when the block ends. Python and SQL clients use N Python
 processes instead.
 """
 

@@ -127,7 +127,7 @@ def test_everything_in_the_registry_exists():
     programs = (
         optional_parts.DOCTOR,
         optional_parts.PORTABLE_DOCTOR,
-        optional_parts.FIXTURE_WORKER,
+        optional_parts.FIXTURE_PROCESS,
     )
     for module in (*optional_parts.VERBS.values(), *programs):
         assert find_spec(module), module

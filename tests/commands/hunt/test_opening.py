@@ -216,8 +216,8 @@ def test_dependencies_whose_nodes_have_the_same_name_get_a_scenario_each():
 
 def test_a_control_that_fails_without_faults_is_its_own_only_suspect():
     _, trials, _ = hunt(lambda *_: PASSED)
-    control = replace(trials[0], schedule=(), earlier=())
+    comparison = replace(trials[0], schedule=(), earlier=())
 
-    assert control.episode is not None
-    [failure] = failures_of(control, failed())
-    assert list(suspects(failure)) == [control]
+    assert comparison.episode is not None
+    [failure] = failures_of(comparison, failed())
+    assert list(suspects(failure)) == [comparison]

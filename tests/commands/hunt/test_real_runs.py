@@ -164,7 +164,7 @@ def test_two_interrupts_leave_the_failure_as_a_plan(write) -> None:
             time.sleep(1.5 * SAME_STOP_WITHIN)
         output = hunt.communicate()[0]
     assert hunt.returncode == 1, output
-    # The signals may arrive during the shrinking, the replays or the controls.
+    # The signals may arrive during the shrinking, the replays or the comparison runs.
     assert ", because the hunt ended" in findings()[0].read_text()
 
 

@@ -187,7 +187,7 @@ def test_a_real_failure_keeps_the_full_length_of_the_fault_that_it_needs(stack) 
 
     assert finding.trial.schedule == (needed,)
     assert "It failed in 3 of 3 runs." in finding.plan.text
-    assert len(runs) <= 11  # Seven shrink it, three replay it, and one is the control.
+    assert len(runs) <= 11  # Seven shrink it, three replay it, and one is the comparison run.
 
 
 def test_a_stall_of_an_own_node_can_outlast_a_lease(stack) -> None:

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from tests.support.compose_oracle import write_files
 
-from planc.optional.lsp.diagnostics_worker import ProjectChecker
+from planc.optional.lsp.diagnostics_process import ProjectChecker
 from planc.optional.lsp.navigation import definition
 from planc.optional.lsp.project_index import Project
 from planc.optional.lsp.rename_symbol import RenameError, prepare

@@ -11,7 +11,7 @@ import pytest
 from planc_runtime.checkers.log_backtraces import last_message
 from planc_runtime.checkers.stack_dump_parser import Frame, Stack
 from planc_runtime.code_coverage.source_tree import SourceTree
-from planc_runtime.engine.summary.hang_stacks import describe_hangs, grouped_stacks
+from planc_runtime.engine.summary.hang_traces import describe_hangs, grouped_stack_traces
 from planc_runtime.interfaces.stack_dumps import StackDump
 from planc_vocabulary.source_languages import Language
 from support.coverage_projects import planc, reported, require_tools, shell, write
@@ -136,14 +136,16 @@ def test_a_missing_stack_is_mentioned(project):
     }
     cluster c { nodes 1 of app }"""
     summary = project.run(text, "crash n1; start n1; expect ready(n1)", "local")
-    assert summary.stacks == ["no stack of n1 could be taken: it has no Go, Java or Python process"]
+    assert summary.stacks == [
+        "no stack trace of n1 could be taken: it has no Go, Java or Python process"
+    ]
 
 
 def test_a_library_file_of_the_same_name_is_not_the_project(tmp_path):
     write(tmp_path, {"server.go": "package main\n\n"})
     own = Frame("main.put", "/image/server.go", 2)
     stacks = [Stack("select", (Frame("http.serve", "net/http/server.go", e), own)) for e in (1, 2)]
-    lines = list(grouped_stacks(stacks, SourceTree(tmp_path)))
+    lines = list(grouped_stack_traces(stacks, SourceTree(tmp_path)))
     assert lines == ["2 threads (select):", "  server.go:2  main.put"]
 
 
@@ -155,7 +157,7 @@ def test_the_stacks_of_a_crashed_python_do_not_hide_its_message():
 
 def account_of(dump, folder):
     class Process:
-        async def kill_with_stacks(self):
+        async def kill_with_stack_traces(self):
             return [dump]
 
     node = SimpleNamespace(display_name="n1", external=False, running=True, node=Process())

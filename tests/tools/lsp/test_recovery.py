@@ -11,7 +11,7 @@ import pytest
 pytest.importorskip("pygls", reason="pip install -e '.[lsp]'")
 
 from planc.diagnostics import Diagnostic
-from planc.optional.lsp.diagnostics_worker import ProjectChecker
+from planc.optional.lsp.diagnostics_process import ProjectChecker
 from planc.optional.lsp.document import Document
 from planc.optional.lsp.hover import hover
 from planc.optional.lsp.outline import Outline

@@ -14,7 +14,7 @@ import pytest
 
 pytest.importorskip("pygls", reason="pip install -e '.[lsp]'")
 
-from planc.optional.lsp.diagnostics_worker import LENGTH, Request
+from planc.optional.lsp.diagnostics_process import LENGTH, Request
 from tools.lsp.conftest import LIBRARY, PLAN
 from tools.lsp.rpc_client import Gone, Wire, place, session
 
@@ -225,14 +225,14 @@ def test_a_worker_that_dies_is_replaced(tmp_path: Path) -> None:
 
 STUCK = """
 import sys, time
-from planc.optional.lsp import diagnostics_worker
+from planc.optional.lsp import diagnostics_process
 
 def check(self, texts, paths):
     print("begun", flush=True, file=sys.stderr)
     time.sleep(1000)
 
-diagnostics_worker.ProjectChecker.check = check
-diagnostics_worker.serve()
+diagnostics_process.ProjectChecker.check = check
+diagnostics_process.serve()
 """
 
 

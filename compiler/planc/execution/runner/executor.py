@@ -3,7 +3,7 @@
 A job is a `RunRequest`, and runs as one pytest session: in a new process, in a fork, or in the
 runner of its backend. For example, `planc mutate` runs one job for each planted bug:
 
-    with Executor(MUTANT, root, workers=4) as executor:
+    with Executor(MUTANT, root, threads=4) as executor:
         results = executor.map(executor.run, requests)
 """
 
@@ -56,13 +56,13 @@ class Executor(ExitStack):
         purpose: Purpose,
         root: Path,
         *,
-        workers: int = 1,
+        threads: int = 1,
         forks: bool = False,
         terminal: Terminal | None = None,
         meanwhile: Callable[[], None] = lambda: None,
     ) -> None:
         super().__init__()
-        self.purpose, self.workers = purpose, workers
+        self.purpose, self.threads = purpose, threads
         self._root, self._forks = root.absolute(), forks
         self._terminal, self._meanwhile = terminal, meanwhile
         self._fork_server: ForkServer | None = None
@@ -115,14 +115,14 @@ class Executor(ExitStack):
             self._sessions.discard(session)
 
     def map(self, work: Callable[[Item], Outcome], items: Iterable[Item]) -> list[Outcome]:
-        """Call a function that runs jobs, for `workers` items at a time. Raises UsageError."""
+        """Call a function that runs jobs, for `threads` items at a time. Raises UsageError."""
         from concurrent.futures import ThreadPoolExecutor
 
         def unless_stopped(item: Item) -> Outcome:
             self.check()
             return work(item)
 
-        with ThreadPoolExecutor(self.workers) as pool:
+        with ThreadPoolExecutor(self.threads) as pool:
             outcomes = list(pool.map(unless_stopped, items))
         self.check()
         return outcomes
@@ -158,7 +158,7 @@ class Executor(ExitStack):
 
         with self._lock:
             if self._shared is None:
-                folder = new_shared_folder(self.workers)
+                folder = new_shared_folder(self.threads)
                 path = self.enter_context(writable(folder, Path(tempfile.gettempdir())))
                 self._shared = SharedFolder(path)
         return str(self._shared.path)

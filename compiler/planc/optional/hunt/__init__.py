@@ -8,7 +8,7 @@
     trials      runs the plans, and reads their results
     findings    confirms, shrinks and saves the failures
 
-`search` lists the stages, `stages` shares the workers among them, and `time_budget` limits them.
+`search` lists the stages, `stages` shares the threads among them, and `time_budget` limits them.
 `overview` introduces a hunt, `summary` reports on it, and `corpus` lets the next one continue.
 `planc run --shrink` enters at the last step, through `failed_run_shrinking`.
 """

@@ -51,7 +51,7 @@ class HuntRequest:
     backend: str = "sim"
     seconds: float | None = None
     schedules: int | None = None
-    workers: int | None = None
+    threads: int | None = None
     allow_hosts: tuple[str, ...] = ()
     dask_address: str | None = None
     planted_bug: str | None = None
@@ -148,19 +148,19 @@ class Hunt:
                 local_executor(
                     self._project,
                     request.backend,
-                    workers=request.workers,
+                    threads=request.threads,
                     allow_hosts=request.allow_hosts,
                 )
             )
             local.on_notice = observer.notice
             executor: TrialExecutor = local
-            workers = local.workers
+            threads = local.threads
             if request.dask_address is not None:
                 from planc.optional.hunt.trials.dask_executor import DaskTrialExecutor
 
                 remote = DaskTrialExecutor(self._project, request.dask_address, request.backend)
                 executor = stack.enter_context(closing(remote))
-                workers = remote.threads
+                threads = remote.threads
             seconds = request.seconds or (None if request.schedules else DEFAULT_SECONDS)
             budget = Budget(request.schedules, seconds, request.started, request.backend == "sim")
             stack.enter_context(on_stop_signal(executor.stop))
@@ -182,7 +182,7 @@ class Hunt:
             search.stats.known_states = frozenset(
                 self._corpus.coverage.states if self._corpus else ()
             )
-            workers = request.workers or workers
+            threads = request.threads or threads
             search.step_overlaps = OverlapStage(
                 self._overlaps,
                 local,
@@ -190,7 +190,7 @@ class Hunt:
                 request.planted_bug,
                 self._project.reports(None) / "hunted" / "overlaps",
             ).step
-            return search.run(workers, observer.tick, first_only=request.first_only)
+            return search.run(threads, observer.tick, first_only=request.first_only)
 
 
 def _parts(request: HuntRequest) -> list[Part]:

@@ -1,4 +1,4 @@
-"""Main loop of `planc hunt`: the list of its stages, and the workers that run them.
+"""Main loop of `planc hunt`: the list of its stages, and the threads that run them.
 
 After the finding of `--first`, only confirmations and reductions go on.
 """
@@ -109,7 +109,7 @@ class Search:
 
     def run(
         self,
-        workers: int,
+        threads: int,
         on_tick: Callable[[HuntStats], None] = lambda _: None,
         *,
         first_only: bool = False,
@@ -117,11 +117,11 @@ class Search:
         """Search until the budget is spent or the executor is stopped."""
         self.runner.first_only = first_only
         if not self.runner.budget.is_reproducible:
-            limit = workers if self._backend == "local" else _MAX_CONTAINER_CLUSTERS
-            self._episodes.spread(min(quota(_OPENING_SHARE, workers), limit))
-        dispatcher = Dispatcher(self._stages(workers), workers)
-        with ThreadPoolExecutor(workers, "worker") as pool:
-            pending = {pool.submit(dispatcher.work) for _ in range(workers)}
+            limit = threads if self._backend == "local" else _MAX_CONTAINER_CLUSTERS
+            self._episodes.spread(min(quota(_OPENING_SHARE, threads), limit))
+        dispatcher = Dispatcher(self._stages(threads), threads)
+        with ThreadPoolExecutor(threads, "hunt") as pool:
+            pending = {pool.submit(dispatcher.work) for _ in range(threads)}
             try:
                 while pending:
                     on_tick(self.stats)
@@ -133,12 +133,12 @@ class Search:
                 raise
         return self.stats
 
-    def _stages(self, workers: int) -> list[Stage]:
-        """Return the stages in the order in which they get a free worker."""
+    def _stages(self, threads: int) -> list[Stage]:
+        """Return the stages in the order in which they get a free thread."""
         runner, schedules = self.runner, self.schedules
         order = None if self.stats.only_points else schedules.order
         opening = OpeningStage(self._episodes, runner, self.triage, schedules)
-        points = PointsTurns(self._points, runner, order, workers)
+        points = PointsTurns(self._points, runner, order, threads)
         return [
             Stage(self.triage.confirm_saved, 1.0),
             Stage(opening.step, _OPENING_SHARE),

@@ -1,4 +1,4 @@
-"""The stages of a hunt as its workers see them, and the loop in which the workers share them."""
+"""The stages of a hunt as its threads see them, and the loop in which the threads share them."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 _POLL_SECONDS = 0.25
-"""A stage can become due because time has passed, which no other worker announces."""
+"""A stage can become due because time has passed, which no other thread announces."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -17,28 +17,28 @@ class Stage:
     step: Callable[[], bool]
     """Does one piece of the stage's work, usually one run. Returns False if none is due."""
     share: float
-    """The share of the workers that the stage gets while the other stages have work too."""
+    """The share of the threads that the stage gets while the other stages have work too."""
 
 
-def quota(share: float, workers: int) -> int:
-    return math.ceil(share * workers)
+def quota(share: float, threads: int) -> int:
+    return math.ceil(share * threads)
 
 
 class Dispatcher:
-    """Gives a free worker to the first stage that has work and is below its share, or else to the
+    """Gives a free thread to the first stage that has work and is below its share, or else to the
     first that has work.
     """
 
-    def __init__(self, stages: Sequence[Stage], workers: int) -> None:
+    def __init__(self, stages: Sequence[Stage], threads: int) -> None:
         self._stages = stages
-        self._workers = workers
+        self._threads = threads
         self._changed = threading.Condition()
         self._running: Counter[Stage] = Counter()
         self._busy = self._steps = 0
         self._is_over = False
 
     def work(self) -> None:
-        """Run steps until no stage has work and no other worker can create any."""
+        """Run steps until no stage has work and no other thread can create any."""
         while True:
             with self._changed:
                 if self._is_over:
@@ -59,7 +59,7 @@ class Dispatcher:
                         self._changed.notify_all()
 
     def _step_within_share(self) -> bool:
-        return any(self._step(each, quota(each.share, self._workers)) for each in self._stages)
+        return any(self._step(each, quota(each.share, self._threads)) for each in self._stages)
 
     def _step(self, stage: Stage, limit: float = math.inf) -> bool:
         with self._changed:

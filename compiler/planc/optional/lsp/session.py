@@ -15,8 +15,8 @@ from planc.config import MARKERS, find_root
 from planc.diagnostics import Diagnostic
 from planc.optional.lsp.buffers import Buffer
 from planc.optional.lsp.diagnostic_conversion import diagnostic
-from planc.optional.lsp.diagnostics_worker import CheckResult, Request
-from planc.optional.lsp.diagnostics_worker_client import CheckFailed, DiagnosticsClient
+from planc.optional.lsp.diagnostics_client import CheckFailed, DiagnosticsClient
+from planc.optional.lsp.diagnostics_process import CheckResult, Request
 from planc.optional.lsp.positions import Encoding, PositionMap
 from planc.optional.lsp.project_index import Project
 from planc_host import bundled_libraries

@@ -15,19 +15,19 @@ from planc.execution.runner.request import RunRequest
 
 @contextmanager
 def mutant_executor(
-    base: RunRequest, workers: int | None, *, in_copies: bool = False
+    base: RunRequest, threads: int | None, *, in_copies: bool = False
 ) -> Iterator[Executor]:
     """Provide the executor for the backend of `base`, and stop it on Ctrl-C."""
     is_simulated = base.backend == "sim"
     # Real processes would compete for the host's CPUs, and gain little from a fork server.
-    workers = workers or ((os.cpu_count() or 1) if is_simulated else 1)
-    executor = Executor(MUTANT, base.root, workers=workers, forks=is_simulated and not in_copies)
+    threads = threads or ((os.cpu_count() or 1) if is_simulated else 1)
+    executor = Executor(MUTANT, base.root, threads=threads, forks=is_simulated and not in_copies)
     with executor, on_stop_signal(executor.stop):
         yield executor
 
 
-def on_all_workers(request: RunRequest, executor: Executor) -> RunRequest:
+def on_all_threads(request: RunRequest, executor: Executor) -> RunRequest:
     """Spread the real scenarios of a job that runs by itself, such as the healthy run."""
-    if executor.workers == 1 or request.backend == "sim":
+    if executor.threads == 1 or request.backend == "sim":
         return request
-    return replace(request, pytest_args=(*request.pytest_args, "-n", str(executor.workers)))
+    return replace(request, pytest_args=(*request.pytest_args, "-n", str(executor.threads)))

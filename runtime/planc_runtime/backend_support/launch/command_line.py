@@ -57,7 +57,7 @@ def environment(launch: Launch, directory: Path) -> dict[str, str]:
     temporary = temporary_variables() if launch.sandbox is None else {}
     env = {**parent_env, **temporary, **launch.env, **_search_variables(launch)}
     env.setdefault("PYTHONUNBUFFERED", "1")
-    # Without it, Python cannot print the stacks of a node that hangs.
+    # Without it, Python cannot print the stack traces of a node that hangs.
     env.setdefault("PYTHONFAULTHANDLER", "1")
     if launch.sandbox is not None and launch.cwd is not None:
         env["PWD"] = str(launch.cwd)

@@ -74,7 +74,10 @@ class ReadPace:
         return self._slots if self.is_on else nullcontext()
 
     async def for_each(
-        self, keys: Iterator[T], read: Callable[[T], Awaitable[None]], workers: int = CONCURRENCY
+        self,
+        keys: Iterator[T],
+        read: Callable[[T], Awaitable[None]],
+        concurrency: int = CONCURRENCY,
     ) -> None:
         """Read keys concurrently. Each is drawn only when its read can start."""
 
@@ -85,7 +88,7 @@ class ReadPace:
                         return
                     await read(key)
 
-        await run_concurrently(work() for _ in range(workers))
+        await run_concurrently(work() for _ in range(concurrency))
 
     async def read(self, reader: SourceReader, *steps: Step) -> tuple[float, list[Results]]:
         """Make calls in turn until no limiter refuses one. Return their start and their results."""

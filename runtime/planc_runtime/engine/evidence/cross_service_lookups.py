@@ -87,7 +87,7 @@ class Lookups:
                 self._answered.add(key)
                 self.covered_at = ended
 
-        await self.pace.for_each(turns(), look_up, self._workers(steps))
+        await self.pace.for_each(turns(), look_up, self._concurrency(steps))
         self.is_covered = self._answered.issuperset(steps)
         return list(self._latest.values())
 
@@ -108,7 +108,7 @@ class Lookups:
         reads_all = is_due or (watches and self.pace.polls_all(len(steps)))
         return [*wrong, *unread, *(right if reads_all else ())]
 
-    def _workers(self, steps: Mapping[Hashable, Step]) -> int:
+    def _concurrency(self, steps: Mapping[Hashable, Step]) -> int:
         tokens = (each.arguments[0].token for each in steps.values() if each.kind == "call")
         if self.pace.is_on and any(each is not None and not each.once for each in tokens):
             return min(CONCURRENCY, 1 + len(steps) // _LOOKUPS_PER_LOGIN)

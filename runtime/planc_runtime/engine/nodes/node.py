@@ -303,7 +303,7 @@ class ClusterNode:
         return value_of(self.ip6, Scope())
 
     def seen(self) -> NodeSnapshot:
-        """Return a snapshot for user code in a worker process."""
+        """Return a snapshot for user code in a Python process."""
         return NodeSnapshot(
             self.name,
             self.cluster,

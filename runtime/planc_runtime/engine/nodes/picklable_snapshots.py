@@ -1,4 +1,4 @@
-"""Picklable copies of the state of nodes and mock servers, for user code in worker processes."""
+"""Picklable copies of the state of nodes and mock servers, for user code in Python processes."""
 
 from __future__ import annotations
 
@@ -127,7 +127,7 @@ class MockSnapshot:
 
 @dataclass(frozen=True, slots=True)
 class RemoteObject:
-    """A reference to an object that stayed in a worker process, and can be passed back to it."""
+    """A reference to an object that stayed in a Python process, and can be passed back to it."""
 
     number: int = field(compare=False)
     kind: str

@@ -3,7 +3,7 @@ measurements.
 
 Clients, probes and steps share one event loop. A loop that is saturated, or that is denied its CPU,
 sends requests late and reads responses late. This looks like latency, timeouts or low throughput of
-the system under test. Worker processes that run the user's Python clients monitor themselves in the
+the system under test. Python processes that run the user's Python clients monitor themselves in the
 same way.
 """
 
@@ -48,8 +48,8 @@ class OverloadMonitor:
         """The periods in which the nodes, rather than planc, were short of CPU time."""
         self.spans: list[tuple[float, float]] = []
         self._on_span = on_span
-        self.includes_workers = False
-        """True if some spans come from a worker process."""
+        self.includes_plan_python = False
+        """True if some spans come from a Python process."""
 
     def explain_delay(self, since: float) -> str:
         """Describe an overload or CPU contention that may explain a missed deadline, or return
@@ -83,7 +83,9 @@ class OverloadMonitor:
     @property
     def subject(self) -> str:
         return (
-            "planc itself, with the plan's own Python," if self.includes_workers else "planc itself"
+            "planc itself, with the plan's own Python,"
+            if self.includes_plan_python
+            else "planc itself"
         )
 
     def begin(self, world: object = None) -> None:
@@ -94,10 +96,10 @@ class OverloadMonitor:
             self._tasks.append(asyncio.create_task(watch, name="cpu waits"))
 
     def add(self, start: float, end: float) -> None:
-        """Add a span that a worker process reported on the event loop's clock."""
+        """Add a span that a Python process reported on the event loop's clock."""
         clock_offset = self._clock() - asyncio.get_running_loop().time()
         self.spans.append((start + clock_offset, end + clock_offset))
-        self.includes_workers = True
+        self.includes_plan_python = True
 
     async def close(self) -> None:
         for task in self._tasks:

@@ -116,7 +116,7 @@ class MockServer:
         """Do nothing: unlike a node, a mock has no status that a fault could invalidate."""
 
     def seen(self) -> MockSnapshot:
-        """Return a snapshot for user code in a worker process."""
+        """Return a snapshot for user code in a Python process."""
         return MockSnapshot(self._mock.name, self.field("url"), list(self.requests))
 
     async def open(self) -> None:

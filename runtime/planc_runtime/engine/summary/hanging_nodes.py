@@ -1,4 +1,4 @@
-"""Selection of the nodes that seem to hang at the end of a run, and whose stacks are taken."""
+"""The nodes that seem to hang at the end of a run, and whose stack traces are taken."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def hanging_nodes(
 def _has_stopped_answering(
     node: ClusterNode, summary: ScenarioSummary, operations: Sequence[Operation]
 ) -> bool:
-    """A fault of the node itself, such as a pause, explains its silence better than a stack."""
+    """A fault of the node itself, such as a pause, explains its silence without a stack trace."""
     name = node.display_name
     last = list(islice((e for e in reversed(operations) if e.display_node == name), _LAST_REQUESTS))
     if len(last) < _LAST_REQUESTS or any(e.reply_class is not ReplyClass.TIMEOUT for e in last):

@@ -1,4 +1,4 @@
-"""Dispatcher that runs user code in this process or in a worker process, depending on the
+"""Dispatcher that runs user code in this process or in a Python process, depending on the
 backend.
 """
 
@@ -46,16 +46,20 @@ from planc_runtime.plan.scenario_requirements import requirements_of
 from planc_runtime.plan.scope import Scope
 
 if TYPE_CHECKING:
-    from planc_runtime.engine.usercode.worker_client import WorkerClient, WorkerProcess
+    from planc_runtime.engine.usercode.python_process_client import (
+        PythonProcess,
+        PythonProcessClient,
+    )
 
 _OWN_PACKAGES = ("planc_libraries", "planc_runtime")
-_WORKER_ENV = {"PYTHONUNBUFFERED": "1", "PYTHONFAULTHANDLER": "1"}
-"""These settings preserve the worker's output and stack trace if it crashes."""
+_PYTHON_ENV = {"PYTHONUNBUFFERED": "1", "PYTHONFAULTHANDLER": "1"}
+"""These settings preserve the Python process's output and stack trace if it crashes."""
 _BOOTSTRAP_CODE = (
     "import json, sys; sys.path[:] = json.loads(sys.argv.pop(1));"
     "from planc_host import startup_tuning as tuning;"
     "tuning.postpone_collections(); tuning.defer_dataclass_methods();"
-    "from planc_runtime.engine.usercode.worker import main; tuning.resume_collections(); main()"
+    "from planc_runtime.engine.usercode.python_process import main; "
+    "tuning.resume_collections(); main()"
 )
 
 
@@ -75,19 +79,19 @@ class UserCode:
     time_limit: TimeLimit
 
     def __post_init__(self) -> None:
-        self._uses_workers = isinstance(self.topology.world, CanExec)
-        """True if user code runs in worker processes."""
+        self._uses_processes = isinstance(self.topology.world, CanExec)
+        """True if user code runs in Python processes."""
         self._prepared = False
         """True once the world has been prepared for user code in this process."""
-        self._workers: dict[tuple[str, int], asyncio.Task[WorkerClient]] = {}
-        self._drivers: set[tuple[WorkerClient, str]] = set()
+        self._pythons: dict[tuple[str, int], asyncio.Task[PythonProcessClient]] = {}
+        self._drivers: set[tuple[PythonProcessClient, str]] = set()
         self._folders: dict[tuple[str | Sequence[str], ...], list[Path]] = {}
         """Cache of search paths, because a status function needs one at every poll."""
 
     @property
     def runs_only_probes(self) -> bool:
-        """Whether the worker of the probes is the only one so far."""
-        return self._workers.keys() == {(OBSERVER, 0)}
+        """Whether the Python process of the probes is the only one so far."""
+        return self._pythons.keys() == {(OBSERVER, 0)}
 
     def _prepare_in_process(self) -> None:
         """Prepare the world for user code that runs in this process."""
@@ -107,10 +111,10 @@ class UserCode:
             env(name).value(Scope())
         requirements = requirements_of(self.config.declaration.body)
         probes = [(e, each) for e in dict.fromkeys(services) for each in probe_functions(e)]
-        if self._uses_workers and probes and (requirements.clients or requirements.functions):
-            # The second worker starts while the first one imports.
+        if self._uses_processes and probes and (requirements.clients or requirements.functions):
+            # The second Python process starts while the first one imports.
             for host in (TESTER, OBSERVER):
-                self._start_worker(host)
+                self._start_python(host)
         for client in requirements.clients:
             assert client.python is not None
             search_path = self.folders(client.folder)
@@ -143,8 +147,8 @@ class UserCode:
     ) -> None:
         """Import one reference in the process that will run it."""
         if isinstance(self.topology.world, CanExec):
-            worker = await self._worker(host)
-            await worker.ask("find", reference, _path_strings(folders), operations, doing=reference)
+            python = await self._python(host)
+            await python.ask("find", reference, _path_strings(folders), operations, doing=reference)
             return
         self._prepare_in_process()
         if operations is None:
@@ -165,13 +169,13 @@ class UserCode:
 
     async def _call(self, reference: str, arguments: Sequence[Any], folder: str, host: str) -> Any:
         folders = self.folders(folder)
-        if not self._uses_workers:
+        if not self._uses_processes:
             self._prepare_in_process()
             return await call_function(reference, arguments, folders)
-        worker = await self._worker(host)
+        python = await self._python(host)
         request_args = (reference, list(arguments), _path_strings(folders))
         try:
-            return await worker.ask("call", HOST.get(), *request_args, doing=f"python {reference}")
+            return await python.ask("call", HOST.get(), *request_args, doing=f"python {reference}")
         except NoResponse as cancelled:
             message = f"python {reference}: {cancelled}"
             raise UserCodeFailed(message, reference, "CancelledError") from None
@@ -179,17 +183,17 @@ class UserCode:
     async def check_history(
         self, prop: str, history: History, reference: str, folders: Sequence[Path]
     ) -> Verdict | None:
-        """Check a history with a user-defined model in a worker. Return None if there are no
-        workers.
+        """Check a history with a user-defined model in a Python process. Return None if there are
+        no Python processes.
         """
         if not isinstance(self.topology.world, CanExec):
             self._prepare_in_process()
             return None
-        worker = await self._worker(TESTER)
+        python = await self._python(TESTER)
         seed = self.config.rng("power", prop).getrandbits(64)
         request_args = (prop, history, reference, _path_strings(folders), seed)
         async with self.time_limit.calling(reference, is_search=True):
-            verdict: Verdict = await worker.ask(
+            verdict: Verdict = await python.ask(
                 "check_history", *request_args, doing=f"the model {reference}"
             )
         return verdict
@@ -202,9 +206,10 @@ class UserCode:
         part: int = 0,
         host: str = TESTER,
     ) -> ClientSpec:
-        """Return a client specification with its Python class, or with a transport to its worker.
+        """Return a client specification with its Python class, or with a transport to its Python
+        process.
 
-        Each `part` of a load has its own worker process, and so has each calling `host`.
+        Each `part` of a load has its own Python process, and so has each calling `host`.
         """
         if not isinstance(self.topology.world, CanExec):
             if spec.over == "sql":
@@ -213,62 +218,62 @@ class UserCode:
             self._prepare_in_process()
             methods = [name for name, each in spec.operations.items() if each.flow is None]
             return replace(spec, python=load_client(reference, folders, methods))
-        worker = partial(self._worker, host, part)
+        python = partial(self._python, host, part)
         from planc_runtime.engine.usercode.remote_transport import RemoteTransport
 
         if spec.over != "sql":
             return replace(
                 spec,
-                transport=lambda of: RemoteTransport(of, reference, _path_strings(folders), worker),
+                transport=lambda of: RemoteTransport(of, reference, _path_strings(folders), python),
             )
-        worker = partial(self._worker_with, reference, folders, host, part)
+        python = partial(self._python_with, reference, folders, host, part)
         from planc_runtime.clients.sql import DRIVER, SqlTransport, driver_of
 
         return replace(
             spec,
             driver=reference.partition(":")[0],
             transport=lambda of: SqlTransport(
-                of, RemoteTransport(driver_of(of), DRIVER, _path_strings(folders), worker)
+                of, RemoteTransport(driver_of(of), DRIVER, _path_strings(folders), python)
             ),
         )
 
     async def close(self) -> None:
-        """Stop the worker processes, including any calls in progress."""
-        workers, self._workers = self._workers, {}
-        for start_task in workers.values():
+        """Stop the Python processes, including any calls in progress."""
+        pythons, self._pythons = self._pythons, {}
+        for start_task in pythons.values():
             if start_task.done() and start_task.exception() is None:
                 await start_task.result().close()
             else:
                 start_task.cancel()
 
-    async def _worker(self, host: str, part: int = 0) -> WorkerClient:
-        """Return the client of a worker process, starting the process on first use."""
-        return await asyncio.shield(self._start_worker(host, part))
+    async def _python(self, host: str, part: int = 0) -> PythonProcessClient:
+        """Return the client of a Python process, starting the process on first use."""
+        return await asyncio.shield(self._start_python(host, part))
 
-    def _start_worker(self, host: str, part: int = 0) -> asyncio.Task[WorkerClient]:
-        start_task = self._workers.get((host, part))
+    def _start_python(self, host: str, part: int = 0) -> asyncio.Task[PythonProcessClient]:
+        start_task = self._pythons.get((host, part))
         if start_task is None or (start_task.done() and _is_lost(start_task)):
-            start_task = self._workers[host, part] = asyncio.create_task(self._open(host, part))
+            start_task = self._pythons[host, part] = asyncio.create_task(self._open(host, part))
         return start_task
 
-    async def _worker_with(
+    async def _python_with(
         self, driver: str, folders: Sequence[Path], host: str, part: int
-    ) -> WorkerClient:
-        """Return the client of a worker process that has imported a SQL driver."""
-        worker = await self._worker(host, part)
-        if (worker, driver) not in self._drivers:
-            await worker.ask("find", driver, _path_strings(folders), None, doing=driver)
-            self._drivers.add((worker, driver))
-        return worker
+    ) -> PythonProcessClient:
+        """Return the client of a Python process that has imported a SQL driver."""
+        python = await self._python(host, part)
+        if (python, driver) not in self._drivers:
+            await python.ask("find", driver, _path_strings(folders), None, doing=driver)
+            self._drivers.add((python, driver))
+        return python
 
-    async def _open(self, host: str, part: int) -> WorkerClient:
+    async def _open(self, host: str, part: int) -> PythonProcessClient:
         world = self.topology.world
         assert isinstance(world, CanExec)
         name = f"{host}-{part + 1}" if part else host
         log = self.config.folder.absolute() / "logs" / f"python-of-{name}.log"
-        from planc_runtime.engine.usercode.worker_client import WorkerClient
+        from planc_runtime.engine.usercode.python_process_client import PythonProcessClient
 
-        worker = WorkerClient(
+        python = PythonProcessClient(
             name,
             log,
             self.oplog.history,
@@ -277,14 +282,14 @@ class UserCode:
             on_overload=self.overload.add,
         )
 
-        async def begin(path: str) -> WorkerProcess:
+        async def begin(path: str) -> PythonProcess:
             argv = (sys.executable, "-P", "-c", _BOOTSTRAP_CODE, json.dumps(sys.path), path)
             files_folder = str((self.config.folder / FILES).absolute())
-            env = {**_WORKER_ENV, FILES_VARIABLE: files_folder}
+            env = {**_PYTHON_ENV, FILES_VARIABLE: files_folder}
             return await world.exec_command(host, HostCommand(argv, log, env=env))
 
-        await worker.open(self.config.folder, begin, world.open_socket_channel())
-        return worker
+        await python.open(self.config.folder, begin, world.open_socket_channel())
+        return python
 
     def folders(self, first: str = "") -> Sequence[Path]:
         """Return the search path for user modules.
@@ -306,7 +311,7 @@ class UserCode:
         return list(dict.fromkeys(found))
 
 
-def _is_lost(start_task: asyncio.Task[WorkerClient]) -> bool:
+def _is_lost(start_task: asyncio.Task[PythonProcessClient]) -> bool:
     return start_task.exception() is not None or start_task.result().lost is not None
 
 

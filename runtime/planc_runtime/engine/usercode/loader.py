@@ -63,7 +63,7 @@ async def call_function(reference: str, arguments: Sequence[Any], folders: Seque
 
 def error_for(reference: str, error: Exception) -> PlancError:
     """Translate an exception of a user function into the error that the scenario reports."""
-    from unittest import SkipTest  # Imported late, because it would slow down each worker's start.
+    from unittest import SkipTest  # Imported late, because it would slow down each start.
 
     if isinstance(error, SkipTest):
         return NotInstalled(str(error), help="")

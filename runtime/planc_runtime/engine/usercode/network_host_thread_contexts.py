@@ -13,7 +13,8 @@ class HostContext:
     """One host, with a `context` for async code and threads for blocking code.
 
     Sockets that Python creates in the context belong to the host. In the threads, so do sockets
-    that C code creates. C code that is called from the event loop uses the worker's own host.
+    that C code creates. C code that is called from the event loop uses the Python process's own
+    host.
     """
 
     def __init__(self, name: str, initializer: Callable[[], None] | None = None) -> None:

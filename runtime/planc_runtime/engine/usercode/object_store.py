@@ -1,4 +1,4 @@
-"""A worker's object store: its copy of the history, and objects that cannot be sent to the
+"""A Python process's object store: its copy of the history, and objects that cannot be sent to the
 engine.
 """
 

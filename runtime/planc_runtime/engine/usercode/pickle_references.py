@@ -1,4 +1,4 @@
-"""Placeholders for objects that are pickled by reference between the engine and a worker.
+"""Placeholders for objects that are pickled by reference between the engine and a Python process.
 
 These functions are never called: the receiving side substitutes its own function of the same name.
 """
@@ -28,5 +28,5 @@ def node_ref(machine: str) -> Any:
 
 
 def object_ref(number: int) -> Any:
-    """Refer to an object that stayed in the worker."""
+    """Refer to an object that stayed in the Python process."""
     _unresolved("objects")

@@ -1,7 +1,7 @@
-"""Serialization between the engine and a worker: pickled messages with a length prefix.
+"""Serialization between the engine and a Python process: pickled messages with a length prefix.
 
-A worker accepts any class of planc. It returns only plain data, so that the engine never imports
-user code. Other objects stay in the worker and are represented by a `RemoteObject`.
+A Python process accepts any class of planc. It returns only plain data, so that the engine never
+imports user code. Other objects stay in the Python process and are represented by a `RemoteObject`.
 """
 
 from __future__ import annotations

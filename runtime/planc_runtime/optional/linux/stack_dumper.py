@@ -1,4 +1,4 @@
-"""Requests to the runtimes of a node's processes to print the stacks of all their threads.
+"""Requests to the runtimes of a node's processes to print the stack traces of all their threads.
 
 Go and Python exit when they have done so, and the other processes may stay stopped, so the node
 must be killed afterwards. The privileged container of the `docker` backend runs this module too.
@@ -32,7 +32,7 @@ class _Request(NamedTuple):
     signal: int
     descriptor: int
     last_words: bytes | None = None
-    """The end of the stacks, if the process does not exit."""
+    """The end of the stack traces, if the process does not exit."""
 
 
 _REQUESTS = {

@@ -107,7 +107,7 @@ class JobFinder:
             await self._watch_idle_if_needed()
 
     async def confirm(self, writes: Sequence[Entry], calls: Sequence[Entry], send: Repeat) -> None:
-        """Keep the commits that follow each write reliably, and stop comparing the other changes."""
+        """Keep the commits that follow each write reliably, and stop comparing other changes."""
         if not self.is_sought:
             return
         await self._watch_idle_if_needed()

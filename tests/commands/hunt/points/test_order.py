@@ -78,8 +78,8 @@ class Hunt:
             progress=self.progress,
         )
 
-    def take(self, workers: int = 1) -> Task | None:
-        return self.stage.queue.take(lambda _: True, workers)
+    def take(self, threads: int = 1) -> Task | None:
+        return self.stage.queue.take(lambda _: True, threads)
 
     def run(self, tasks: int = 1000) -> Hunt:
         while tasks and (task := self.take()):
@@ -147,7 +147,7 @@ def test_every_point_of_every_subject_gets_one_fault_before_any_gets_a_second() 
 def test_several_workers_share_one_subject_and_no_trial_runs_twice() -> None:
     hunt = Hunt(files=30).run(2)
 
-    tasks = [hunt.take(workers=3) for _ in range(12)]
+    tasks = [hunt.take(threads=3) for _ in range(12)]
 
     shared = [each for each in tasks if not each.is_alone]
     taken = [id(trial) for each in tasks for trial in each.trials]
@@ -275,7 +275,7 @@ def test_a_real_cluster_with_a_leader_gets_some_workers_from_the_start(
     # No task ends, as if each kept its worker busy.
     stage = SimpleNamespace(queue=queue, explore=lambda *_: None)
     runner = SimpleNamespace(budget=Budget(runs, 180, deterministic=False), may_search=lambda: True)
-    turns = PointsTurns(stage, runner, SimpleNamespace(generated=0), workers=8)
+    turns = PointsTurns(stage, runner, SimpleNamespace(generated=0), threads=8)
 
     assert sum(turns.step() for _ in range(8)) == taken
     begun = [job.subject.name for job in queue.jobs if job.tasks]

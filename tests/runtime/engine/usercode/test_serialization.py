@@ -1,4 +1,4 @@
-"""Tests of serialization for worker processes: data by value, and other objects by reference."""
+"""Tests of serialization for Python processes: data by value, and other objects by reference."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ import pytest
 from planc_runtime.engine.nodes.picklable_snapshots import RemoteObject
 from planc_runtime.engine.usercode import serialization
 from planc_runtime.engine.usercode.object_store import ObjectStore
-from planc_runtime.engine.usercode.worker_client import WorkerClient
+from planc_runtime.engine.usercode.python_process_client import PythonProcessClient
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation, Outcome
 from planc_runtime.interfaces.node import NodeState
@@ -76,11 +76,11 @@ def test_frames_are_reassembled_from_any_chunks() -> None:
 
 def test_the_history_is_sent_once_and_then_incrementally() -> None:
     history, store = History(), ObjectStore()
-    worker = WorkerClient("tester", pathlib.Path("log"), history, lambda name: name)
+    python = PythonProcessClient("tester", pathlib.Path("log"), history, lambda name: name)
 
     def seen(thing: Any) -> Any:
-        data = serialization.pack(thing, worker._reduce)
-        news = serialization.pack(worker._sync.changes(), worker._reduce)
+        data = serialization.pack(thing, python._reduce)
+        news = serialization.pack(python._sync.changes(), python._reduce)
         store.learn(serialization.unpack(news[4:], store.names))
         return serialization.unpack(data[4:], store.names), len(news)
 
@@ -98,6 +98,6 @@ def test_the_history_is_sent_once_and_then_incrementally() -> None:
     assert copy[50].outcome is Outcome.OK
     assert second < first / 10
     assert (
-        serialization.unpack(serialization.pack(copy[3], store.reduce)[4:], worker._names)
+        serialization.unpack(serialization.pack(copy[3], store.reduce)[4:], python._names)
         is history[3]
     )

@@ -53,7 +53,7 @@ class HuntProgress:
         self._print("\n".join(_lines_of(finding, report)))
 
     def _print(self, text: str) -> None:
-        """Workers print from their own threads, so each message is written in one piece."""
+        """Several threads print, so each message is written in one piece."""
         self.clear()
         print(sanitize(text) + "\n", end="", flush=True)
 

@@ -61,7 +61,7 @@ def main(arguments: Sequence[str]) -> int:
         seconds=options.seconds,
         schedules=options.runs,
         # The load of this host says nothing about that of an engine.
-        workers=1
+        threads=1
         if target
         else options.n or (1 if place.is_in_container and options.on != "sim" else None),
         allow_hosts=tuple(options.allow_hosts),

@@ -133,7 +133,7 @@ def _source_mutants(
         MutationProgress(),
         project_reports=project.reports(options.reports),
         limit=options.most,
-        workers=options.n,
+        threads=options.n,
     )
     if results is None:
         return FINDINGS

@@ -1,4 +1,4 @@
-"""The part of confirming a failure that all stages of a hunt have in common: runs and controls.
+"""The steps of confirming a failure that all stages of a hunt have in common.
 
 The failure has been saved already, so a confirmation only improves its scenario while there is
 time. Only its first replay does not depend on the time. Each stage has its own confirmation:
@@ -77,7 +77,7 @@ class Confirmer:
 class Confirmation(ABC):
     """The confirmation of one failure. After `run`, the public fields hold what it has shown."""
 
-    control_runs = 3
+    comparison_runs = 3
     """A bug that depends on timing may not show in the first run without the planted bug."""
     exact_replays = 1
     """On `sim`, replays only expose a service that is not deterministic."""
@@ -108,7 +108,7 @@ class Confirmation(ABC):
         self._replays: defaultdict[Trial, list[bool]] = defaultdict(list)
         """For each trial that has run as a finding, whether each of those runs has failed."""
         # Confirming every cause in full would take as many runs as the search itself. Only the
-        # controls can tell a flaky test command from a failure, though.
+        # comparison runs can tell a flaky test command from a failure, though.
         is_worth_it = is_first and (confirmer.deterministic or failure.advisory is None)
         is_worth_it |= confirmer.is_requested
         self._is_thorough = is_worth_it or failure.violation.kind is ResultKind.SUITE_FAILED
@@ -245,13 +245,13 @@ class Confirmation(ABC):
         if (kept := self._original.result.kept) is not None:
             yield f"The logs of its first failure are in {os.path.relpath(kept)}."
 
-    # --- controls ---------------------------------------------------------------------------------
+    # --- comparison runs --------------------------------------------------------------------------
 
-    def _control_with_claimed_faults(self) -> Iterator[str]:
+    def _compare_with_claimed_faults(self) -> Iterator[str]:
         """Run an advisory without its unclaimed faults. If it still fails, it is a finding."""
         if self.failure.advisory is None:
             return
-        self._confirmer.on_purpose("control with the tolerated faults")
+        self._confirmer.on_purpose("comparison run with the tolerated faults")
         for candidate in with_claimed_faults(self.failure.trial):
             result = self._run_as_finding(candidate)
             if result.verdict in UNFINISHED:
@@ -260,16 +260,16 @@ class Confirmation(ABC):
             if self._adopt(candidate, result):
                 return
 
-    def _control_without_bug(self) -> Iterator[str]:
+    def _compare_without_bug(self) -> Iterator[str]:
         trial, bug = self.failure.trial, self.failure.trial.planted_bug
         if bug is None:
             return
         verdicts = []
-        self._confirmer.on_purpose("control without the planted bug")
-        for offset in range(self.control_runs if self._is_thorough else 1):
-            control = replace(trial, planted_bug=None, seed=trial.seed + offset)
-            result = self._run_as_finding(control, reserve=2 if offset else 0)
-            if self._adopt(control, result):
+        self._confirmer.on_purpose("comparison run without the planted bug")
+        for offset in range(self.comparison_runs if self._is_thorough else 1):
+            comparison = replace(trial, planted_bug=None, seed=trial.seed + offset)
+            result = self._run_as_finding(comparison, reserve=2 if offset else 0)
+            if self._adopt(comparison, result):
                 yield f"It also fails without the planted bug `{bug}`."
                 return
             verdicts.append(result.verdict)
@@ -280,21 +280,23 @@ class Confirmation(ABC):
             verdict = "failed" if "failed" in verdicts else verdicts[0]
             yield f"Without the planted bug `{bug}`, {_describe_verdict(verdict)}."
 
-    def _control_without_faults(self) -> Iterator[str]:
+    def _compare_without_faults(self) -> Iterator[str]:
         trial = self.failure.trial
         if not self._is_thorough:
             return
         if trial.earlier or trial.schedule != trial.operator_actions:
-            control = replace(trial, schedule=trial.operator_actions, earlier=())
-            if self.failure.violation.kind is ResultKind.SUITE_FAILED and control.load_duration:
+            comparison = replace(trial, schedule=trial.operator_actions, earlier=())
+            if self.failure.violation.kind is ResultKind.SUITE_FAILED and comparison.load_duration:
                 # Tests may wear out with repetition alone, as at a quota.
                 ends = (each.load_duration or 0 for each in (*trial.earlier, trial))
                 repeats = trial.episode.repeats if trial.episode else 1
-                control = replace(control, load_duration=2 * repeats * sum(ends) + _MORE_TESTS)
-            self._confirmer.on_purpose("control without faults")
-            result = self._run_as_finding(control)
+                comparison = replace(
+                    comparison, load_duration=2 * repeats * sum(ends) + _MORE_TESTS
+                )
+            self._confirmer.on_purpose("comparison run without faults")
+            result = self._run_as_finding(comparison)
             self.doubt = result.reason if result.has_unusable_suite else self.doubt
-            if not self._adopt(control, result):
+            if not self._adopt(comparison, result):
                 yield f"Without faults, {_describe_verdict(result.verdict)}."
                 return
             self._on_repeated(self.failure)

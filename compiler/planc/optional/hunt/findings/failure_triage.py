@@ -372,7 +372,7 @@ class Triage:
             self._stats.withdrawn[what] = why
             self._ledger.remove(scenario, why)
             return
-        # A control may have reduced it to a cause that is on record.
+        # A comparison run may have reduced it to a cause that is on record.
         has_changed = failure.signature != original.signature
         has_changed |= failure.advisory != original.advisory
         if has_changed and (reason := self._explain(failure, scenario.episodes, scenario)):
@@ -428,12 +428,12 @@ class Triage:
         trial, violation = failure.trial, failure.violation
         if not trial.base.has_faults or violation.check not in trial.base.inferred_checks:
             return False
-        control = replace(trial, schedule=trial.operator_actions, earlier=(), planted_bug=None)
-        self._confirmer.on_purpose("control without faults")
-        result = self._confirmer.attempt(control, None, 0.0)
+        comparison = replace(trial, schedule=trial.operator_actions, earlier=(), planted_bug=None)
+        self._confirmer.on_purpose("comparison run without faults")
+        result = self._confirmer.attempt(comparison, None, 0.0)
         if result.reproduced(violation) is None:
             return False
-        self._unresolved.add("excluded", control, f"`{violation.text}`: {violation.measured}")
+        self._unresolved.add("excluded", comparison, f"`{violation.text}`: {violation.measured}")
         with self._lock:
             self._invalid_checks.add((trial.base.location, violation.key))
             self._stats.withdrawn[f"{trial.base.location}: `{violation.text}`"] = _NEEDS_OWN_FAULTS

@@ -42,7 +42,7 @@ class Finding:
     violation: TrialViolation
     trial: Trial
     details: tuple[str, ...] = ()
-    """The other checks that failed with it, and the results of the controls and replays."""
+    """The other checks that failed with it, and the results of the comparison runs and replays."""
     result: TrialResult = field(default_factory=lambda: TrialResult("failed"))
     advisory: Advisory | None = None
     known_bug: str = ""

@@ -86,7 +86,7 @@ def occasion_of(trial: Trial, culprit: Trial) -> str:
                 return f"after {action.name}"
         return "under load"
     episode = culprit.episode
-    # A control may have put a milder fault in the place of the incident's.
+    # A comparison run may have put a milder fault in the place of the incident's.
     if episode is not None and faults[-1].kind in episode.incident.faults[-1].kinds:
         history = " after other incidents" if trial.earlier else ""
         return f"when {episode.victim} {episode.incident.name}{history}"

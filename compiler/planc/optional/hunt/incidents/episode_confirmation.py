@@ -25,9 +25,9 @@ class EpisodeConfirmation(Confirmation):
     def _confirm(self) -> Iterator[str]:
         yield from self._isolate()
         if self._is_thorough:
-            yield from self._control_with_claimed_faults()
-        yield from self._control_without_bug()
-        yield from self._control_without_faults()
+            yield from self._compare_with_claimed_faults()
+        yield from self._compare_without_bug()
+        yield from self._compare_without_faults()
         yield from self._describe_lost_files()
         self._replay()
 
@@ -78,7 +78,7 @@ def suspects(failure: Failure) -> Iterator[Trial]:
     """Yield the parts of a cluster's episodes that may explain a failure, the smallest first."""
     rounds, index = failure.rounds, failure.failed_round
     if not rounds[index].schedule:
-        # The control of another finding has failed, and it has no faults.
+        # The comparison run of another finding has failed, and it has no faults.
         yield failure.trial
         return
     alone = _with_time_to_stop(rounds[index])

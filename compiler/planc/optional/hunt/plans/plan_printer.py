@@ -205,7 +205,7 @@ class _PlanPrinter:
             yield from (f"{line} {{", *during, "}") if during else (line,)
             yield from (*map(text, script.after_load), "")
         elif step is self._trial.base.target_load:
-            yield from map(self._syntax.text, (self._trial.script or FaultScript()).control)
+            yield from map(self._syntax.text, (self._trial.script or FaultScript()).comparison)
             yield from self._round(self._trial)
             yield ""
         else:

@@ -34,7 +34,7 @@ class EarlierHunts:
                 trial.rank = trial.rank._replace(last_hunt=max(passed, undecided))
 
     def record(self, subject: PointSubject, known: Exploration, held: Iterable[PointTrial]) -> None:
-        """Record all trials but those `held` by a worker, which may still withdraw their passes."""
+        """Record all trials but those `held` by a thread, which may still withdraw their passes."""
         pending = set(map(id, held))
         self._progress.record(_key(subject), passed=True)
         # Only a plain power cut leads to the partial ones, so it is done when they are.

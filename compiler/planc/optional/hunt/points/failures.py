@@ -102,8 +102,8 @@ class Failures:
     ) -> bool:
         if not trial.schedule or job.subject.is_first_start:
             return False
-        control = self._replay(replace(trial, schedule=()))
-        if any(each.key == result.violations[0].key for each in control.violations):
+        comparison = self._replay(replace(trial, schedule=()))
+        if any(each.key == result.violations[0].key for each in comparison.violations):
             return False
         if returned.has_shortened_wait and not (result := self._replay(trial)).violations:
             return False
@@ -197,7 +197,7 @@ class Failures:
         is_reducible = is_new and not result.has_missed_fault
         self._submit(trial, result, is_schedule=False, confirm=is_new and not is_reducible)
         if is_reducible:
-            # The worker's next run replaces the folder.
+            # The thread's next run replaces the folder.
             saved = Reproduced(recipe, trial, replace(result, folder=None))
             self._reductions.append(_Reduction(task, saved, batch))
         if failed.is_plain_power_cut and not task.job.subject.is_first_start:
@@ -281,7 +281,7 @@ def _concerns_safety(violation: TrialViolation) -> bool:
 
 @contextmanager
 def _with_kept_folder(result: TrialResult) -> Iterator[TrialResult]:
-    """Save the logs of a run from the next runs of the same worker."""
+    """Save the logs of a run from the next runs of the same thread."""
     with tempfile.TemporaryDirectory(prefix="planc-") as kept:
         if result.folder is not None and result.folder.is_dir():
             result = replace(result, folder=Path(shutil.move(result.folder, kept)))

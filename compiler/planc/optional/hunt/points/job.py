@@ -1,4 +1,4 @@
-"""What the points stage knows about one subject, and the tasks that workers run for it."""
+"""What the points stage knows about one subject, and the tasks that threads run for it."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ class Job:
 
     @property
     def waiting(self) -> list[PointTrial]:
-        """The trials that no worker has taken, the most promising first."""
+        """The trials that no thread has taken, the most promising first."""
         if not self.has_baseline:
             return []
         taken = {id(trial) for task in self.tasks for trial in task.trials}
@@ -52,7 +52,7 @@ class Job:
 
     @property
     def next_rank(self) -> Rank | None:
-        """The rank of the work that a worker could take. A trace precedes its turn's trials."""
+        """The rank of the work that a thread could take. A trace precedes its turn's trials."""
         if self.is_blocked:
             return None
         if self.has_baseline:
@@ -72,7 +72,7 @@ class Job:
         failed = result.violations[0]
         if failed.check is None or failed.check in used.omitted:
             return False
-        # Another worker may have met it meanwhile.
+        # Another thread may have met it meanwhile.
         if failed.check not in self.omitted:
             self.omitted.append(failed.check)
             self.coverage.omitted_checks.append(failed.text)

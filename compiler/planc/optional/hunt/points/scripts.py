@@ -170,14 +170,14 @@ class Scripts:
     ) -> Trial:
         """`faults` are the kind, the node and the text of each fault that is to blame."""
         loads = (e for e in script.before_load if isinstance(e, n.Run | n.RepeatTimes))
-        control = self.parts.parse(map(self.parts.without_faults, loads))
+        comparison = self.parts.parse(map(self.parts.without_faults, loads))
         schedule = tuple(ScheduledFault(0, 0, self.parts.parse([text])) for _, _, text in faults)
         unclaimed = (kind for kind, node, _ in faults if kind in self._subject.unclaimed_at(node))
         return replace(
             self._trial(self.parts.base((), load, script), seed),
             schedule=schedule,
             load_duration=None if load.seconds is None else round(load.seconds * 1000),
-            script=script._replace(control=control),
+            script=script._replace(comparison=comparison),
             extra_kind=next(unclaimed, ""),
             must_serve=known.is_all_working,
         )

@@ -29,7 +29,7 @@ _SHORTEST_RUN = 20.0
 
 
 class PointsStage:
-    """Runs the tasks of `queue`. Several workers may do so at once, also for one subject."""
+    """Runs the tasks of `queue`. Several threads may do so at once, also for one subject."""
 
     def __init__(
         self,

@@ -1,4 +1,4 @@
-"""The order in which workers get the tasks of the points stage, across all of its subjects.
+"""The order in which threads get the tasks of the points stage, across all of its subjects.
 
 Traces come first, then the trials with a head start, then one trial at each point, and then the
 other faults. Within one such sweep the subjects take turns, and each begins with its rarest point.
@@ -36,25 +36,25 @@ class TaskQueue:
 
     @property
     def running(self) -> int:
-        """The number of tasks that workers have taken."""
+        """The number of tasks that threads have taken."""
         with self.lock:
             return sum(len(job.tasks) for job in self.jobs)
 
     def rivals_of(self, task: Task) -> int:
-        """Return the number of other subjects that wait for a worker as urgently."""
+        """Return the number of other subjects that wait for a thread as urgently."""
         with self.lock:
             is_stock = any(each.rank.is_stock for each in task.trials)
             ranked = self._ranked(lambda _: True)
             return sum(job is not task.job and rank.is_stock <= is_stock for job, rank in ranked)
 
-    def take(self, is_due: IsDue, workers: int) -> Task | None:
-        """`workers` is the number of those among which a subject's trials are divided."""
+    def take(self, is_due: IsDue, threads: int) -> Task | None:
+        """`threads` is the number of those among which a subject's trials are divided."""
         with self.lock:
             if not (ranked := [*self._ranked(is_due)]):
                 return None
             job, _ = min(ranked, key=lambda each: _priority(*each))
             others = [rank for other, rank in ranked if other is not job]
-            trials = _next_trials(job.waiting, others, workers)
+            trials = _next_trials(job.waiting, others, threads)
             task = Task(job, trials, job.trace_seed, job.scripts())
             if not task.is_alone:
                 task.seed = job.random.randrange(SEED_RANGE)
@@ -78,7 +78,7 @@ def _priority(job: Job, rank: Rank) -> tuple[object, ...]:
 
 
 def _next_trials(
-    waiting: Sequence[PointTrial], others: Sequence[Rank], workers: int
+    waiting: Sequence[PointTrial], others: Sequence[Rank], threads: int
 ) -> list[PointTrial]:
     """Return the first trial, and those that can share its cluster without passing a sweep by.
 
@@ -96,7 +96,7 @@ def _next_trials(
     rest = [*others, *(each.rank for each in waiting if not fits(each))]
     horizon = min((each.sweep for each in rest), default=waiting[-1].rank.sweep)
     shared = [each for each in waiting if fits(each) and each.rank.sweep <= horizon]
-    size = min(TRIALS_PER_CLUSTER, max(_SMALLEST_SPLIT, math.ceil(len(shared) / workers)))
+    size = min(TRIALS_PER_CLUSTER, max(_SMALLEST_SPLIT, math.ceil(len(shared) / threads)))
     return sorted(shared[:size], key=lambda each: not each.needs_new_cluster)
 
 

@@ -1,4 +1,4 @@
-"""When the failure points get a worker in a hunt, and their share of its time."""
+"""When the failure points get a thread in a hunt, and their share of its time."""
 
 from __future__ import annotations
 
@@ -10,11 +10,11 @@ from planc.optional.hunt.points.subjects import PointSubject
 from planc.optional.hunt.schedules.schedule_order import ScheduleOrder
 from planc.optional.hunt.trials.trial_runner import TrialRunner
 
-_SHARE_OF_ONE_WORKER, _SHARE = 0.5, 0.9
-"""The share of the remaining time in which trials start. A single worker needs the rest for the
+_SHARE_OF_ONE_THREAD, _SHARE = 0.5, 0.9
+"""The share of the remaining time in which trials start. A single thread needs the rest for the
 other stages, and several need it for the last checks and reductions."""
-_EARLY_WORKERS = 0.25
-"""The share of the workers that the points of such a cluster get from the start."""
+_EARLY_THREADS = 0.25
+"""The share of the threads that the points of such a cluster get from the start."""
 _LAST_SHARE = 0.2
 """The share of `--for`, at its end, in which reducing a failure matters more than new trials."""
 _REDUCTION_RUNS, _REAL_REDUCTION_RUNS = 24, 6
@@ -23,27 +23,27 @@ _REDUCTION_RUNS, _REAL_REDUCTION_RUNS = 24, 6
 
 class PointsTurns:
     """For a cluster with a leader, incidents and random schedules find more in their time. Its
-    points therefore get only a few of the workers until the last third of the hunt.
+    points therefore get only a few of the threads until the last third of the hunt.
     """
 
     def __init__(
-        self, stage: PointsStage, runner: TrialRunner, order: ScheduleOrder | None, workers: int
+        self, stage: PointsStage, runner: TrialRunner, order: ScheduleOrder | None, threads: int
     ) -> None:
         """Without an `order` of schedules, the stage is the whole hunt."""
         self._stage = stage
         self._runner = runner
         self._order = order
-        # The other workers have other subjects and stages.
-        self._workers = max(1, workers // 2)
+        # The other threads have other subjects and stages.
+        self._threads = max(1, threads // 2)
         # A simulation does not wait, so nothing is gained beside the other stages.
-        self._early_workers = 0 if runner.budget.is_reproducible else int(workers * _EARLY_WORKERS)
-        self._share = _SHARE_OF_ONE_WORKER if order and workers == 1 else _SHARE
+        self._early_threads = 0 if runner.budget.is_reproducible else int(threads * _EARLY_THREADS)
+        self._share = _SHARE_OF_ONE_THREAD if order and threads == 1 else _SHARE
         self._starts: dict[bool, tuple[float, float]] = {}
         """When the early and the late subjects began, and the seconds that then remained."""
 
     def step(self) -> bool:
         runner = self._runner
-        task = self._stage.queue.take(self._is_due, self._workers) if runner.may_search() else None
+        task = self._stage.queue.take(self._is_due, self._threads) if runner.may_search() else None
         if task is None:
             return False
         subject = task.job.subject
@@ -77,6 +77,6 @@ class PointsTurns:
             return False
         if self._order is None or not subject.is_replicated:
             return True
-        if self._stage.queue.running < self._early_workers:
+        if self._stage.queue.running < self._early_threads:
             return True
         return self._runner.budget.is_in_last_stage(self._order.generated)

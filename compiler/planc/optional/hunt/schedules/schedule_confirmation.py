@@ -42,15 +42,16 @@ class ScheduleConfirmation(Confirmation):
 
     def _confirm(self) -> Iterator[str]:
         is_slow = self._is_real_stack or self.failure.violation.is_runaway
-        self.control_runs = 1 if is_slow else self.control_runs
-        # This control decides the exit status, so it must not wait for the shrinking.
-        yield from self._control_with_claimed_faults()
+        self.comparison_runs = 1 if is_slow else self.comparison_runs
+        # This comparison run decides the exit status, so it must not wait for the shrinking.
+        yield from self._compare_with_claimed_faults()
         if self._original.advisory is not None and self.failure.advisory is None:
-            # It has become a finding, which deserves the controls that an advisory does without.
+            # It has become a finding, which deserves the comparison runs that an advisory does
+            # without.
             self._is_thorough = True
         yield from self._shrink(is_slow=is_slow)
-        yield from self._control_without_bug()
-        yield from self._control_without_faults()
+        yield from self._compare_without_bug()
+        yield from self._compare_without_faults()
         yield from self._describe_lost_files()
         outcomes = self._replay()
         is_smaller = self.failure.trial.schedule != self._original.trial.schedule
@@ -58,7 +59,7 @@ class ScheduleConfirmation(Confirmation):
         if outcomes[1:] and not any(outcomes) and is_smaller and is_same_kind:
             # The smaller schedule has failed only by luck.
             self.failure, self.catches = self._original, False
-            yield "This is the original schedule. The controls are those of a smaller one."
+            yield "This is the original schedule. The comparison runs are those of a smaller one."
             self._replay()
 
     def _shrink(self, *, is_slow: bool) -> Iterator[str]:
@@ -99,7 +100,8 @@ class ScheduleConfirmation(Confirmation):
             raise _ShrinkingEndedError
         limit = "" if self._shrink_limit() == inf else f" of at most {self._shrink_limit()}"
         self._confirmer.on_purpose(f"attempt {len(self._outcomes) + 1}{limit} with fewer faults")
-        # The controls matter more than a smaller schedule. So do the replays, where runs are cheap.
+        # The comparison runs matter more than a smaller schedule. So do the replays, where runs are
+        # cheap.
         reserve = 1 + bool(candidate.planted_bug) + self._confirmer.deterministic
         result = self._attempt(candidate, reserve=reserve)
         if result.verdict in UNFINISHED:

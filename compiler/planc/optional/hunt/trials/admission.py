@@ -102,7 +102,7 @@ class Admission(HostAdmission):
             self._can_start[scenario] = True
 
 
-def default_workers(backend: str) -> int:
+def default_threads(backend: str) -> int:
     """Return the largest number of concurrent runs of a hunt."""
     if backend == "sim":
         return len(usable_cpus())

@@ -23,7 +23,7 @@ class FaultScript(NamedTuple):
     after_load: tuple[n.Node, ...] = ()
     before_load: tuple[n.Node, ...] = ()
     """The earlier operations and faults that it needs."""
-    control: tuple[n.Node, ...] = ()
+    comparison: tuple[n.Node, ...] = ()
     """The same without the faults. It is all that remains if the schedule is emptied."""
 
 

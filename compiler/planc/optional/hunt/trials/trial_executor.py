@@ -27,7 +27,7 @@ from planc.execution.runner.run_watchdog import Cancel
 from planc.optional.hunt.incidents.opening_rounds import is_in_rounds
 from planc.optional.hunt.overlaps.scenarios import OverlapScenario
 from planc.optional.hunt.plans.plan_printer import print_plan
-from planc.optional.hunt.trials.admission import Admission, default_workers
+from planc.optional.hunt.trials.admission import Admission, default_threads
 from planc.optional.hunt.trials.trial import InvalidTrialError, PlanFile, Trial
 from planc.optional.hunt.trials.trial_result import (
     NOT_STARTED,
@@ -95,7 +95,7 @@ class LocalTrialExecutor(TrialExecutor, SilentObserver):
     def __init__(
         self, project: Project, executor: Executor, base: RunRequest, admission: Admission | None
     ) -> None:
-        self.backend, self.workers = base.backend, executor.workers
+        self.backend, self.threads = base.backend, executor.threads
         self.on_notice: Callable[[str], None] = lambda _: None
         """Receives the news of builds and of repeated starts, from the thread of their run."""
         self._project, self._executor = project, executor
@@ -313,18 +313,18 @@ def local_executor(
     project: Project,
     backend: str = "sim",
     *,
-    workers: int | None = 1,
+    threads: int | None = 1,
     allow_hosts: Sequence[str] = (),
 ) -> Iterator[LocalTrialExecutor]:
     """Provide an executor for this host, and remove the files of its trials afterwards.
 
-    Without a number of `workers`, a run on real servers waits until the host has idle time for it.
+    Without a number of `threads`, a run on real servers waits until the host has idle time for it.
     """
     root, admission = project.root.absolute(), None
     # A simulation does not depend on how much CPU time it gets.
     if backend != "sim" and TRIAL.starved is Starved.FAILURES:
-        admission = Admission(HostLoad().read, by_load=not workers)
-    executor = Executor(TRIAL, root, workers=workers or default_workers(backend), forks=True)
+        admission = Admission(HostLoad().read, by_load=not threads)
+    executor = Executor(TRIAL, root, threads=threads or default_threads(backend), forks=True)
     # The scratch folder is inside the project, so that pytest finds the project's settings.
     with scratch_dir(project.reports(None), "hunt-") as scratch, executor:
         base = RunRequest(

@@ -138,7 +138,7 @@ class TrialResult:
     """The number of faults that the run has reached."""
     doubts: tuple[Doubt, ...] = ()
     folder: Path | None = field(default=None, compare=False)
-    """The run's logs and history. The next run of the same worker replaces them."""
+    """The run's logs and history. The next run of the same thread replaces them."""
     exploration: Exploration | None = field(default=None, compare=False)
     """What a run that explores failure points has added to those of its trial."""
     is_of_trial_loop: bool = field(default=False, compare=False)

@@ -18,7 +18,7 @@ from planc.execution.runner.request import RunRequest
 from planc.execution.runner.result import NO_TESTS, RunResult, totals
 from planc.optional.mutate.controls.campaign import Batch, run_campaign
 from planc.optional.mutate.controls.results import Results
-from planc.optional.mutate.jobs import mutant_executor, on_all_workers
+from planc.optional.mutate.jobs import mutant_executor, on_all_threads
 from planc.optional.mutate.matrix_report_writer import remove_run_junit
 from planc.project.project import Compiled, Project
 from planc_runtime.results.progress_messages import ScenarioResult
@@ -80,7 +80,7 @@ class _BatchRunner:
             executor = self._stack.enter_context(mutant_executor(base, self._parallelism))
             self._executors[backend] = executor
         if len(batches) == 1:
-            base = on_all_workers(base, executor)
+            base = on_all_threads(base, executor)
         return executor.map(lambda batch: self._run_batch(batch, base), batches)
 
     def _run_batch(self, batch: Batch, base: RunRequest) -> list[Path]:

@@ -14,7 +14,7 @@ from pathlib import Path
 from planc.execution.runner.report_dir import LOG, display_path
 from planc.execution.runner.request import RunRequest
 from planc.execution.runner.result import NO_TESTS, RunResult, totals
-from planc.optional.mutate.jobs import mutant_executor, on_all_workers
+from planc.optional.mutate.jobs import mutant_executor, on_all_threads
 from planc.optional.mutate.planted.matrix import HEALTHY
 from planc.project.project import Compiled
 from planc_runtime.results.progress_messages import ScenarioResult
@@ -70,7 +70,7 @@ class PlantedBugCampaign:
         with mutant_executor(base, self.parallelism) as executor:
             if base.backend != "sim":
                 # In a single process, the healthy run would take longer than all others together.
-                runs[HEALTHY] = run(HEALTHY, on_all_workers(base, executor))
+                runs[HEALTHY] = run(HEALTHY, on_all_threads(base, executor))
             bugs = [bug for bug in (HEALTHY, *compiled.bugs) if bug not in runs]
             runs |= zip(bugs, executor.map(run, bugs), strict=True)
         return runs

@@ -56,7 +56,7 @@ def run_mutants(
     *,
     project_reports: Path,
     limit: int,
-    workers: int | None,
+    threads: int | None,
 ) -> list[MutantResult] | None:
     """Test up to `limit` mutants, and write the report into `request.reports`.
 
@@ -70,7 +70,7 @@ def run_mutants(
     )
     with tempfile.TemporaryDirectory(prefix="planc-source-", ignore_cleanup_errors=True) as scratch:
         copies = ProjectCopies(request.root, Path(scratch), project_reports)
-        with mutant_executor(request, workers, in_copies=True) as executor:
+        with mutant_executor(request, threads, in_copies=True) as executor:
             runner = _MutantRunner(compiled, healthy, copies, observer, executor)
             mutants = runner.find_mutants()
             if mutants is None:

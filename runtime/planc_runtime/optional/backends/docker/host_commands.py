@@ -1,5 +1,5 @@
-"""Launcher of this host's programs on the hosts of the test network, such as the workers that run
-SQL drivers and the plan's Python.
+"""Launcher of this host's programs on the hosts of the test network, such as the Python processes
+that run SQL drivers and the plan's Python.
 """
 
 from __future__ import annotations

@@ -275,7 +275,7 @@ class DockerNode:
         """Send SIGKILL to the container's init process, which terminates all other processes."""
         return await self._end(NodeState.CRASHED, "SIGKILL", _EXIT_TIMEOUT)
 
-    async def kill_with_stacks(self) -> list[StackDump]:
+    async def kill_with_stack_traces(self) -> list[StackDump]:
         """See `DumpsStacks`."""
         from planc_runtime.optional.linux.stack_dumper import discarding_output, dump_stacks
 

@@ -1,7 +1,7 @@
 """The guard's filter on systems without seccomp, which uses Python's audit events (PEP 578).
 
-It sees every socket of Python in planc's process and in the workers of the plan's own code. It does
-not see the sockets of C libraries, such as libpq, or those of commands.
+It sees every socket of Python in planc's process and in the Python processes of the plan's own
+code. It does not see the sockets of C libraries, such as libpq, or those of commands.
 """
 
 from __future__ import annotations
@@ -50,18 +50,18 @@ class AuditFilter:
         raise OSError(errno.EACCES, os.strerror(errno.EACCES))
 
 
-def worker_environment(allowed: tuple[str, ...], record: Path) -> dict[str, str]:
-    """Return the variables that make `guard_worker` filter a process."""
+def guard_environment(allowed: tuple[str, ...], record: Path) -> dict[str, str]:
+    """Return the variables that make `guard_python_process` filter a process."""
     return {GUARD_VARIABLE: json.dumps([allowed, str(record)])}
 
 
-def guard_worker(setting: str) -> None:
+def guard_python_process(setting: str) -> None:
     """Filter this process as the world that started it has asked."""
     allowed, record = json.loads(setting)
     AuditFilter(Path(record)).hosts = AllowedHosts(allowed)
 
 
-def refused_in_workers(record: Path) -> list[Address]:
+def refused_in_python_processes(record: Path) -> list[Address]:
     with contextlib.suppress(FileNotFoundError):
         # The last line may be incomplete.
         return [parse_address(line) for line in record.read_text("utf-8").split("\n")[:-1]]

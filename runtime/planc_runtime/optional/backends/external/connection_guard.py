@@ -7,7 +7,7 @@ The guard prevents mistakes, and is no sandbox for hostile code.
 
 A seccomp filter cannot be removed, so it is on the event loop's thread and not on the pytest
 process. The guard's own thread needs the interpreter lock, which a C library may hold while it
-connects. Drivers and user code therefore run in worker processes.
+connects. Drivers and user code therefore run in Python processes.
 """
 
 from __future__ import annotations

@@ -20,8 +20,8 @@ from planc_runtime.interfaces.node import Node, NodeState, Placement
 from planc_runtime.interfaces.targets import ClusterTarget
 from planc_runtime.optional.backends.external.allowed_hosts import AllowedHosts
 from planc_runtime.optional.backends.external.audit_filter import (
-    refused_in_workers,
-    worker_environment,
+    guard_environment,
+    refused_in_python_processes,
 )
 from planc_runtime.optional.backends.external.node import RemoteServer
 from planc_vocabulary.faults import HOOKED_FAULTS
@@ -47,9 +47,9 @@ class ExternalWorld:
         self._root = Path.cwd()
         self._refusals = self._directory / "refused.txt"
         self._guard: dict[str, str] = {}
-        """The variables for workers that do not inherit the guard from the kernel."""
+        """The variables for Python processes that do not inherit the guard from the kernel."""
         if host_system() != LINUX:
-            self._guard = worker_environment(tuple(settings.allow_hosts), self._refusals)
+            self._guard = guard_environment(tuple(settings.allow_hosts), self._refusals)
 
     def now(self) -> float:
         return time.monotonic() - self._began
@@ -57,7 +57,7 @@ class ExternalWorld:
     @property
     def broken(self) -> str | None:
         """A refused connection looks like a failure of the system, so the run has no verdict."""
-        addresses = [*self._hosts.refused, *refused_in_workers(self._refusals)]
+        addresses = [*self._hosts.refused, *refused_in_python_processes(self._refusals)]
         if not (refused := [*map(str, dict.fromkeys(addresses))][:_MAX_LISTED]):
             return None
         return (

@@ -88,7 +88,7 @@ def _lacks_program(error: ApiError) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class RunnerCommand:
-    """A program in the runner pod, such as a worker for user code; see `RunningCommand`."""
+    """A program in the runner pod, such as a Python process for user code; see `RunningCommand`."""
 
     process: asyncio.subprocess.Process
 

@@ -206,7 +206,7 @@ class LocalNode:
         await self._control.send(incarnation, "kill", save=SAVE_TIMEOUT)
         return self._ended(await asyncio.shield(incarnation.ended), "SIGKILL")
 
-    async def kill_with_stacks(self) -> list[StackDump]:
+    async def kill_with_stack_traces(self) -> list[StackDump]:
         """See `DumpsStacks`."""
         from planc_runtime.optional.linux.stack_dumper import discarding_output, dump_stacks
 

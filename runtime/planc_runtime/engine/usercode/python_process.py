@@ -1,4 +1,4 @@
-"""Worker process that runs the user's Python clients and functions on request from the engine.
+"""Python process that runs the user's Python clients and functions on request from the engine.
 
 It is placed on a host of the test network before any user module is imported. Async calls share one
 event loop, and blocking calls run in threads. The process exits as soon as its connection closes,
@@ -38,7 +38,7 @@ _MAX_THREADS = 256
 
 
 class HostedClient(NamedTuple):
-    """A client that runs in this worker, with the context of its host."""
+    """A client that runs in this Python process, with the context of its host."""
 
     operations: Mapping[str, OperationSpec]
     wire: PythonTransport
@@ -52,7 +52,7 @@ class HostExecutor(NamedTuple):
     threads: Executor
 
 
-class Worker(asyncio.Protocol):
+class RequestServer(asyncio.Protocol):
     def __init__(self, hosts: HostContexts) -> None:
         self._hosts = hosts
         self._store = ObjectStore()
@@ -228,15 +228,15 @@ class Worker(asyncio.Protocol):
 
 async def _serve(connection: socket.socket, hosts: HostContexts) -> None:
     loop = asyncio.get_running_loop()
-    _, worker = await loop.connect_accepted_socket(lambda: Worker(hosts), connection)
-    overload = OverloadMonitor(loop.time, busy_process, on_span=worker.report_overload)
+    _, python = await loop.connect_accepted_socket(lambda: RequestServer(hosts), connection)
+    overload = OverloadMonitor(loop.time, busy_process, on_span=python.report_overload)
     overload.begin()
     await asyncio.Event().wait()
 
 
 def main() -> None:
     if guard := os.environ.get(GUARD_VARIABLE):
-        optional_parts.guard_worker(guard)
+        optional_parts.guard_python_process(guard)
     folder, _, name = sys.argv[1].rpartition("/")
     original_cwd = os.getcwd()
     # A socket address is limited to 107 bytes, so connect by a relative name.

@@ -1,4 +1,4 @@
-"""Each real run starts its own workers, so what they import is a cost of every run."""
+"""Each real run starts its own Python processes, so what they import is a cost of every run."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ pytestmark = pytest.mark.process
 SCRIPT = """
 import sys
 before = set(sys.modules)
-import planc_runtime.engine.usercode.worker, planc_runtime.clients.sql_driver
+import planc_runtime.engine.usercode.python_process, planc_runtime.clients.sql_driver
 print(*set(sys.modules) - before)
 """
 

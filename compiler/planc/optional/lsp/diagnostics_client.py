@@ -1,4 +1,4 @@
-"""RPC client for the diagnostics worker process, which it restarts after a failure.
+"""RPC client for the diagnostics process, which it restarts after a failure.
 
 Checking a large project takes longer than a request may take. A thread would hold the GIL, whereas
 a process does not delay requests and can be killed if it hangs. The thread here only waits for
@@ -15,18 +15,18 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from typing import IO
 
-from planc.optional.lsp.diagnostics_worker import LENGTH, CheckResult, Request
+from planc.optional.lsp.diagnostics_process import LENGTH, CheckResult, Request
 
 CHECK_TIMEOUT = 120.0
 """The timeout of a check in seconds. A project with 1,000 plans takes a tenth of this."""
 
 
 class CheckFailed(Exception):
-    """A check produced no result. If the worker died, the next check starts a new one."""
+    """A check produced no result. If the process died, the next check starts a new one."""
 
 
 class DiagnosticsClient:
-    """Manages one lazily started worker for all projects of a session."""
+    """Manages one lazily started process for all projects of a session."""
 
     def __init__(self, timeout: float = CHECK_TIMEOUT) -> None:
         self.timeout = timeout
@@ -36,16 +36,14 @@ class DiagnosticsClient:
         self._ended = False
 
     async def check(self, request: Request) -> CheckResult:
-        """Run a check. Raise CheckFailed if it times out or the worker exits."""
+        """Run a check. Raise CheckFailed if it times out or the process exits."""
         loop = asyncio.get_running_loop()
         async with self._lock:
             watchdog = loop.call_later(self.timeout, self._kill)
             try:
                 response = await loop.run_in_executor(self._thread, self._send, request)
             except (OSError, EOFError, pickle.UnpicklingError, struct.error) as error:
-                raise CheckFailed(
-                    "the worker process exited or was killed after a timeout"
-                ) from error
+                raise CheckFailed("the process exited or was killed after a timeout") from error
             finally:
                 watchdog.cancel()
         if isinstance(response, CheckResult):
@@ -53,11 +51,11 @@ class DiagnosticsClient:
         raise CheckFailed(f"{type(response).__name__}: {response}")
 
     def prepare(self) -> None:
-        """Start the worker early to hide its startup time."""
+        """Start the process early to hide its startup time."""
         self._thread.submit(self._start)
 
     def end(self) -> None:
-        """Kill the worker. No further checks are possible."""
+        """Kill the process. No further checks are possible."""
         self._ended = True
         self._kill()
         self._thread.shutdown(wait=False, cancel_futures=True)
@@ -70,7 +68,7 @@ class DiagnosticsClient:
         process = self._process
         if process is None or process.poll() is not None:
             # -P prevents imports from the directory that the editor has open.
-            command = (sys.executable, "-P", "-m", "planc.optional.lsp.diagnostics_worker")
+            command = (sys.executable, "-P", "-m", "planc.optional.lsp.diagnostics_process")
             pipe = subprocess.PIPE
             process = self._process = subprocess.Popen(command, stdin=pipe, stdout=pipe)
             if self._ended:

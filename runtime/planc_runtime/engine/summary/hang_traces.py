@@ -1,4 +1,4 @@
-"""The account of where nodes hang, from the stacks that are taken after the verdict."""
+"""The account of where nodes hang, from the stack traces that are taken after the verdict."""
 
 from __future__ import annotations
 
@@ -14,9 +14,9 @@ from pathlib import Path
 from planc_runtime.atomic_files import write_whole
 from planc_runtime.checkers.stack_dump_parser import (
     Frame,
-    Stack,
+    StackTrace,
     omits_virtual_threads,
-    parse_stacks,
+    parse_stack_traces,
 )
 from planc_runtime.code_coverage.source_tree import SourceTree, is_third_party
 from planc_runtime.engine.nodes.node import ClusterNode
@@ -25,7 +25,7 @@ from planc_runtime.errors import PlancError
 from planc_runtime.interfaces.stack_dumps import DumpsStacks
 from planc_vocabulary.source_languages import Language
 
-_SHOWN_STACKS, _SHOWN_FRAMES = 6, 4
+_SHOWN_TRACES, _SHOWN_FRAMES = 6, 4
 _NEEDS = {
     Language.GO: "Go needs its standard error and no handler of SIGABRT",
     Language.JAVA: "Java needs its standard output and no -Xrs",
@@ -44,52 +44,52 @@ async def describe_hangs(nodes: Sequence[ClusterNode], config: ScenarioConfig) -
 
 
 async def _account(node: ClusterNode, tree: SourceTree, folder: Path) -> list[str]:
-    missing = f"no stack of {node.display_name} could be taken"
+    missing = f"no stack trace of {node.display_name} could be taken"
     if node.external or not isinstance(node.node, DumpsStacks):
         return [f"{missing}: planc asks only the nodes that it runs on `local` and `docker`"]
     if not node.running:
         return [f"{missing}: it no longer runs"]
     file = f"stacks/{node.display_name}.txt"
     try:
-        if not (dumps := await node.node.kill_with_stacks()):
+        if not (dumps := await node.node.kill_with_stack_traces()):
             return [f"{missing}: it has no Go, Java or Python process"]
-        stacks = [list(parse_stacks(each)) for each in dumps]
-        silent = {dump.language for dump, found in zip(dumps, stacks, strict=True) if not found}
+        traces = [list(parse_stack_traces(each)) for each in dumps]
+        silent = {dump.language for dump, found in zip(dumps, traces, strict=True) if not found}
         needs = "; ".join(_NEEDS[each] for each in sorted(silent))
-        if not any(stacks):
+        if not any(traces):
             return [f"{missing}: {needs}"]
         write_whole(folder / file, "\n".join(each.text for each in dumps))
     except (OSError, PlancError) as error:
         return [f"{missing}: {error}"]
-    lines = list(grouped_stacks([each for found in stacks for each in found], tree))
+    lines = list(grouped_stack_traces([each for found in traces for each in found], tree))
     if any(map(omits_virtual_threads, dumps)):
         lines.append(
             "the JVM leaves out its virtual threads; "
             "`jcmd PID Thread.dump_to_file FILE` shows them while the node runs"
         )
     if needs:
-        lines.append(f"another process printed no stack: {needs}")
+        lines.append(f"another process printed no stack trace: {needs}")
     heading = f"where {node.display_name} hangs (all frames are in {file}):"
     return [heading, *(f"  {each}" for each in lines)]
 
 
-def grouped_stacks(stacks: Sequence[Stack], tree: SourceTree) -> Iterator[str]:
-    """Yield the project's frames of each distinct stack, the most frequent first."""
-    source_of, groups = cache(partial(_source_of, tree)), Counter[Stack]()
-    for state, frames in stacks:
+def grouped_stack_traces(traces: Sequence[StackTrace], tree: SourceTree) -> Iterator[str]:
+    """Yield the project's frames of each distinct stack trace, the most frequent first."""
+    source_of, groups = cache(partial(_source_of, tree)), Counter[StackTrace]()
+    for state, frames in traces:
         paths = [source_of(each) for each in frames]
         if own := tuple(e._replace(file=p) for e, p in zip(frames, paths, strict=True) if p):
             callee = "" if paths[0] else f"in {frames[0].function}"
-            groups[Stack(state or callee, own)] += 1
+            groups[StackTrace(state or callee, own)] += 1
     if not groups:
         yield "no thread is in the project's code; a suspended coroutine has no thread"
-        groups.update(Stack(state, _without_scheduler(frames)) for state, frames in stacks)
-    for (state, frames), count in groups.most_common(_SHOWN_STACKS):
+        groups.update(StackTrace(state, _without_scheduler(frames)) for state, frames in traces)
+    for (state, frames), count in groups.most_common(_SHOWN_TRACES):
         threads = "1 thread" if count == 1 else f"{count:,} threads"
         yield f"{threads} ({state}):" if state else f"{threads}:"
         yield from (f"  {e.file}:{e.line or '?'}  {e.function}" for e in frames[:_SHOWN_FRAMES])
-    if len(groups) > _SHOWN_STACKS:
-        yield f"... and {len(groups) - _SHOWN_STACKS:,} more"
+    if len(groups) > _SHOWN_TRACES:
+        yield f"... and {len(groups) - _SHOWN_TRACES:,} more"
 
 
 def _without_scheduler(frames: tuple[Frame, ...]) -> tuple[Frame, ...]:

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from planc_runtime.engine.usercode import worker_client
+from planc_runtime.engine.usercode import python_process_client
 from planc_runtime.results.summary import ScenarioVerdict
 
 pytestmark = pytest.mark.system
@@ -47,7 +47,7 @@ def test_a_step_that_never_returns_fails_at_the_timeout(user_code: Any, step: st
 def test_a_client_that_holds_the_interpreter_lock_costs_one_scenario(
     user_code: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setitem(worker_client._TIMEOUTS, "drop", 1.0)
+    monkeypatch.setitem(python_process_client._TIMEOUTS, "drop", 1.0)
     module = """
     import ctypes
 
@@ -58,23 +58,25 @@ def test_a_client_that_holds_the_interpreter_lock_costs_one_scenario(
     """
     summary = user_code(module, "async with s.run(load, seconds=1.0): pass", patience=0.2)
     assert summary.verdict is ScenarioVerdict.ERROR
-    assert "blocks its worker process" in summary.because
+    assert "blocks its process" in summary.because
 
 
 def test_a_slow_close_does_not_block_other_clients(
     user_code: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    is_responsive = worker_client.WorkerClient._is_responsive
+    is_responsive = python_process_client.PythonProcessClient._is_responsive
 
-    async def responds_eventually(worker: worker_client.WorkerClient) -> bool:
+    async def responds_eventually(python: python_process_client.PythonProcessClient) -> bool:
         """The short timeout is meant for the close, but this check has the same one."""
         for _ in range(60):
-            if await is_responsive(worker):
+            if await is_responsive(python):
                 return True
         return False
 
-    monkeypatch.setitem(worker_client._TIMEOUTS, "drop", 0.5)
-    monkeypatch.setattr(worker_client.WorkerClient, "_is_responsive", responds_eventually)
+    monkeypatch.setitem(python_process_client._TIMEOUTS, "drop", 0.5)
+    monkeypatch.setattr(
+        python_process_client.PythonProcessClient, "_is_responsive", responds_eventually
+    )
     module = """
     import asyncio
 
@@ -121,7 +123,7 @@ def test_an_exception_is_reported_however_long_the_client_takes_to_close(
 def test_an_import_that_never_ends_is_reported(
     user_code: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setitem(worker_client._TIMEOUTS, "find", 1.0)
+    monkeypatch.setitem(python_process_client._TIMEOUTS, "find", 1.0)
     summary = user_code("import time\ntime.sleep(3600)", 'await s.call(own, "read", "a")')
     assert summary.verdict is ScenarioVerdict.ERROR
     assert "the import of own:Client did not end within 1 s" in summary.because

@@ -1,11 +1,11 @@
-"""Worker process that computes diagnostics for the language server.
+"""Process that computes diagnostics for the language server.
 
 A check runs the compiler on a snapshot of the open buffers while the server keeps handling
 requests. Syntax trees of unchanged files are reused between checks.
 
-    python -m planc.optional.lsp.diagnostics_worker
+    python -m planc.optional.lsp.diagnostics_process
 
-The worker reads requests from standard input until it closes, and writes responses to standard
+The process reads requests from standard input until it closes, and writes responses to standard
 output. Messages are length-prefixed pickles, and both processes run the same planc version.
 """
 
@@ -35,7 +35,7 @@ from planc.syntax.nodes import File
 
 Parsed = tuple[SourceFile, File, list[Diagnostic]]
 LENGTH = struct.Struct("!Q")
-"""The length prefix of each message between the server and the worker."""
+"""The length prefix of each message between the server and the process."""
 
 
 @dataclass(frozen=True)
@@ -124,6 +124,6 @@ def _read(requests: IO[bytes], queue: SimpleQueue[Request]) -> None:
 
 if __name__ == "__main__":
     # Import the module under its real name, which pickle records for its classes.
-    from planc.optional.lsp import diagnostics_worker
+    from planc.optional.lsp import diagnostics_process
 
-    diagnostics_worker.serve()
+    diagnostics_process.serve()

@@ -1,4 +1,4 @@
-"""RPC client for the worker process that runs user code."""
+"""RPC client for the process that runs user code."""
 
 from __future__ import annotations
 
@@ -27,12 +27,12 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.interfaces.reply_class import ReplyClass
 
 _CONNECT_TIMEOUT = 60.0
-"""Seconds that the worker has to connect. It needs a fraction of a second on an idle host."""
+"""Seconds that the process has to connect. It needs a fraction of a second on an idle host."""
 
 _TIMEOUTS = {"find": 60.0, "drop": 5.0, "close": 5.0}
-"""The timeouts of some requests in seconds, after which the worker's liveness is checked."""
+"""The timeouts of some requests in seconds, after which the process's liveness is checked."""
 _BLOCKED_MESSAGE = (
-    "the plan's Python blocks its worker process: a call holds the interpreter lock, or an async "
+    "the plan's Python blocks its process: a call holds the interpreter lock, or an async "
     "function blocks"
 )
 _MAX_LOG_LINES = 10
@@ -40,8 +40,8 @@ _CRASH_MARKER = "Current thread 0x"
 """The line with which faulthandler begins the stack of the crashed thread."""
 
 
-class WorkerProcess(Protocol):
-    """A running worker process."""
+class PythonProcess(Protocol):
+    """A running Python process."""
 
     async def wait(self) -> int: ...
 
@@ -55,11 +55,11 @@ class HasSnapshot(Protocol):
     def seen(self) -> Any: ...
 
 
-StartProcess = Callable[[str], Awaitable[WorkerProcess]]
+StartProcess = Callable[[str], Awaitable[PythonProcess]]
 
 
 class HistorySync:
-    """Tracker of the part of the history that a worker has received."""
+    """Tracker of the part of the history that a Python process has received."""
 
     def __init__(self, history: History) -> None:
         self.history = history
@@ -83,8 +83,8 @@ class HistorySync:
         return [_fields(operations[i]) for i in [*completed, *fresh]]
 
 
-class WorkerClient(asyncio.Protocol):
-    """Connection to one worker. Responses may arrive in any order, and cancellation is
+class PythonProcessClient(asyncio.Protocol):
+    """Connection to one Python process. Responses may arrive in any order, and cancellation is
     forwarded.
     """
 
@@ -112,20 +112,20 @@ class WorkerClient(asyncio.Protocol):
         self._descriptions: dict[int, str] = {}
         self._references_history = False
         self._transport: asyncio.Transport | None = None
-        self._process: WorkerProcess | None = None
+        self._process: PythonProcess | None = None
         self._ended: asyncio.Task[None] | None = None
         self.lost: str | None = None
-        """The reason why the worker is gone."""
+        """The reason why the process is gone."""
         self._on_error = on_error
         """Receives errors in user code that no request is waiting for."""
         self._on_overload = on_overload
-        """Receives the spans in which the worker was overloaded, on the event loop's clock."""
+        """Receives the spans in which the process was overloaded, on the event loop's clock."""
 
     async def open(self, folder: Path, begin: StartProcess, socket_channel: int | None) -> None:
-        """Start the worker, which connects to a socket in `folder`. Raises CannotRun.
+        """Start the process, which connects to a socket in `folder`. Raises CannotRun.
 
         `begin` starts the process with the socket's path as an argument. The optional descriptor is
-        passed to the worker, and lets it open sockets on the clients' hosts.
+        passed to the process, and lets it open sockets on the clients' hosts.
         """
         with _listening(folder, self._host) as (listener, path):
             self._process = await begin(path)
@@ -137,7 +137,7 @@ class WorkerClient(asyncio.Protocol):
                 )
                 if not accepted.done():
                     raise CannotRun(
-                        "the worker process for the plan's Python did not start",
+                        "the process for the plan's Python did not start",
                         help=self._describe_log(),
                     )
                 line, _ = accepted.result()
@@ -183,7 +183,7 @@ class WorkerClient(asyncio.Protocol):
         return value if kind == "done" else _raise(kind, value)
 
     async def _is_responsive(self) -> bool:
-        """Return whether the worker still responds, by looking up a standard library function."""
+        """Return whether the process still responds, by looking up a standard library function."""
         try:
             async with asyncio.timeout(_TIMEOUTS["drop"]):
                 await self._ask("find", ("json:loads", [], None), "")
@@ -192,14 +192,14 @@ class WorkerClient(asyncio.Protocol):
         return True
 
     async def _kill(self, why: str) -> NoReturn:
-        """Kill the worker. The next request starts a new one."""
+        """Kill the process. The next request starts a new one."""
         assert self._process is not None
         self.lost = why
         await self._process.kill()
         raise CannotRun(why, help=self._describe_log())
 
     async def close(self) -> None:
-        """Kill the worker, whatever it is doing."""
+        """Kill the process, whatever it is doing."""
         if self._transport is not None:
             self._transport.close()
         if self._process is not None:
@@ -237,7 +237,7 @@ class WorkerClient(asyncio.Protocol):
         self._transport.write(data)
 
     def _reduce(self, obj: Any) -> Any:
-        """Return how an object is pickled for the worker. See `Pickler.reducer_override`."""
+        """Return how an object is pickled for the process. See `Pickler.reducer_override`."""
         history = self._sync.history
         if obj is history:
             self._references_history = True
@@ -256,8 +256,8 @@ class WorkerClient(asyncio.Protocol):
             return reduction
         raise pickle.PicklingError(f"a {type(obj).__name__} is not plain data")
 
-    async def _watch(self, process: WorkerProcess) -> None:
-        """Fail all pending requests when the worker exits, naming the calls that were in
+    async def _watch(self, process: PythonProcess) -> None:
+        """Fail all pending requests when the process exits, naming the calls that were in
         progress.
         """
         status = await process.wait()
@@ -271,7 +271,7 @@ class WorkerClient(asyncio.Protocol):
                 answer.set_result(("cannot", (self.lost, self._describe_log())))
 
     def _describe_log(self) -> str:
-        """Return the path of the worker's log, with its crash trace or its last lines."""
+        """Return the path of the process's log, with its crash trace or its last lines."""
         try:
             lines = self._log.read_text(encoding="utf-8", errors="replace").splitlines()
         except OSError:
@@ -284,7 +284,7 @@ class WorkerClient(asyncio.Protocol):
 
 
 def _raise(kind: str, value: Any) -> NoReturn:
-    """Raise the exception that the worker reported."""
+    """Raise the exception that the process reported."""
     match kind:
         case "not sent":
             reason, word, error_class = value
