@@ -9,7 +9,7 @@ from types import SimpleNamespace
 import pytest
 
 from planc_runtime.checkers.log_backtraces import last_message
-from planc_runtime.checkers.stack_dump_parser import Frame, Stack
+from planc_runtime.checkers.stack_dump_parser import Frame, StackTrace
 from planc_runtime.code_coverage.source_tree import SourceTree
 from planc_runtime.engine.summary.hang_traces import describe_hangs, grouped_stack_traces
 from planc_runtime.interfaces.stack_dumps import StackDump
@@ -144,7 +144,9 @@ def test_a_missing_stack_is_mentioned(project):
 def test_a_library_file_of_the_same_name_is_not_the_project(tmp_path):
     write(tmp_path, {"server.go": "package main\n\n"})
     own = Frame("main.put", "/image/server.go", 2)
-    stacks = [Stack("select", (Frame("http.serve", "net/http/server.go", e), own)) for e in (1, 2)]
+    stacks = [
+        StackTrace("select", (Frame("http.serve", "net/http/server.go", e), own)) for e in (1, 2)
+    ]
     lines = list(grouped_stack_traces(stacks, SourceTree(tmp_path)))
     assert lines == ["2 threads (select):", "  server.go:2  main.put"]
 
