@@ -1,5 +1,4 @@
-"""Static analysis that computes when a scenario's workloads, faults and checks occur, for use by
-lint rules.
+"""A scenario's workloads, faults and checks on its timeline, as the lint rules read them.
 
 Times are relative to the start of the enclosing `run` or `over`. A statement that depends on
 randomness or on the run (`pick`, `repeat every`, `when`, random times) has no time or is not
@@ -8,14 +7,13 @@ randomness or on the run (`pick`, `repeat every`, `when`, random times) has no t
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
 
 from planc import model as m
 from planc.lint.static_values import Declarations, number
-from planc.model.blocks import substitute_parameters
+from planc.model.timeline import BRANCHES, LOOPS, Constants, Timed, timed_statements
 from planc.vocabulary import FAULTS
 from planc_vocabulary.faults import HEALING_FAULTS
 
@@ -25,10 +23,6 @@ READ_AT_THE_END = (
 )  # fmt: skip
 """The properties that use final reads or a drain after the workload, and so observe any earlier
 fault.
-"""
-_MOST_STEPS = 20_000
-"""The limit on the expansion of declared faults, which can be exponential if they invoke each
-other.
 """
 
 
@@ -166,102 +160,61 @@ class StaticTimeline:
 
 def build_timeline(scenario: m.Scenario, known: Declarations) -> StaticTimeline:
     """Build the static timeline of a scenario."""
-    builder = _TimelineBuilder(StaticTimeline(scenario, known))
-    builder.steps(scenario.body, _Position(builder.block(None)))
-    return builder.timeline
+    collector = _Collector(StaticTimeline(scenario, known))
+    for each in timed_statements(scenario.body, known.get, Constants()):
+        collector.add(each)
+    return collector.timeline
 
 
-@dataclass(frozen=True)
-class _Position:
-    """The builder's current position in the timeline."""
+class _Collector:
+    """Sorts the statements of a scenario into the lists of its `StaticTimeline`."""
 
-    block: Block
-    now: float | None = 0.0
-    certain: bool = True
-    place: m.Item | None = None
-    at: m.At | None = None
-
-
-class _TimelineBuilder:
     def __init__(self, timeline: StaticTimeline) -> None:
         self.timeline = timeline
         self.order = 0
-        self.open: list[str] = []
+        self.begin_block(None)
 
-    def block(self, part: m.Run | m.Over | None) -> Block:
+    def begin_block(self, part: m.Run | m.Over | None) -> None:
         self.order += 1
         ends_early = isinstance(part, m.Run) and part.until is not None
         length = None if part is None or ends_early else number(part.duration)
-        result = Block(part, self.order, length)
-        self.timeline.blocks.append(result)
-        return result
+        self.block = Block(part, self.order, length)
+        self.timeline.blocks.append(self.block)
 
-    def steps(self, body: Iterable[m.Statement], at: _Position) -> _Position:
-        for part in body:
-            self.order += 1
-            at = self.step(part, at)
-        return at
-
-    def step(self, part: m.Statement, at: _Position) -> _Position:
-        timeline = self.timeline
-        match part:
+    def add(self, timed: Timed[Constants]) -> None:
+        self.order += 1
+        match part := timed.statement:
             case m.Run() | m.Over():
-                self.run(part, at.place)
-                return replace(at, block=self.block(None), now=0.0)
+                self.add_run(timed, part)
             case m.FaultInjection():
-                self.timed_fault(part, at)
-            case m.FaultUse():
-                return self.use(part, at)
+                self.add_fault(timed, part)
             case m.Expect() | m.Eventually() | m.Always() | m.Never() | m.Stays() | m.WaitUntil():
-                timeline.checks.append(TimedCheck(part, at.block, self.order, at.certain))
-                self.add_calls(part)
-                # The length of the wait is not known statically.
-                waits = isinstance(part, m.Eventually | m.WaitUntil) or (
-                    isinstance(part, m.Expect) and isinstance(part.expectation, m.CrossServiceCheck)
-                )
-                return replace(at, now=None) if waits else at
+                self.add_check(timed, part)
             case m.RepeatUntil():
-                self.steps(part.body, replace(at, now=None, certain=False))
                 # Its condition is checked last, so it observes the faults of its rounds.
-                timeline.checks.append(TimedCheck(part, at.block, self.order, at.certain))
-                self.add_calls(part.condition)
-                return replace(at, now=None)
+                self.add_children(timed)
+                self.add_check(timed, part.condition)
             case m.AfterScenario():
                 pass  # No check sees what it does.
-            case m.Bind(call=call) if call is not None:
-                self.add_calls(part)
             case m.Invoke() | m.ExploreTogether():
                 self.add_calls(part)
-            case m.Wait(duration=duration):
-                timeline.steps.append((self.order, at.block, part))
-                length = number(duration)
-                known = at.now is not None and length is not None
-                return replace(at, now=at.now + length if known else None)  # type: ignore[operator]
-            case m.At(when=when, body=body):
-                inner = replace(at, now=number(when), at=part)
-                self.steps(body, inner)
+            case m.Bind() if part.call is not None:
+                self.add_calls(part)
+            case m.At() | m.Pick() | m.When() | m.Together() | m.FaultUse():
+                self.add_children(timed)
             case _:
-                self.compound(part, at)
-        return at
+                self.timeline.steps.append((self.order, self.block, part))
+                self.add_children(timed)
 
-    def compound(self, part: m.Statement, at: _Position) -> None:
-        uncertain = replace(at, now=None, certain=False)
-        match part:
-            case m.RepeatTimes(body=body) | m.RepeatEvery(body=body) | m.For(body=body):
-                self.timeline.steps.append((self.order, at.block, part))
-                self.steps(body, uncertain)
-            case m.Pick(choices=choices):
-                for choice in choices:
-                    self.steps(choice.body, replace(at, certain=False))
-            case m.When(body=body, otherwise=otherwise):
-                self.steps(body, uncertain)
-                self.steps(otherwise, uncertain)
-            case m.Together(body=body):
-                for each in body:
-                    self.order += 1
-                    self.step(each, at)
-            case _:
-                self.timeline.steps.append((self.order, at.block, part))
+    def add_children(self, timed: Timed[Constants]) -> None:
+        for each in timed.children:
+            if not each.is_later_round:
+                self.add(each)
+
+    def add_check(self, timed: Timed[Constants], condition: m.Part) -> None:
+        check = TimedCheck(timed.statement, self.block, self.order, _is_certain(timed))
+        self.timeline.checks.append(check)
+        self.add_calls(condition)
 
     def add_calls(self, part: m.Part) -> None:
         kinds = (m.ClientCall, m.HttpCall, m.ExecCall, m.PythonCall)
@@ -269,42 +222,27 @@ class _TimelineBuilder:
             (self.order, each) for each in m.walk(part) if isinstance(each, kinds)
         ]
 
-    # --- faults ---------------------------------------------------------------------------------
-
-    def timed_fault(self, part: m.FaultInjection, at: _Position) -> None:
+    def add_fault(self, timed: Timed[Constants], part: m.FaultInjection) -> None:
+        around = [each.statement for each in timed.path]
+        is_scheduled = part.trigger is None and _is_scheduled(around)
         self.timeline.timed_faults.append(
             TimedFault(
                 part,
-                at.place or part,
-                at.block,
+                next((each for each in around if isinstance(each, m.FaultUse)), part),
+                self.block,
                 self.order,
-                at.now if at.block.part is not None and part.trigger is None else None,
-                number(part.duration),
-                at.certain,
-                at.at,
+                timed.offset.exact if is_scheduled else None,
+                timed.duration.exact if timed.duration else None,
+                _is_certain(timed),
+                next((each for each in around if isinstance(each, m.At)), None),
             )
         )
 
-    def use(self, part: m.FaultUse, at: _Position) -> _Position:
-        """Expand a declared fault with its arguments."""
-        declared = self.timeline.known.get(part.key)
-        if (
-            not isinstance(declared, m.FaultDeclaration)
-            or part.key in self.open
-            or (self.open and self.order > _MOST_STEPS)
-        ):
-            return at
-        given = dict(zip(part.parameters, part.arguments, strict=False))
-        self.open.append(part.key)
-        body = substitute_parameters(declared.body, given)
-        end = self.steps(body, replace(at, place=at.place or part))
-        self.open.pop()
-        return at if end.block is at.block else replace(end, place=at.place)
-
     # --- workloads --------------------------------------------------------------------------------
 
-    def run(self, part: m.Run | m.Over, place: m.Item | None) -> None:
-        block = self.block(part)
+    def add_run(self, timed: Timed[Constants], part: m.Run | m.Over) -> None:
+        self.begin_block(part)
+        block = self.block
         if isinstance(part, m.Run):
             for reference in part.workloads:
                 workload = self.timeline.known.get(reference.key)
@@ -314,9 +252,10 @@ class _TimelineBuilder:
         if block.length is None and block.loads and not block.has_suite:
             lengths = [load.length for load in block.loads]
             block.length = None if None in lengths else max(each or 0.0 for each in lengths)
-        self.steps(part.body, _Position(block, place=place))
+        self.add_children(timed)
         if block.has_suite:
             self.timeline.checks.append(TimedCheck(part, block, self.order))
+        self.begin_block(None)
 
     def load(self, workload: m.Workload, part: m.Run | m.Over, block: Block) -> Load:
         client = self.timeline.known.get(workload.client.key)
@@ -338,6 +277,26 @@ class _TimelineBuilder:
             # A closed loop may be cut off before it completes all of its operations.
             result.operations = None
         return result
+
+
+def _is_certain(timed: Timed[Constants]) -> bool:
+    """Return whether a statement runs exactly once each time that its block does."""
+    for each in reversed(timed.path[:-1]):
+        if each is timed.block:
+            break
+        if isinstance(each.statement, LOOPS + BRANCHES):
+            return False
+    return True
+
+
+def _is_scheduled(around: list[m.Statement]) -> bool:
+    """Return whether the last statement has one time in a block, unlike the rounds of a loop."""
+    for each in reversed(around):
+        if isinstance(each, m.At | m.Run | m.Over):
+            return True
+        if isinstance(each, (*LOOPS, m.When)):
+            break
+    return False
 
 
 def _due(ramp: m.Rate | None, rate: float | None, seconds: float | None) -> float | None:

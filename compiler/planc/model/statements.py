@@ -62,6 +62,8 @@ class RepeatTimes(Item):
     kind: Literal["repeat_times"] = "repeat_times"
     times: Expression
     body: tuple[Statement, ...]
+    together: bool = False
+    """Whether all rounds start at once."""
 
 
 class RepeatUntil(Item):
@@ -105,6 +107,8 @@ class For(Item):
     """Whether the loop searches for the largest value for which the body's expectations hold."""
     generated: GeneratedValues | None = None
     """Set if `values` is a schema or a Python reference from which values are generated."""
+    together: bool = False
+    """Whether all rounds start at once."""
 
 
 class When(Item):

@@ -7,13 +7,12 @@ passed is then cut off, and the verdict reports the timeout instead of the await
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from planc import model as m
 from planc.lint.rule import Finding, rule
 from planc.lint.rule_inputs import Subject
-from planc.lint.static_values import number
-from planc.model.blocks import inlined
+from planc.model.timeline import Constants, Ending, Timed, timed_statements
 from planc.source import Span
 from planc.syntax import nodes as n
 
@@ -42,10 +41,18 @@ from planc.syntax import nodes as n
 )
 def check(plan: Subject) -> Iterator[Finding]:
     for scenario in plan.plan.scenarios:
-        body = list(inlined(scenario.body, plan.plan.find))
-        length = sum(map(_length, body))
-        deadline = max((_deadline(part) for part in body), default=0.0)
-        if scenario.timeout is not None and deadline and length + deadline > scenario.timeout:
+        if scenario.timeout is None or not scenario.body:
+            continue
+        body = timed_statements(scenario.body, plan.plan.find, Constants())
+        length = body[-1].end.earliest
+        deadline = 0.0
+        for wait, seconds in _waits(body):
+            if isinstance(wait, m.Expect):
+                # A check across services usually watches for its whole time.
+                length += seconds
+            else:
+                deadline = max(deadline, seconds)
+        if deadline and length + deadline > scenario.timeout:
             yield Finding(
                 _line(plan, scenario),
                 f"the steps take {length:g}s and one wait may take {deadline:g}s more, but the "
@@ -54,34 +61,16 @@ def check(plan: Subject) -> Iterator[Finding]:
             )
 
 
-def _length(part: m.Statement) -> float:
-    """Return the minimum duration of a statement. An unknown duration counts as zero."""
-    match part:
-        case m.Run(until=until) if until is not None:
-            return 0.0
-        case m.Run() | m.Over() | m.Wait() | m.Stays() | m.FaultInjection():
-            return number(part.duration) or 0.0
-        case m.Expect(expectation=m.ExpectAppears() | m.ExpectAgrees() as invariant):
-            return number(invariant.within) or 0.0
-        case m.RepeatTimes(times=times, body=body):
-            return (number(times) or 0.0) * sum(map(_length, body))
-        case m.For(values=m.Interval(low=low, high=high), body=body, largest=False):
-            first, last = number(low), number(high)
-            if first is not None and last is not None:
-                return (last - first + 1) * sum(map(_length, body))
-    return 0.0
-
-
-def _deadline(part: m.Statement) -> float:
-    """Return the longest time that a statement waits for a condition."""
-    match part:
-        case (
-            m.Eventually(within=within) | m.WaitUntil(within=within) | m.RepeatUntil(within=within)
-        ):
-            return number(within) or 0.0
-        case m.Run(until=until, duration=within) if until is not None:
-            return number(within) or 0.0
-    return 0.0
+def _waits(body: Iterable[Timed[Constants]]) -> Iterator[tuple[m.Statement, float]]:
+    """Yield the scenario's own waits for a condition, each with its deadline."""
+    for each in body:
+        match each.statement:
+            case m.FaultUse(place="scenario"):
+                yield from _waits(each.children)
+            case m.ExploreTogether():
+                pass  # It ends as a pass when its time is over.
+            case _ if each.ending is Ending.BY_DEADLINE and each.duration is not None:
+                yield each.statement, each.duration.earliest
 
 
 def _rounded(seconds: float) -> int:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from planc import model as m
-from planc.model.blocks import inlined, outside_timelines
+from planc.model.timeline import Constants, Ending, flattened, timed_statements
 from planc.optional.lsp.constant_evaluation import Values
 from planc.optional.lsp.document import Document, PositionedChunk
 from planc.optional.lsp.project_index import Project
@@ -18,6 +18,7 @@ from planc.tools.show.timeline_builder import Bar
 
 Hint = tuple[int, str, str]
 """The offset, label and tooltip of a hint."""
+_MARKERS = {Ending.BY_DEADLINE: "≤", Ending.WHEN_DONE: "+"}
 _TOOLTIPS = {
     "": "time since the start of the scenario",
     "≤": "latest time since the start of the scenario: an earlier wait can end sooner",
@@ -73,29 +74,14 @@ def _code_end(positioned: PositionedChunk, line: int) -> int:
 
 def _uncertainty_markers(values: Values, scenario: m.Scenario) -> list[tuple[int, str]]:
     """Return the lines after which times are upper bounds (`≤`) or incomplete (`+`)."""
-    found = []
-    for statement in scenario.body:
-        for each in outside_timelines(inlined((statement,), values.analyzer.resolver.names.model)):
-            if _may_end_early(each):
-                found.append((statement.span.end_line, "≤"))
-            elif _has_unknown_duration(each):
-                found.append((statement.span.end_line, "+"))
-    return found
-
-
-def _may_end_early(statement: m.Statement) -> bool:
-    if isinstance(statement, m.Run):
-        return statement.until is not None
-    return isinstance(statement, m.WaitUntil | m.RepeatUntil | m.Eventually | m.ExploreTogether)
-
-
-def _has_unknown_duration(statement: m.Statement) -> bool:
-    match statement:
-        case m.Run(duration=None) | m.Explore() | m.Play() | m.Invoke():
-            return True
-        case m.Bind(call=call):
-            return call is not None
-    return False
+    find = values.analyzer.resolver.names.model
+    return [
+        (line.statement.span.end_line, _MARKERS[each.ending])
+        for line in timed_statements(scenario.body, find, Constants())
+        for each in flattened([line])
+        # A `run` or an `over` ends regardless of the statements inside it.
+        if each.block is None and each.ending in _MARKERS
+    ]
 
 
 def _marker_at(markers: list[tuple[int, str]], line: int) -> str:

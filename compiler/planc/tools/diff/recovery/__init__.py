@@ -1,5 +1,5 @@
 """Detection of the edits that exempt a scenario from the check that its service recovers.
 
-`scenario_trace` estimates when things happen, `exemption_rules` derives the exemptions that they
-can trigger, and `comparison` attributes the new ones to the changes of a diff.
+`scenario_trace` lists what happens when, `exemption_rules` derives the exemptions that this can
+trigger, and `comparison` attributes the new ones to the changes of a diff.
 """
