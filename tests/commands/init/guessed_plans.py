@@ -11,10 +11,10 @@ from planc.optional.init.guessing.stack_survey import StackSurvey, SurveyOrder
 from planc.optional.init.learning.learner import Learner
 from planc.optional.init.learning.stack_facts import StackFacts
 from planc.optional.init.learning.stores.system_stores import SystemStores
-from planc.optional.init.load_scripts import script_of_guesses
+from planc.optional.init.load_requests import guessed_requests
 from planc.optional.init.printing.plan_summary import summary_lines
 from planc.optional.init.printing.stack_plan import StackPlan
-from planc.optional.init.recording.exchanges import Answer, Door, Recording, SentRequest
+from planc.optional.init.recording.exchanges import Answer, EntryPoint, Recording, SentRequest
 from planc.optional.init.recording.plan_client import Send, send_to
 from planc.optional.init.recording.survey.entries import Entry, Guesses
 from planc_formats.optional.compose.loader import load_stack
@@ -46,8 +46,8 @@ def guessed(port: int, documents: Mapping[str, str] | None = None) -> Guesses:
 
 
 def http_to(port: int) -> Send:
-    def send(door: Door, request: SentRequest) -> Answer:
-        return send_to(LOOPBACK, replace(door, port=port), request)
+    def send(entry_point: EntryPoint, request: SentRequest) -> Answer:
+        return send_to(LOOPBACK, replace(entry_point, port=port), request)
 
     return send
 
@@ -58,11 +58,11 @@ def learned(guesses: Guesses, send: Send, *, has_worker: bool = False) -> StackP
     facts = StackFacts(is_observed=True, entries=guesses.entries, notes=guesses.notes)
     reached: Callable[[], frozenset[str]] = lambda: frozenset({"api"})  # noqa: E731
     if exchanges:
-        learner = Learner(script_of_guesses(Recording(exchanges)), send, lambda: reached)
+        learner = Learner(guessed_requests(Recording(exchanges)), send, lambda: reached)
         learner.prepare(SystemStores({}), has_worker=has_worker)
         learner.send(is_held=False)
         learner.conclude()
-        facts.lesson = learner.lesson
+        facts.learned_load = learner.learned_load
     return StackPlan(load_stack(".", ["compose.yaml"]), facts)
 
 

@@ -13,13 +13,13 @@ import pytest
 from tests.commands.init import note_board
 from tests.commands.init.note_board import Board
 from tests.commands.init.test_learning import Person, sender
-from tests.commands.init.test_stories import both_ways, files_of, project, replayed
+from tests.commands.init.test_recorded_plans import both_ways, files_of, project, replayed_plan
 
 from planc.cli.main import main
 from planc.optional.init.project_files import stack_project
-from planc.optional.init.story.running_stack import Touch
-from planc.optional.init.story.story_plan import StoryPlan
-from planc.optional.init.story_files import fitting_plan
+from planc.optional.init.recorded_plan.plan_printer import RecordedPlan
+from planc.optional.init.recorded_plan.running_stack import Touch
+from planc.optional.init.recorded_plan_files import fitting_plan
 from planc_formats.optional.compose.loader import load_stack
 
 __all__ = ["project"]
@@ -55,7 +55,7 @@ def calls_in(text):
 
 @both_ways
 def test_a_form_is_one_line_with_the_name_of_its_button(restores):
-    _, text = replayed(with_notes(), Board(), restores=restores)
+    _, text = replayed_plan(with_notes(), Board(), restores=restores)
 
     assert calls_in(text) == ["add_note", "add_note_again", "get_notes", "save_note"]
     assert ("hidden_fields(text, \"form[action='/notes']\")" in text) == restores
@@ -65,7 +65,7 @@ def test_a_form_is_one_line_with_the_name_of_its_button(restores):
 
 @pytest.mark.process
 def test_the_printed_calls_do_what_the_user_did():
-    plan, _ = replayed(with_notes(), Board())
+    plan, _ = replayed_plan(with_notes(), Board())
     text = plan.text("")
     calls = "\n".join(re.findall(r".*call web_client.*", text))
     client = text[text.index("client web_client") :].replace(
@@ -101,9 +101,9 @@ def test_a_page_after_a_redirect_stays_if_the_next_action_needs_it():
     for text in ("Buy milk", "Call home"):
         submit(person, "/notes/new", "/notes", text=text)
 
-    plan, text = replayed(person.exchanges, Hidden(needs_receipt=True))
+    plan, text = replayed_plan(person.exchanges, Hidden(needs_receipt=True))
 
-    assert plan.story.refused_writes == []
+    assert plan.replayed.refused_writes == []
     assert calls_in(text)[1:4] == ["add_note", "get_receipt", "add_note_again"]
 
 
@@ -115,7 +115,7 @@ def test_the_page_after_a_write_to_several_tables_is_listed_once(monkeypatch):
 
     monkeypatch.setattr(Touch, "adds_rows", True)
 
-    _, text = replayed(with_notes(), WithTickets())
+    _, text = replayed_plan(with_notes(), WithTickets())
 
     assert calls_in(text)[:4] == ["add_note", "get_receipt", "add_note_again", "get_notes"]
 
@@ -123,7 +123,7 @@ def test_the_page_after_a_write_to_several_tables_is_listed_once(monkeypatch):
 def test_a_hidden_field_that_each_click_changes_stays_a_constant():
     submit(person := visitor(Board()), "/lamp", "/lamp")
 
-    _, text = replayed(person.exchanges, Board())
+    _, text = replayed_plan(person.exchanges, Board())
 
     assert calls_in(text) == ["switch_lamp"]
     assert 'form { token: token_value, to: "on" }' in text
@@ -134,7 +134,7 @@ def test_a_value_in_a_text_is_found_without_its_markup():
     key = re.search(r"T-\d+", submit(person, "/lamp", "/tickets").text)[0]
     person("GET", f"/tickets/{key}")
 
-    _, text = replayed(person.exchanges, Board())
+    _, text = replayed_plan(person.exchanges, Board())
 
     assert 'returns first(page_values(text, "td.code"))' in text
 
@@ -156,7 +156,7 @@ def test_a_row_in_json_is_found_by_its_text():
     person("GET", "/notes")
     person("DELETE", "/notes/2")
 
-    _, text = replayed(person.exchanges, Listing())
+    _, text = replayed_plan(person.exchanges, Listing())
 
     assert re.search(r'returns first\(items_with\(json\.notes, "[\w ]+"\)\)\.id', text)
 
@@ -171,8 +171,8 @@ def test_a_row_in_json_is_found_by_its_text():
     ],
 )
 def test_a_saved_plan_is_updated_with_its_edits(was_in_actions, before, after):
-    story = replayed(with_notes(), Board())[0].story
-    plan_of = partial(StoryPlan, story, load_stack(".", ["compose.yaml"]), [], [], {})
+    replayed = replayed_plan(with_notes(), Board())[0].replayed
+    plan_of = partial(RecordedPlan, replayed, load_stack(".", ["compose.yaml"]), [], [], {})
     for path, text in files_of(plan_of(in_actions=was_in_actions)).texts.items():
         Path(path).write_text(text)
     saved = Path("plans/stack.plan")

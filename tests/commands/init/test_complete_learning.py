@@ -15,15 +15,15 @@ from tests.commands.init import member_club
 from tests.commands.init.member_club import PASSWORD, Club, use
 from tests.commands.init.recorded_shop import Shop
 from tests.commands.init.test_init_command import planc, require_sandbox
-from tests.commands.init.test_learning import DOOR, Person, basic, learned, sender
+from tests.commands.init.test_learning import ENTRY_POINT, Person, basic, learned, sender
 
 from planc.optional.init.binding import offers, replay
 from planc.optional.init.binding.acknowledgements import acknowledgement_of, is_accepted
 from planc.optional.init.binding.offers import Page
 from planc.optional.init.learning import learner, write_trials
-from planc.optional.init.learning.lessons import Obstacle
+from planc.optional.init.learning.learned_load import Obstacle
 from planc.optional.init.learning.stores.sqlite_store import SqliteStore
-from planc.optional.init.load_scripts import script_of_guesses
+from planc.optional.init.load_requests import guessed_requests
 from planc.optional.init.printing.plan_summary import plan_notes, summary_lines
 from planc.optional.init.printing.request_printer import doubt
 from planc.optional.init.printing.stack_plan import StackPlan
@@ -79,10 +79,10 @@ def test_a_load_takes_the_writes_that_repeat_and_names_the_others(style: str) ->
     text = "\n".join([*map(str, plan.trial_lines('use "compose.yaml"')), *summary_lines(plan)])
 
     assert sorted(e.step.route.removeprefix("/api")[1:] for e in plan.facts.writes) == WRITES, text
-    lesson = plan.facts.lesson
-    left_out = sorted(label.rpartition("/")[2] for label, _ in lesson.left_out)
+    learned_load = plan.facts.learned_load
+    left_out = sorted(label.rpartition("/")[2] for label, _ in learned_load.left_out)
     assert left_out == ["delete", "follow", "profile"]
-    [twins] = [label for label, reason in lesson.left_out if reason is Obstacle.TWINS]
+    [twins] = [label for label, reason in learned_load.left_out if reason is Obstacle.TWINS]
     assert twins.endswith("/posts/delete")
     assert not re.search(f"annabel|benedict|Older|{PASSWORD}|env[.]", text)
     assert "explore together" not in plan.text('use "compose.yaml"')
@@ -114,9 +114,9 @@ def test_the_plan_for_two_users_has_all_of_their_writes(style: str, tmp_path: Pa
     assert (status, len(tested), "did not replay" in output) == (0, 8, False), output
 
 
-def script_for(body: object, answer: Answer):
+def requests_for(body: object, answer: Answer):
     request = SentRequest("POST", "/rpc", (), json.dumps(body).encode())
-    return script_of_guesses(Recording([Exchange(DOOR, request, answer)]))
+    return guessed_requests(Recording([Exchange(ENTRY_POINT, request, answer)]))
 
 
 @pytest.mark.parametrize(
@@ -139,10 +139,10 @@ def test_only_a_response_like_the_successful_ones_acknowledges(
     success: str, failure: str, condition: str
 ) -> None:
     recorded, *replays = (Answer(200, (), success.replace("N", each)) for each in "1234")
-    script = script_for({"id": 1, "params": {"title": "green tea"}}, recorded)
-    step, pages = script.steps[0], [Page(each) for each in replays]
+    bound = requests_for({"id": 1, "params": {"title": "green tea"}}, recorded)
+    step, pages = bound.steps[0], [Page(each) for each in replays]
 
-    found = printed(doubt(step, acknowledgement_of(script, step, pages)))
+    found = printed(doubt(step, acknowledgement_of(bound, step, pages)))
 
     assert re.sub(r"[()]| or none", "", found) == condition
     assert is_accepted(step, pages[0])
@@ -192,7 +192,7 @@ def test_a_page_is_parsed_once(monkeypatch: pytest.MonkeyPatch) -> None:
     for _ in range(40):
         person.submit("/login", "/login", user="admin")
 
-    script_of_guesses(Recording(person.exchanges))
+    guessed_requests(Recording(person.exchanges))
 
     assert len(parsed) == 40
 
@@ -207,7 +207,7 @@ def test_a_page_is_parsed_once(monkeypatch: pytest.MonkeyPatch) -> None:
     ],
 )
 def test_graphql_without_a_mutation_is_a_read(body: object, is_read: bool) -> None:
-    assert script_for(body, Answer(200)).steps[0].is_read == is_read
+    assert requests_for(body, Answer(200)).steps[0].is_read == is_read
 
 
 def test_a_reason_quotes_the_response_without_recorded_values() -> None:
@@ -219,7 +219,7 @@ def test_a_reason_quotes_the_response_without_recorded_values() -> None:
     person.headers["x-key"] = "walnut"
     basic(person)
 
-    reason = learned(person.exchanges, Full()).facts.lesson.left_out[0][1]
+    reason = learned(person.exchanges, Full()).facts.learned_load.left_out[0][1]
 
     assert reason == 'it got 422 instead of 201; the response: {"why": "no room for ***"}'
 

@@ -44,7 +44,9 @@ def test_the_service_is_awaited_although_a_worker_answers_first(tmp_path, monkey
     monkeypatch.setattr(first_start, "time", clock)
     monkeypatch.setattr(first_start, "NodeNetworks", lambda _: networks)
     monkeypatch.setattr(
-        first_start, "probed", lambda _, door: (first_start.OpenPort(door.port, "/", 200), True)
+        first_start,
+        "probed",
+        lambda _, entry_point: (first_start.OpenPort(entry_point.port, "/", 200), True),
     )
     file = tmp_path / "order"
     file.write_bytes(pickle.dumps(first_start.Order(["web", "worker"], False)))

@@ -7,7 +7,7 @@ from unittest.mock import Mock
 import pytest
 
 from planc.optional.init.binding.acknowledgements import Acknowledgement
-from planc.optional.init.learning.lessons import ReadBack, Write
+from planc.optional.init.learning.learned_load import ReadBack, Write
 from planc.optional.init.learning.stores.footprint_search import FootprintSearch
 from planc.optional.init.learning.stores.footprints import Query, Replays
 from planc.optional.init.learning.stores.library_queries import library_queries

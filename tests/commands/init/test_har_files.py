@@ -18,7 +18,7 @@ from tests.commands.init.shop_session import REQUESTS
 from planc.errors import UsageError
 from planc.optional.init.recording import har_archive, traffic_filter
 from planc.optional.init.recording.bodies import MAX_BODY
-from planc.optional.init.recording.exchanges import Door, Recording, header
+from planc.optional.init.recording.exchanges import EntryPoint, Recording, header
 from planc.optional.init.recording.har_file import read_har
 from planc_formats.optional.compose.loader import load_stack
 
@@ -88,7 +88,9 @@ def requests(recording: Recording) -> list[tuple[str, str, int]]:
 def test_each_tool_gives_the_same_session(name: str) -> None:
     recording = read(SAVED / name)
     assert requests(recording) == REQUESTS
-    assert {each.door for each in recording.exchanges} == {Door("shop", 8000, "localhost:8080")}
+    assert {each.entry_point for each in recording.exchanges} == {
+        EntryPoint("shop", 8000, "localhost:8080")
+    }
     _, login, _, order, _, cached, note, _ = recording.exchanges
     assert login.request.body == b"csrf=c5rf-70ken&user=tester&password=made+up%261"
     cookies = [value for key, value in login.answer.headers if key == "set-cookie"]
@@ -215,15 +217,18 @@ def test_only_requests_that_are_worth_a_replay_remain() -> None:
     ]
 
 
-FRONT, ORDERS = Door("front", 80, "localhost:3000"), Door("orders", 8000, "localhost:8080")
+FRONT, ORDERS = (
+    EntryPoint("front", 80, "localhost:3000"),
+    EntryPoint("orders", 8000, "localhost:8080"),
+)
 APP, API = "https://app.example.co.uk/", "https://api.example.co.uk/"
 
 
 @pytest.mark.parametrize(
-    ("entries", "doors"),
+    ("entries", "entry_points"),
     [
         ([page("http://localhost:3000/"), write(URL), write(API)], [FRONT, ORDERS]),
-        ([write("http://[::1]:8080/")], [Door("orders", 8000, "[::1]:8080")]),
+        ([write("http://[::1]:8080/")], [EntryPoint("orders", 8000, "[::1]:8080")]),
         ([page("http://localhost:3000/"), write(API)], [FRONT]),
         ([page(APP), write(APP), *[write("https://other.co.uk/")] * 2], [FRONT, FRONT]),
         ([page(APP), write(API)], [ORDERS]),
@@ -233,8 +238,10 @@ APP, API = "https://app.example.co.uk/", "https://api.example.co.uk/"
         ([entry(URL), write("http://localhost:5173/")], [ORDERS, ORDERS]),
     ],
 )
-def test_origins_get_doors(entries: list[Entry], doors: list[Door]) -> None:
-    assert [each.door for each in read(saved(*entries), compose=SPLIT).exchanges] == doors
+def test_origins_get_entry_points(entries: list[Entry], entry_points: list[EntryPoint]) -> None:
+    assert [
+        each.entry_point for each in read(saved(*entries), compose=SPLIT).exchanges
+    ] == entry_points
 
 
 def test_the_recorded_host_is_in_no_header_that_a_server_checks() -> None:
@@ -260,7 +267,10 @@ services:
       traefik.http.services.api.loadbalancer.server.port: 8000
 """
     (only,) = read(saved(write("http://shop.localhost/api/orders")), compose=compose).exchanges
-    assert (only.door, only.request.target) == (Door("api", 8000, "shop.localhost"), "/orders")
+    assert (only.entry_point, only.request.target) == (
+        EntryPoint("api", 8000, "shop.localhost"),
+        "/orders",
+    )
 
 
 def test_several_files_are_ordered_by_time() -> None:

@@ -18,7 +18,7 @@ from planc.optional.cli.init import command_route, compose_route
 from planc.optional.init.learning.stack_facts import StackFacts
 from planc.optional.init.printing.plan_summary import plan_notes
 from planc.optional.init.printing.stack_plan import StackPlan
-from planc.optional.init.recording.exchanges import Door
+from planc.optional.init.recording.exchanges import EntryPoint
 from planc.optional.init.service.first_start import OpenPort, probed
 from planc.optional.init.service.library_printer import StartLibrary
 from planc.optional.init.service.library_stack import library_stack
@@ -188,7 +188,7 @@ def serving(statuses):
 )
 def test_the_request_that_shows_a_service_ready(statuses, path, is_final):
     with serving(statuses) as port:
-        found = probed("127.0.0.1", Door("web", port))
+        found = probed("127.0.0.1", EntryPoint("web", port))
 
     assert found == (OpenPort(port, path, statuses.get(path, statuses.get("*", 404))), is_final)
 
@@ -197,7 +197,7 @@ def test_a_port_that_has_closed_again_is_no_answer():
     with socket.socket() as closed:
         closed.bind(("127.0.0.1", 0))
 
-        assert probed("127.0.0.1", Door("web", closed.getsockname()[1])) == (None, False)
+        assert probed("127.0.0.1", EntryPoint("web", closed.getsockname()[1])) == (None, False)
 
 
 def test_without_an_engine_a_service_that_is_built_gets_no_plan_from_the_files(capsys):

@@ -22,24 +22,30 @@ from planc.cli.main import main
 from planc.optional.cli.init.learned_plan import describe
 from planc.optional.init.binding import replay
 from planc.optional.init.binding.offers import Page
-from planc.optional.init.binding.steps import Script
+from planc.optional.init.binding.steps import BoundRequests
 from planc.optional.init.learning import write_trials
 from planc.optional.init.learning.learner import Learner
 from planc.optional.init.learning.stack_facts import StackFacts
 from planc.optional.init.learning.stores.store import Store
 from planc.optional.init.learning.stores.system_stores import SystemStores
-from planc.optional.init.load_scripts import script_of_story
+from planc.optional.init.load_requests import recorded_requests
 from planc.optional.init.printing.plan_summary import secret_places, summary_lines
 from planc.optional.init.printing.stack_plan import StackPlan
 from planc.optional.init.project_files import StackProject, project_settings
-from planc.optional.init.recording.exchanges import Answer, Door, Exchange, Recording, SentRequest
+from planc.optional.init.recorded_plan.replayed_recording import ReplayedRecording
+from planc.optional.init.recorded_plan.replays import replay_recording
+from planc.optional.init.recorded_plan.running_stack import Stores
+from planc.optional.init.recording.exchanges import (
+    Answer,
+    EntryPoint,
+    Exchange,
+    Recording,
+    SentRequest,
+)
 from planc.optional.init.recording.plan_client import Send
-from planc.optional.init.story.running_stack import Stores
-from planc.optional.init.story.story import Story
-from planc.optional.init.story.telling import tell
 from planc_formats.optional.compose.loader import load_stack
 
-DOOR = Door("web", 8000)
+ENTRY_POINT = EntryPoint("web", 8000)
 SERVICE = """service shop {
   python "recorded_shop:main"
   ports http 8000
@@ -53,7 +59,7 @@ OWN_PASSWORD = "my-own-Password"
 
 
 def sender(shop: Shop):
-    def send(door: Door, request: SentRequest) -> Answer:
+    def send(entry_point: EntryPoint, request: SentRequest) -> Answer:
         status, headers, text = shop.answer(
             request.method, request.target, dict(request.headers), request.body.decode()
         )
@@ -69,8 +75,8 @@ class Person:
     def __call__(self, method: str, path: str, body: str = "", **headers: str) -> Answer:
         fields = {**self.headers, **{k.replace("_", "-"): v for k, v in headers.items()}}
         request = SentRequest(method, path, tuple(fields.items()), body.encode())
-        answer = self.send(DOOR, request)
-        self.exchanges.append(Exchange(DOOR, request, answer))
+        answer = self.send(ENTRY_POINT, request)
+        self.exchanges.append(Exchange(ENTRY_POINT, request, answer))
         if cookie := dict(answer.headers).get("set-cookie"):
             self.headers["cookie"] = cookie.partition(";")[0]
         return answer
@@ -139,7 +145,7 @@ def sanitized(exchange: Exchange) -> Exchange:
     sent = tuple(each for each in request.headers if each[0] not in ("cookie", "authorization"))
     got = tuple(each for each in answer.headers if each[0] != "set-cookie")
     text = None if request.target == "/login" or request.method == "POST" else answer.text
-    return Exchange(DOOR, replace(request, headers=sent), Answer(answer.status, got, text))
+    return Exchange(ENTRY_POINT, replace(request, headers=sent), Answer(answer.status, got, text))
 
 
 CARDS = [
@@ -169,8 +175,10 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     Path("compose.yaml").write_text("services: {web: {image: x}}\n")
 
 
-def story_of(exchanges: list[Exchange], send: Send, variables: dict[str, str]) -> Story:
-    """Return the story of a stack without tables."""
+def replayed_from(
+    exchanges: list[Exchange], send: Send, variables: dict[str, str]
+) -> ReplayedRecording:
+    """Return the recording of a stack without tables."""
     stack = SimpleNamespace(
         send=send,
         save=int,
@@ -178,31 +186,31 @@ def story_of(exchanges: list[Exchange], send: Send, variables: dict[str, str]) -
         await_late_work=lambda: None,
         stores=lambda _: Stores(),
     )
-    story = tell(Recording(exchanges), stack, None, variables, print)
-    variables |= story.secrets
-    return story
+    replayed = replay_recording(Recording(exchanges), stack, None, variables, print)
+    variables |= replayed.secrets
+    return replayed
 
 
-def load_of(script: Script, send: Send, database: Store | None = None) -> StackPlan:
+def load_of(bound: BoundRequests, send: Send, database: Store | None = None) -> StackPlan:
     with closing(SystemStores({})) as stores:
         if database:
             stores._add("application", database, None)
-        learner = Learner(script, send, lambda: lambda: frozenset({"web"}))
+        learner = Learner(bound, send, lambda: lambda: frozenset({"web"}))
         learner.prepare(stores, has_worker=False)
         learner.send(is_held=False)
         learner.conclude()
-    return StackPlan(load_stack(".", ["compose.yaml"]), StackFacts(True, learner.lesson))
+    return StackPlan(load_stack(".", ["compose.yaml"]), StackFacts(True, learner.learned_load))
 
 
 def learned(exchanges: list[Exchange], shop=None, database: Store | None = None) -> StackPlan:
-    """The story gets a copy of the application, so that the load finds it unused."""
+    """The recording gets a copy of the application, so that the load finds it unused."""
     shop, copies = shop or Shop(), {}
     with closing(sqlite3.connect(":memory:", isolation_level=None)) as copy:
         if original := getattr(shop, "database", None):
             original.backup(copy)
             copy.row_factory, copies[id(original)] = original.row_factory, copy
-        script = script_of_story(story_of(exchanges, sender(deepcopy(shop, copies)), {}))
-    return load_of(script, sender(shop), database)
+        bound = recorded_requests(replayed_from(exchanges, sender(deepcopy(shop, copies)), {}))
+    return load_of(bound, sender(shop), database)
 
 
 def plan_of(name: str) -> StackPlan:
@@ -351,7 +359,7 @@ def test_the_place_of_a_secret_is_named(
 
 def test_the_summary_claims_only_what_the_plan_checks() -> None:
     plan = plan_of("bearer")
-    plan.facts.lesson.left_out.append((CARDS[0], "it sends no text"))
+    plan.facts.learned_load.left_out.append((CARDS[0], "it sends no text"))
     summary = "\n".join(summary_lines(plan))
 
     of_each, _, of_one = summary.partition("the plan checks that one new")
@@ -375,7 +383,7 @@ def test_a_key_in_the_query_is_a_secret() -> None:
     plan = learned(person.exchanges, ByQuery())
 
     assert plan.draft.variables == {"APP_TOKEN": 2 * API_KEY}
-    steps = plan.facts.lesson.script.steps
+    steps = plan.facts.learned_load.bound.steps
     assert secret_places(steps, "APP_TOKEN") == "the query parameter `key`"
     assert API_KEY not in plan.text('use "compose.yaml"')
 

@@ -25,7 +25,7 @@ from planc.config import Config
 from planc.errors import UsageError
 from planc.execution.runner.pytest_supervisor import SilentObserver
 from planc.optional.init.recording import live_recording
-from planc.optional.init.recording.exchanges import Door, Recording
+from planc.optional.init.recording.exchanges import EntryPoint, Recording
 from planc.optional.init.recording.live_recording import await_answers, record
 from planc.optional.init.recording.sources import source_of
 from planc.optional.init.starting.held_stack import hold
@@ -129,7 +129,9 @@ def test_a_browser_is_recorded_at_the_published_port(taken: socket.socket) -> No
     assert sent == shop_session.REQUESTS
     assert Path("mine").exists()
     assert not select.select([taken], [], [], 0)[0]
-    assert {e.door for e in recording.exchanges} == {Door("the-shop", 8000, f"localhost:{port}")}
+    assert {e.entry_point for e in recording.exchanges} == {
+        EntryPoint("the-shop", 8000, f"localhost:{port}")
+    }
     assert recording.exchanges[3].answer.text == '{"id": 41, "bytes": 15}'
     assert "streams and WebSockets (2)" in recording.notes[0]
     assert "`sh` exited with status 3" in recording.notes[1]

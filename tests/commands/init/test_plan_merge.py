@@ -146,10 +146,10 @@ def files() -> dict[str, bytes]:
     return {path.name: path.read_bytes() for path in Path().glob("*.plan*")}
 
 
-def story_of(*names: str) -> str:
+def replayed_from(*names: str) -> str:
     """Return the requests of a recording's own plan."""
     text = plan(*names)
-    return 'plan "Story"\n' + re.search(r"(?s)client shop .*?\n}\n", text)[0]
+    return 'plan "Recorded"\n' + re.search(r"(?s)client shop .*?\n}\n", text)[0]
 
 
 def saved() -> str:
@@ -162,7 +162,7 @@ def edit(before: str, after: str) -> None:
         path.write_text(re.sub(before, after, re.sub(r"(?<=\S) +", " ", path.read_text())))
 
 
-def record(learned: str, broken: str = "\0", story: str = "") -> str:
+def record(learned: str, broken: str = "\0", replayed: str = "") -> str:
     """Record twice, and return the report. In a trial, an operation with `broken` in it fails."""
     root, reports, states = Path.cwd(), [], []
 
@@ -183,7 +183,7 @@ def record(learned: str, broken: str = "\0", story: str = "") -> str:
     for _ in range(2):
         project = StackProject(project_settings(root, "docker")[0], PATH, files={PATH: learned})
         project.plan = SimpleNamespace(draft=SimpleNamespace(variables={}))
-        record_again(SimpleNamespace(root=root, run=run), project, lambda _: None, story)
+        record_again(SimpleNamespace(root=root, run=run), project, lambda _: None, replayed)
         write(project.replaced)
         for path, text in project.files.items():
             learn(text, path)
@@ -203,10 +203,10 @@ def migrated(text: str) -> str:
     return text.replace("select name", "select title")
 
 
-def assert_second_plan(learned: str, reason: str, story: str = "") -> None:
+def assert_second_plan(learned: str, reason: str, replayed: str = "") -> None:
     """The files stay untouched, and the second recording creates no third plan."""
     before = files()
-    report = record(learned, story=story)
+    report = record(learned, replayed=replayed)
     assert re.search(f"{PATH} is unchanged, because .*{reason}", report), report
     assert f"the recording is in {SECOND}" in report
     assert before.items() <= files().items()
@@ -321,7 +321,7 @@ def test_an_edited_line_that_no_longer_works_stays_and_is_named() -> None:
 def test_a_recording_that_lacks_a_write_gets_a_second_plan(change: str) -> None:
     learn(plan("create", "tag"))
     edit("/tags", change)
-    assert_second_plan(plan("create"), "lacks shop.create_tag", story_of("create"))
+    assert_second_plan(plan("create"), "lacks shop.create_tag", replayed_from("create"))
 
 
 def test_a_further_recording_updates_the_second_plan() -> None:
@@ -374,7 +374,7 @@ def test_an_edit_does_not_stay_behind_with_the_former_name(before: str, after: s
     assert_second_plan(renamed, "shop.create_order, which the recording calls shop.place_order")
 
 
-def test_the_unedited_overlaps_of_an_earlier_release_are_left_to_the_story() -> None:
+def test_the_unedited_overlaps_of_an_earlier_release_go_to_the_recorded_plan() -> None:
     learn(plan("create", "update", has_overlaps=True))
     assert 'removed scenario "overlaps"' in record(plan("create", "update"))
     assert steps(saved()) == steps(plan("create", "update"))
@@ -391,20 +391,20 @@ def test_edited_overlaps_keep_their_operations_and_results() -> None:
     learn(only_explored_update())
     edit(r"(call shop.update_order\(id, u.*)", r'\1\n xfail lost-update by shop.update_order "T-2"')
     before = saved()
-    record(plan("create"), story=story_of("create", "update"))
+    record(plan("create"), replayed=replayed_from("create", "update"))
     assert saved() == before
 
 
-def test_overlaps_go_only_if_the_story_has_their_writes() -> None:
+def test_overlaps_go_only_if_the_recorded_plan_has_their_writes() -> None:
     learn(only_explored_update())
-    assert_second_plan(plan("create"), "lacks shop.update_order", story_of("create"))
-    record(plan("create"), story=story_of("create", "update"))
+    assert_second_plan(plan("create"), "lacks shop.update_order", replayed_from("create"))
+    record(plan("create"), replayed=replayed_from("create", "update"))
     assert "update_order" not in Path(PATH).read_text() + Path("p_requests.plan").read_text()
 
 
 def test_a_recorded_write_that_is_hard_to_repeat_stays_in_the_load() -> None:
     learn(plan("create", "update"))
-    record(plan("create", "tag"), story=story_of("create", "update", "tag"))
+    record(plan("create", "tag"), replayed=replayed_from("create", "update", "tag"))
     assert steps(saved()) == steps(plan("create", "update", "tag"))
     assert "mix create_order 33.5%, update_flow 33.5%, create_tag 33%" in saved()
 
@@ -414,7 +414,7 @@ def test_the_flows_of_new_users_from_an_earlier_release_stay() -> None:
     newcomer = '\nclient newcomer over http on port 80 {\n  join() POST "/users"\n}\n'
     learn(plan("create").replace("run traffic", "run traffic, joins") + joins + newcomer)
     before = saved()
-    record(plan("create"), story=story_of("create") + newcomer)
+    record(plan("create"), replayed=replayed_from("create") + newcomer)
     assert saved() == before
 
 

@@ -5,13 +5,13 @@ from pathlib import Path
 
 from tests.commands.init.recorded_shop import Shop
 from tests.commands.init.test_learning import Person, bearer
-from tests.commands.init.test_stories import InProcess, files_of, project  # noqa: F401
+from tests.commands.init.test_recorded_plans import InProcess, files_of, project  # noqa: F401
 
+from planc.optional.init.recorded_plan.plan_printer import RecordedPlan
+from planc.optional.init.recorded_plan.reach import Reach, reach_of
+from planc.optional.init.recorded_plan.replays import replay_recording
+from planc.optional.init.recorded_plan.running_stack import Stores
 from planc.optional.init.recording.exchanges import Recording
-from planc.optional.init.story.reach import Reach, reach_of
-from planc.optional.init.story.running_stack import Stores
-from planc.optional.init.story.story_plan import StoryPlan
-from planc.optional.init.story.telling import tell
 from planc_formats.optional.compose.loader import load_stack
 
 LINKS = [
@@ -32,7 +32,7 @@ STORES = Stores(
 )
 
 
-def test_a_write_reaches_the_servers_behind_its_door_and_their_workers():
+def test_a_write_reaches_the_servers_behind_its_entry_point_and_their_workers():
     assert reach_of(["web"], OTHERS, STORES) == Reach(
         relays=["api"],
         ends=["cache", "mailer"],
@@ -53,9 +53,9 @@ def plan_for(missing):
     )
     bearer(person := Person())
     stack = InProcess(Shop())
-    story = tell(Recording(person.exchanges), stack, stack.save(), {}, print)
-    story.stores = STORES
-    return StoryPlan(story, load_stack(".", ["compose.yaml"]), [], [], missing)
+    replayed = replay_recording(Recording(person.exchanges), stack, stack.save(), {}, print)
+    replayed.stores = STORES
+    return RecordedPlan(replayed, load_stack(".", ["compose.yaml"]), [], [], missing)
 
 
 def incidents_of(plan):

@@ -18,9 +18,9 @@ from planc.optional.init.guessing import operation_trials, visitor
 from planc.optional.init.learning import learner, write_trials
 from planc.optional.init.learning.stores.footprints import Mark, Query, Reader
 from planc.optional.init.printing.stack_plan import StackPlan
-from planc.optional.init.recording.exchanges import Answer, Door, SentRequest
+from planc.optional.init.recording.exchanges import Answer, EntryPoint, SentRequest
 from planc.optional.init.recording.plan_client import Send
-from planc.optional.init.recording.survey import open_doors
+from planc.optional.init.recording.survey import responding_ports
 from planc.optional.init.recording.survey.request_templates import NUMBER
 from planc.project.project import Project
 from planc_formats.optional.compose.loader import load_stack
@@ -69,7 +69,7 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 def fresh(traits: str, *, is_described: bool = True) -> Send:
     notes = notes_api.Notes(traits)
 
-    def send(door: Door, request: SentRequest) -> Answer:
+    def send(entry_point: EntryPoint, request: SentRequest) -> Answer:
         if request.target == "/openapi.json" and not is_described:
             return Answer(404)
         status, text = notes.answer(request.method, request.target, request.body.decode())
@@ -81,8 +81,10 @@ def fresh(traits: str, *, is_described: bool = True) -> Send:
 def plan_for(traits: str, documents: dict[str, str] | None = None) -> StackPlan:
     send = fresh(traits, is_described=not documents)
     with pytest.MonkeyPatch.context() as patch:
-        for module in (visitor, open_doors):
-            patch.setattr(module, "send_to", lambda _, door, request: send(door, request))
+        for module in (visitor, responding_ports):
+            patch.setattr(
+                module, "send_to", lambda _, entry_point, request: send(entry_point, request)
+            )
         guesses = guessed(8000, documents)
     return learned(guesses, fresh(traits))
 

@@ -27,7 +27,7 @@ from tests.commands.init.recorded_shop import Shop
 from tests.commands.init.test_init_command import planc, require_sandbox
 from tests.commands.init.test_learning import (
     CARDS,
-    DOOR,
+    ENTRY_POINT,
     OWN_PASSWORD,
     Person,
     basic,
@@ -42,13 +42,13 @@ from planc.optional.init.binding.acknowledgements import Acknowledgement
 from planc.optional.init.binding.credentials import Credentials
 from planc.optional.init.binding.made_up_values import MadeUpValues
 from planc.optional.init.learning import learner, write_trials
-from planc.optional.init.load_scripts import script_of_story
+from planc.optional.init.load_requests import recorded_requests
 from planc.optional.init.printing.plan_summary import summary_lines
 from planc.optional.init.printing.stack_plan import StackPlan
 from planc.optional.init.project_files import StackProject, project_settings
+from planc.optional.init.recorded_plan.replays import replay_recording
 from planc.optional.init.recording.exchanges import Exchange, Recording
 from planc.optional.init.service.library_secrets import without_secrets
-from planc.optional.init.story.telling import tell
 from planc.syntax.printer import literal
 from planc_host.kept_secrets import export_kept_secrets, kept_secrets, secrets_file
 from planc_host.output_folders import BUILD_OUTPUTS, BUILD_RECORDS
@@ -75,9 +75,9 @@ def recorded(marks: Marks) -> list[Exchange]:
     send, session, exchanges = sender(GuardedNotes(keys_of(marks))), "", []
     for route, some in marks.items():
         method, path = ("GET", "/note/1") if route == "note" else ("POST", f"/{route}")
-        answer = send(DOOR, sent := request(method, path, some, session))
+        answer = send(ENTRY_POINT, sent := request(method, path, some, session))
         assert answer.status < 300
-        exchanges.append(Exchange(DOOR, sent, answer))
+        exchanges.append(Exchange(ENTRY_POINT, sent, answer))
         session = json.loads(answer.text).get("token", session)
     return exchanges
 
@@ -202,7 +202,7 @@ def test_personal_values_keep_their_shape() -> None:
 
 @pytest.mark.parametrize("name", ["lovelace", "boards"])
 def test_a_sign_up_keeps_only_its_invitation_even_if_a_route_has_its_name(name: str) -> None:
-    from tests.commands.init.test_stories import InProcess  # It imports this module.
+    from tests.commands.init.test_recorded_plans import InProcess  # It imports this module.
 
     class ByInvitation(Shop):
         def api(self, method, path, headers, body):
@@ -218,8 +218,8 @@ def test_a_sign_up_keeps_only_its_invitation_even_if_a_route_has_its_name(name: 
     person.api("GET", "1/boards/1")
 
     stack = InProcess(ByInvitation())
-    story = tell(Recording(person.exchanges), stack, stack.save(), {}, print)
-    plan = load_of(script_of_story(story), sender(ByInvitation()))
+    replayed = replay_recording(Recording(person.exchanges), stack, stack.save(), {}, print)
+    plan = load_of(recorded_requests(replayed), sender(ByInvitation()))
 
     assert [each.step.label for each in plan.facts.writes] == ["POST /api/1/boards"]
     assert plan.draft.variables == {"RECORDED_EINLADUNG": "walnut"}
@@ -276,7 +276,7 @@ def keep(root: Path) -> None:
     config, _ = project_settings(root, "docker")
     plan = learned(person.exchanges)
     project = StackProject(config, "plans/stack.plan", plan)
-    keep_secrets(root, project, "", plan.draft.variables, plan.facts.lesson.script.steps)
+    keep_secrets(root, project, "", plan.draft.variables, plan.facts.learned_load.bound.steps)
 
 
 def test_kept_secrets_yield_to_the_environment_and_stay_with_their_project(

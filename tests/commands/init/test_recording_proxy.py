@@ -15,7 +15,7 @@ import pytest
 from tests.commands.init.browsed_shop import LARGE, Server, Shop
 from websockets.sync.client import connect
 
-from planc.optional.init.recording.entrances import Entrance
+from planc.optional.init.recording.entry_points import ServicePort
 from planc.optional.init.recording.proxy_ports import reserve
 from planc.optional.init.recording.recording_proxy import Forwarding, RecordingProxy
 from planc.optional.init.recording.traffic_filter import (
@@ -30,7 +30,7 @@ pytestmark = pytest.mark.realtime
 
 class Front:
     def __init__(self, closer: ExitStack, upstream: int) -> None:
-        self.port = reserve(Entrance("shop", 8000), closer)
+        self.port = reserve(ServicePort("shop", 8000), closer)
         self.reports = SimpleQueue[tuple[int, Captured | None]]()
         forwarding = Forwarding(self.port.sockets, upstream, lambda *each: self.reports.put(each))
         proxy = RecordingProxy([forwarding], {Origin("localhost", 8080): self.port.url})
@@ -157,10 +157,10 @@ def test_no_target_leads_to_another_server(front: Front) -> None:
 
 def test_the_published_port_is_used_unless_it_is_taken() -> None:
     with ExitStack() as closer:
-        number = reserve(Entrance("shop", 80), closer).number
-        moved = reserve(Entrance("shop", 80, (number,)), closer)
+        number = reserve(ServicePort("shop", 80), closer).number
+        moved = reserve(ServicePort("shop", 80, (number,)), closer)
         assert moved.number != number
         assert f"port {number} is taken" in moved.warning
     with ExitStack() as closer:
-        free = reserve(Entrance("shop", 80, (number,)), closer)
+        free = reserve(ServicePort("shop", 80, (number,)), closer)
         assert (free.number, free.warning) == (number, "")

@@ -22,18 +22,24 @@ import pytest
 from tests.commands.init import exact_server
 from tests.commands.init.exact_server import KINDS, LOGIN, ExactServer, writes
 from tests.commands.init.guessed_plans import LOOPBACK, http_to, summary_of
-from tests.commands.init.test_learning import load_of, story_of
+from tests.commands.init.test_learning import load_of, replayed_from
 
 from planc.cli.main import main
 from planc.optional.init.binding.bodies import MAX_BINARY
 from planc.optional.init.learning import learner, write_trials
-from planc.optional.init.load_scripts import script_of_guesses, script_of_story
+from planc.optional.init.load_requests import guessed_requests, recorded_requests
 from planc.optional.init.printing.stack_plan import StackPlan
-from planc.optional.init.recording.exchanges import Answer, Door, Exchange, Recording, SentRequest
+from planc.optional.init.recording.exchanges import (
+    Answer,
+    EntryPoint,
+    Exchange,
+    Recording,
+    SentRequest,
+)
 from planc.optional.init.recording.plan_client import ask
 from planc_runtime.clients.errors import NoResponse
 
-DOOR = Door("web", 8000, "localhost:8000")
+ENTRY_POINT = EntryPoint("web", 8000, "localhost:8000")
 SERVICE = """service exact {
   python "exact_server:main"
   ports http 8000
@@ -62,7 +68,7 @@ def recorded(seed: int) -> list[Exchange]:
         assert status < 300
         request = SentRequest(method, target, tuple(e for e in headers.items() if e[1]), body)
         answer = Answer(status, tuple(("set-cookie", e) for e in cookies), json.dumps(value))
-        exchanges.append(Exchange(DOOR, request, answer))
+        exchanges.append(Exchange(ENTRY_POINT, request, answer))
         return value
 
     send("POST", "/login", "application/json", LOGIN)
@@ -72,7 +78,7 @@ def recorded(seed: int) -> list[Exchange]:
 
 
 @contextmanager
-def served(handler: Callable[..., Awaitable[None]]) -> Iterator[Door]:
+def served(handler: Callable[..., Awaitable[None]]) -> Iterator[EntryPoint]:
     async def serve() -> None:
         async with await asyncio.start_server(handler, sock=listener):
             await asyncio.to_thread(done.wait)
@@ -81,7 +87,7 @@ def served(handler: Callable[..., Awaitable[None]]) -> Iterator[Door]:
     thread = threading.Thread(target=asyncio.run, args=(serve(),))
     thread.start()
     try:
-        yield replace(DOOR, port=listener.getsockname()[1])
+        yield replace(ENTRY_POINT, port=listener.getsockname()[1])
     finally:
         done.set()
         thread.join()
@@ -91,12 +97,14 @@ def learned(
     exchanges: list[Exchange], seed: int, variables: dict[str, str], *, is_guessed: bool = False
 ) -> StackPlan:
     if is_guessed:
-        script = script_of_guesses(Recording(exchanges))
+        bound = guessed_requests(Recording(exchanges))
     else:
-        with served(ExactServer(seed).serve) as door:
-            script = script_of_story(story_of(exchanges, http_to(door.port), variables))
-    with served(ExactServer(seed).serve) as door:
-        return load_of(script, http_to(door.port))
+        with served(ExactServer(seed).serve) as entry_point:
+            bound = recorded_requests(
+                replayed_from(exchanges, http_to(entry_point.port), variables)
+            )
+    with served(ExactServer(seed).serve) as entry_point:
+        return load_of(bound, http_to(entry_point.port))
 
 
 @pytest.mark.process
@@ -142,10 +150,10 @@ def test_json_that_no_record_can_hold_is_sent_as_text(
 
 
 def test_a_login_that_deletes_an_older_cookie_stays_with_its_user() -> None:
-    with served(ExactServer(0).serve) as door:
-        story = story_of(recorded(0), http_to(door.port), {})
+    with served(ExactServer(0).serve) as entry_point:
+        replayed = replayed_from(recorded(0), http_to(entry_point.port), {})
 
-    assert {(each.user, each.refusal or None) for each in story.requests} == {(0, None)}
+    assert {(each.user, each.refusal or None) for each in replayed.requests} == {(0, None)}
 
 
 def test_a_recorded_file_is_a_secret_if_the_application_needs_it() -> None:
@@ -177,7 +185,7 @@ def test_a_refusal_names_the_difference(
 
     plan = learned(recorded(0), 0, {})
 
-    [(_, reason)] = plan.facts.lesson.left_out
+    [(_, reason)] = plan.facts.learned_load.left_out
     assert reason.startswith("it got 422 instead of 201; unlike the recorded request, ")
     assert difference in reason
 
@@ -192,5 +200,5 @@ def test_the_client_does_not_wait_for_a_response_that_never_ends(response: bytes
         with closing(writer), suppress(ConnectionError):
             await reader.read()
 
-    with served(respond) as door, pytest.raises(NoResponse):
-        ask(LOOPBACK, door, SentRequest("GET", "/"))
+    with served(respond) as entry_point, pytest.raises(NoResponse):
+        ask(LOOPBACK, entry_point, SentRequest("GET", "/"))

@@ -7,12 +7,12 @@ import re
 from tests.commands.init import test_learning
 from tests.commands.init.task_board import Board
 from tests.commands.init.test_complete_learning import OpenDatabase, project
-from tests.commands.init.test_learning import DOOR, Person, sender
+from tests.commands.init.test_learning import ENTRY_POINT, Person, sender
 
 from planc.optional.init.binding.acknowledgements import acknowledgement_of, is_accepted
 from planc.optional.init.binding.offers import Page
-from planc.optional.init.binding.steps import Script, Unique
-from planc.optional.init.load_scripts import script_of_guesses
+from planc.optional.init.binding.steps import BoundRequests, Unique
+from planc.optional.init.load_requests import guessed_requests
 from planc.optional.init.printing.request_printer import doubt
 from planc.optional.init.recording.exchanges import Answer, Exchange, Recording, SentRequest
 from planc.syntax.printer import printed
@@ -22,22 +22,22 @@ FORM = "application/x-www-form-urlencoded"
 
 
 def learned(use, kind: type[Board] = Board, *, has_database: bool = True):
-    """Return the lesson and the text of its plan."""
+    """Return the learned load and the text of its plan."""
     person, board = Person(), kind()
     person.send = sender(kind())
     use(person)
     database = OpenDatabase(board.database) if has_database else None
     plan = test_learning.learned(person.exchanges, board, database)
-    return plan.facts.lesson, re.sub(" +", " ", plan.text('use "compose.yaml"'))
+    return plan.facts.learned_load, re.sub(" +", " ", plan.text('use "compose.yaml"'))
 
 
-def bound(*lines: tuple[str, str, str]) -> Script:
+def bound(*lines: tuple[str, str, str]) -> BoundRequests:
     """Each line has a method with its target, a body and a response."""
     exchanges = [
-        Exchange(DOOR, SentRequest(*start.split(), (), body.encode()), Answer(200, (), text))
+        Exchange(ENTRY_POINT, SentRequest(*start.split(), (), body.encode()), Answer(200, (), text))
         for start, body, text in lines
     ]
-    return script_of_guesses(Recording(exchanges))
+    return guessed_requests(Recording(exchanges))
 
 
 def browse(person: Person) -> None:
@@ -57,9 +57,9 @@ def browse(person: Person) -> None:
 
 
 def test_routes_stay_and_no_check_follows_a_link_that_may_change_data() -> None:
-    lesson, text = learned(browse)
+    learned_load, text = learned(browse)
 
-    assert [each.step.label for each in lesson.writes] == [
+    assert [each.step.label for each in learned_load.writes] == [
         "POST /?unit=ListUnit&action=save",
         "POST /?unit=CardUnit&action=save",
     ]
@@ -87,7 +87,7 @@ def test_no_link_that_may_change_data_is_tried_as_a_read() -> None:
 
     learned(browse, Watched)
 
-    assert sent == 2 * ["close", "remove"], "only the person and the story have followed them"
+    assert sent == 2 * ["close", "remove"], "only the person and the replay have followed them"
 
 
 def test_a_redirect_to_another_route_in_the_query_acknowledges_nothing() -> None:
@@ -99,15 +99,15 @@ def test_a_redirect_to_another_route_in_the_query_acknowledges_nothing() -> None
 
 
 def test_without_a_database_a_link_with_a_verb_is_named() -> None:
-    lesson, _ = learned(browse, has_database=False)
+    learned_load, _ = learned(browse, has_database=False)
 
-    assert "may change data" in dict(lesson.left_out)["GET /?unit=CardUnit&action=remove"]
+    assert "may change data" in dict(learned_load.left_out)["GET /?unit=CardUnit&action=remove"]
 
 
 def test_words_that_a_person_typed_into_a_query_are_no_route() -> None:
-    script = bound(*((f"POST /add?who={e}", "", f"/?who={e}") for e in ("anna", "ben", "anna")))
+    requests = bound(*((f"POST /add?who={e}", "", f"/?who={e}") for e in ("anna", "ben", "anna")))
 
-    assert isinstance(script.steps[0].slots[0].origin, Unique)
+    assert isinstance(requests.steps[0].slots[0].origin, Unique)
 
 
 def test_the_id_of_the_owner_is_not_taken_for_that_of_the_record() -> None:
@@ -119,13 +119,13 @@ def test_the_id_of_the_owner_is_not_taken_for_that_of_the_record() -> None:
         person.api("POST", "cards", {"title": "Dig it"})
         person.api("PUT", "cards/1", {"title": "Rake it"})
 
-    lesson, text = learned(use, Named)
+    learned_load, text = learned(use, Named)
 
-    assert len(lesson.writes) == 2
+    assert len(learned_load.writes) == 2
     assert "returns json.objectId" in text
 
 
-def test_a_write_whose_id_the_story_has_not_traced_is_named() -> None:
+def test_a_write_whose_id_no_replay_has_traced_is_named() -> None:
     """Without restores, nothing tells the first list from the first card within it."""
 
     def use(person: Person) -> None:
@@ -134,79 +134,84 @@ def test_a_write_whose_id_the_story_has_not_traced_is_named() -> None:
         person.api("GET", "lists/1/cards/1")
         person.api("DELETE", "lists/1/cards/1")
 
-    lesson, _ = learned(use)
+    learned_load, _ = learned(use)
 
-    assert [write.step.route for write in lesson.writes] == ["/api/lists", "/api/lists/{id}/cards"]
-    [(label, reason)] = lesson.left_out
+    assert [write.step.route for write in learned_load.writes] == [
+        "/api/lists",
+        "/api/lists/{id}/cards",
+    ]
+    [(label, reason)] = learned_load.left_out
     assert label == "DELETE /api/lists/{id}/cards/{id}"
     assert reason.startswith("it got 404")
 
 
 def test_a_reply_needs_only_the_creation_of_its_parent() -> None:
     record = '{"user_id": 1, "objectId": 1, "mail": "ann@example.org"}'
-    script = bound(
+    requests = bound(
         ("POST /notes", '{"text": "Dig it", "mail": "ann@example.org"}', record),
         ("PUT /notes/1", '{"like": true}', record),
         ("POST /replies", '{"text": "Why", "mail": "ann@example.org", "pid": 1, "paid": 1}', "{}"),
     )
-    *_, parent, paid = script.steps[2].slots
+    *_, parent, paid = requests.steps[2].slots
 
-    assert script.steps[2].needs == {0}
+    assert requests.steps[2].needs == {0}
     assert (parent.origin.source.place, paid.origin.value) == (("objectId",), 1)
 
 
 def test_another_field_of_one_form_is_another_write() -> None:
-    script = bound(
+    requests = bound(
         ("POST /notes", '{"title": "Dig it"}', '{"id": 1}'),
         ("PUT /notes/1", '{"title": "Rake it", "remark": ""}', "{}"),
         ("PUT /notes/1", '{"title": "", "remark": "Half done"}', "{}"),
         ("PUT /notes/1", '{"title": "", "remark": "All done"}', "{}"),
     )
 
-    assert script.omitted == {3}
+    assert requests.omitted == {3}
 
 
 def test_ids_without_an_underscore_come_from_the_creation() -> None:
-    script = bound(
+    requests = bound(
         ("POST /wiki?action=add", '{"title": "Dig it"}', '{"pageid": 2, "newrevid": 2}'),
         ("POST /wiki?action=edit", '{"pageid": 2, "baserevid": 2}', '{"oldrevid": 2}'),
         ("POST /wiki?action=move", '{"fromid": 2}', "{}"),
     )
 
-    places = [slot.origin.source.place for step in script.steps[1:] for slot in step.body_slots]
+    places = [slot.origin.source.place for step in requests.steps[1:] for slot in step.body_slots]
     assert places == [("pageid",), ("newrevid",), ("pageid",)]
 
 
 def test_an_id_of_any_name_from_the_same_route_precedes_that_of_another_record() -> None:
-    script = bound(
+    requests = bound(
         ("POST /lists", '{"title": "My garden"}', '{"id": 1}'),
         ("POST /cards", '{"title": "Dig it"}', '{"entry_id": 1}'),
         ("GET /cards/1", "", "{}"),
     )
 
-    assert script.steps[2].needs == {1}
+    assert requests.steps[2].needs == {1}
 
 
 def test_the_fields_of_the_second_form_with_one_action_are_read_from_that_form() -> None:
     form = '<form class="{}" action="/notes/7"><input name="token" value="{}">{}</form>'
     page = form.format("drop", "a1b2c3d4e5f6", "")
     page += form.format("edit", "f6e5d4c3b2a1", 'Dig it <input name="was_open" value="1">')
-    script = bound(
+    requests = bound(
         ("POST /notes", '{"title": "Dig it"}', '{"id": 7}'),
         ("GET /notes/7", "", page),
         ("PUT /notes/7", '{"token": "f6e5d4c3b2a1", "was_open": "1"}', "{}"),
     )
 
     other = Page(Answer(200, (), page.replace("Dig it", "")))
-    values = [other.read(each.origin.source, {}) for each in script.steps[2].body_slots]
+    values = [other.read(each.origin.source, {}) for each in requests.steps[2].body_slots]
     assert values == ["f6e5d4c3b2a1", "1"]
 
 
 def test_a_redirect_to_the_login_below_the_records_acknowledges_nothing() -> None:
-    script = bound(("POST /users", '{"name": "Ann"}', ""))
+    requests = bound(("POST /users", '{"name": "Ann"}', ""))
     pages = [Page(Answer(302, (("location", f"/users/{each}"),))) for each in (1, 2)]
 
-    guard = printed(doubt(script.steps[0], acknowledgement_of(script, script.steps[0], pages)))
+    guard = printed(
+        doubt(requests.steps[0], acknowledgement_of(requests, requests.steps[0], pages))
+    )
 
     pattern = guard.split('"')[-2]
     assert re.search(pattern, "http://localhost:8000/users/3")

@@ -27,7 +27,7 @@ from planc.optional.init.guessing.example_bodies import examples_in
 from planc.optional.init.guessing.source_hints import SourceHints, add_hints
 from planc.optional.init.learning import learner, read_back_lists, write_trials
 from planc.optional.init.printing.stack_plan import StackPlan
-from planc.optional.init.recording.exchanges import Answer, Door
+from planc.optional.init.recording.exchanges import Answer, EntryPoint
 from planc.optional.init.recording.plan_client import Send
 from planc.optional.init.recording.survey.request_templates import KEY, NUMBER, Request
 
@@ -418,7 +418,7 @@ def test_reflection_gives_the_methods_of_a_grpc_server() -> None:
     from planc.optional.init.guessing.grpc_methods import GrpcSender
 
     with serving(LOOPBACK, 0) as first, serving(LOOPBACK, 0) as second:
-        sender = GrpcSender(LOOPBACK, Door("api", second), float("inf"))
+        sender = GrpcSender(LOOPBACK, EntryPoint("api", second), float("inf"))
         with closing(sender):
             plan, text, _ = surveyed(first, lambda _, request: sender.exchange(request))
 

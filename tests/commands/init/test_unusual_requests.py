@@ -9,7 +9,7 @@ from urllib.parse import parse_qsl, urlsplit
 from tests.commands.init import test_learning
 from tests.commands.init.task_board import Board
 from tests.commands.init.test_complete_learning import OpenDatabase, project
-from tests.commands.init.test_learning import DOOR, Person, sender
+from tests.commands.init.test_learning import ENTRY_POINT, Person, sender
 from tests.commands.init.test_routes_and_ids import FORM, bound
 
 from planc.optional.init.binding.offers import Page
@@ -71,7 +71,7 @@ class Tenants(Forms):
             return 401, {}
         if path == "/me":
             return {"name": user}
-        if (path, headers.get("host")) != (f"/{user}/add", f"{user}.{DOOR.host}"):
+        if (path, headers.get("host")) != (f"/{user}/add", f"{user}.{ENTRY_POINT.host}"):
             return 404, {}
         return {"id": self.add_card(None, fields["title"])}
 
@@ -85,7 +85,7 @@ def test_a_tenant_that_an_administrator_creates_is_made_up_everywhere() -> None:
         Tenants,
         ("/users", f"username=alice&password={PASSWORD}", root),
         ("/me", "", alice),
-        ("/alice/add", "title=Dig+it", {**alice, "host": f"alice.{DOOR.host}"}),
+        ("/alice/add", "title=Dig+it", {**alice, "host": f"alice.{ENTRY_POINT.host}"}),
     )
 
     assert count == 1, text
@@ -105,20 +105,20 @@ def test_a_recording_without_a_checked_write_refers_to_the_reasons() -> None:
 
 def test_an_id_in_a_json_list_is_found_by_the_text_of_its_row() -> None:
     row = '{{"id":{},"user_id":2,"title":"{}"}}'.format
-    script = bound(
+    requests = bound(
         ("POST /import", '{"title": "Dig it"}', "{}"),
         ("GET /feeds", "", f"[{row(1, 'Dig it')}]"),
         ("DELETE /feeds/1", "", "{}"),
     )
     page = Page(Answer(200, (), f"[{row(1, 'Old')},{row(8, 'New7000001')}]"))
 
-    assert page.read(script.steps[2].slots[0].origin.source, {0: 7000001}) == "8"
+    assert page.read(requests.steps[2].slots[0].origin.source, {0: 7000001}) == "8"
 
 
 def test_each_link_of_a_row_has_its_own_token() -> None:
     row = '<a href="/?do=edit&key={0}&nonce=26845d852{1}">'
     row += '<a href="/?do=drop&key={0}&nonce=e719d76b0{1}">'
-    script = bound(
+    requests = bound(
         ("POST /links", '{"key": "seeds"}', "{}"),
         ("GET /links", "", row.format("seeds", 1)),
         ("GET /?do=edit&key=seeds&nonce=26845d8521", "", "{}"),
@@ -126,15 +126,15 @@ def test_each_link_of_a_row_has_its_own_token() -> None:
     )
     page = Page(Answer(200, (), row.format("old", 2) + row.format("new7000001", 3)))
 
-    found = [page.read(each.slots[-1].origin.source, {0: 7000001}) for each in script.steps[2:]]
+    found = [page.read(each.slots[-1].origin.source, {0: 7000001}) for each in requests.steps[2:]]
     assert found == ["26845d8523", "e719d76b03"]
 
 
 def test_a_slug_that_an_edit_keeps_comes_from_its_form() -> None:
-    script = bound(
+    requests = bound(
         ("POST /posts", '{"title": "First frost"}', '{"id": 7}'),
         ("GET /posts/7", "", '<input name="slug" value="first-frost">'),
         ("PUT /posts/7", '{"slug": "first-frost", "body": "Dig it"}', "{}"),
     )
 
-    assert script.steps[2].needs == {0, 1}
+    assert requests.steps[2].needs == {0, 1}

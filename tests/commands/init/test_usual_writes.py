@@ -46,11 +46,11 @@ def test_each_write_is_checked_by_its_effect_or_named(style: type[Rest]) -> None
         for verb, noun, fields, _ in SESSION:
             style().request(person, verb, noun, dict(fields))
 
-    lesson, text = learned(use, style)
+    learned_load, text = learned(use, style)
 
     effects = [expected for *_, expected in SESSION if expected]
-    assert len(lesson.left_out) == effects.count(LEFT_OUT)
-    assert list(map(effect, lesson.writes)) == [each for each in effects if each != LEFT_OUT]
+    assert len(learned_load.left_out) == effects.count(LEFT_OUT)
+    assert list(map(effect, learned_load.writes)) == [each for each in effects if each != LEFT_OUT]
     assert "setting" not in text.partition(" mix ")[2].partition("}")[0]
 
 
@@ -59,7 +59,7 @@ def test_a_write_whose_id_leaves_the_first_page_of_its_list_is_named() -> None:
         Forms().request(person, "create", "project", {"title": "My garden"})
         Forms().request(person, "delete", "project", {"id": 1})
 
-    lesson, _ = learned(use, Forms)
+    learned_load, _ = learned(use, Forms)
 
-    assert list(map(effect, lesson.writes)) == ["+projects"]
-    assert [label for label, _ in lesson.left_out] == ["POST /projects/{id}/delete"]
+    assert list(map(effect, learned_load.writes)) == ["+projects"]
+    assert [label for label, _ in learned_load.left_out] == ["POST /projects/{id}/delete"]

@@ -16,10 +16,12 @@ from planc.errors import UsageError
 from planc.optional.init.learning.file_facts import declared_links, file_facts
 from planc.optional.init.learning.stack_facts import StackFacts
 from planc.optional.init.learning.stack_observer import StackObserver
-from planc.optional.init.load_scripts import script_of_guesses, script_of_story
+from planc.optional.init.load_requests import guessed_requests, recorded_requests
 from planc.optional.init.printing.merging.plan_items import NotMerged
 from planc.optional.init.printing.plan_files import PlanFiles
 from planc.optional.init.printing.stack_plan import StackPlan
+from planc.optional.init.recorded_plan.replayed_recording import ReplayedRecording
+from planc.optional.init.recorded_plan.session import RecordedPlanSession
 from planc.optional.init.recording.exchanges import Recording
 from planc.optional.init.recording.survey.api_discovery import is_database
 from planc.optional.init.recording.survey.entries import Guesses
@@ -28,8 +30,6 @@ from planc.optional.init.starting.exiting_services import doubts_about, is_tool
 from planc.optional.init.starting.held_stack import hold
 from planc.optional.init.starting.stack_facts import has_containers, long_running
 from planc.optional.init.starting.stack_session import NotObserved, StackSessions
-from planc.optional.init.story.story import Story
-from planc.optional.init.story.story_session import StorySession
 from planc.optional.init.trying.plan_trial import try_plan
 from planc.pipeline.build import Build
 from planc.pipeline.lint_driver import EditedInputs
@@ -186,13 +186,13 @@ def _without_tools(
             project.plan = StackPlan(_remainder(sessions.root, project, stack), facts)
 
 
-def complete_story(
+def complete_replays(
     sessions: StackSessions,
     project: StackProject,
-    session: StorySession,
+    session: RecordedPlanSession,
     announce: Callable[[str], None],
 ) -> None:
-    """Start a stack as often as a story needs, which is once if its data can be restored."""
+    """Start a stack as often as the replays need, which is once if its data can be restored."""
 
     def start(observer: StackObserver) -> None:
         attend = partial(session.attend, observer.stack)
@@ -207,10 +207,10 @@ def observe_project(
     sessions: StackSessions,
     project: StackProject,
     missing: Mapping[str, str],
-    story: Story | None,
+    replayed: ReplayedRecording | None,
     announce: Callable[[str], None],
 ) -> Recording:
-    """Replace the plan by one that is learned from a story, or else from guessed requests.
+    """Replace the plan by one that is learned from a recording, or else from guessed requests.
 
     `missing` are the capabilities that the engine lacks, which also limit the plan from the files.
     Return the guessed requests. Raises NotObserved.
@@ -221,17 +221,17 @@ def observe_project(
         _set_plan(sessions.root, project, project.plan.stack, guessed)
     observed = replace(project, left_out=dict(project.left_out))
     guesses = Guesses()
-    if story is None:
+    if replayed is None:
         announce("starting the stack in a test network, with fresh data, to guess its requests")
         guesses = _without_tools(sessions, observed, StackObserver.guess)
     exchanges = [each for entry in guesses.entries for each in entry.exchanges]
     recording = Recording(exchanges, guesses.notes, is_guessed=True)
-    script = script_of_story(story) if story else script_of_guesses(recording)
+    bound = recorded_requests(replayed) if replayed else guessed_requests(recording)
     with suppress(NotMerged):
         existing = PlanFiles(sessions.root, project.plan_path).existing()
-        script.may_sign_up_again = any("auth once call" in text for text in existing.values())
+        bound.may_sign_up_again = any("auth once call" in text for text in existing.values())
     announce("replaying the writes on a fresh stack, to see where they land")
-    facts = _without_tools(sessions, observed, lambda observer: observer.learn(script, missing))
+    facts = _without_tools(sessions, observed, lambda observer: observer.learn(bound, missing))
     assert observed.plan is not None
     stack = observed.plan.stack
     facts.entries, facts.notes = guesses.entries, [*guesses.notes, *facts.notes]

@@ -27,13 +27,13 @@ class SavedPlan:
         self._root, self._project, self.files = root, project, PlanFiles(root, path)
         self.texts, self._sums = self.files.existing(), self.files.checksums()
 
-    def updated(self, text: str, story: str = "") -> tuple[PlanUpdate, dict[str, str]]:
+    def updated(self, text: str, recorded_plan: str = "") -> tuple[PlanUpdate, dict[str, str]]:
         """Return the update with a new plan's text, and the files to save. Raises NotMerged."""
         files = self.files
         if not self._sums.written:
             raise NotMerged(f"planc has no checksums in {files.sums} to recognize your edits")
         new = files.split(text) if files.requests in self.texts else {files.plan: text}
-        beside = PlanIndex({"story": story} if story else {})
+        beside = PlanIndex({"recorded": recorded_plan} if recorded_plan else {})
         update = PlanUpdate(self.texts, self._sums, PlanIndex(new), beside)
         texts = update.texts
         unsaved = self._project.unsaved | texts
@@ -44,11 +44,14 @@ class SavedPlan:
 
 
 def record_again(
-    sessions: StackSessions, project: StackProject, announce: Callable[[str], None], story: str = ""
+    sessions: StackSessions,
+    project: StackProject,
+    announce: Callable[[str], None],
+    recorded_plan: str = "",
 ) -> None:
     """Update the first load that can take the project's new one, or else find it a free path.
 
-    `story` is the plan of the same recording.
+    `recorded_plan` is the plan of the same recording.
     """
     first, learned = project.plan_path, project.files.pop(project.plan_path)
     further = (f"{first.removesuffix('.plan')}_{number}.plan" for number in itertools.count(2))
@@ -59,7 +62,7 @@ def record_again(
             break
         try:
             saved = SavedPlan(sessions.root, project, path)
-            update, texts = saved.updated(learned, story)
+            update, texts = saved.updated(learned, recorded_plan)
         except NotMerged as reason:
             project.report.append(f"warning: {path} is unchanged, because {reason}")
             continue

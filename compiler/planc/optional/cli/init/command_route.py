@@ -13,13 +13,13 @@ from planc.exit_status import CANNOT_RUN, CLEAN, FINDINGS
 from planc.optional.cli.init.learned_plan import suggest_runs
 from planc.optional.cli.init.plan_writer import PlanWriter, announce
 from planc.optional.init.printable_text import printable
+from planc.optional.init.recorded_plan.session import RecordedPlanSession
 from planc.optional.init.recording.sources import has_person, source_of
 from planc.optional.init.service.proposal import Proposal, unused_options
 from planc.optional.init.service.service_project import BACKEND, ServiceProject
 from planc.optional.init.service.start_options import StartOptions, variables_of
 from planc.optional.init.service.wiring import suggested
 from planc.optional.init.starting.stack_session import NotObserved
-from planc.optional.init.story.story_session import StorySession
 from planc.project.host_capabilities import HostCapabilities
 from planc.project.init_command import init_command
 
@@ -79,7 +79,7 @@ def init_service(folder: Path, options: StartOptions, given: Namespace) -> int:
             "run it with `planc run`, update it with --record or --har, or delete it",
         )
     _require_sandbox(root)
-    session = StorySession(root, source, announce) if source else None
+    session = RecordedPlanSession(root, source, announce) if source else None
     try:
         sessions = service.start(NoticeDisplay(), announce, session.attend if session else None)
         writer = PlanWriter(folder, sessions, project, {}, service)
@@ -92,7 +92,7 @@ def init_service(folder: Path, options: StartOptions, given: Namespace) -> int:
             or "add what it lacks with --build, --setup, --with or --env, and run this again",
         ) from error
     has_gaps = project.plan and project.plan.facts.is_observed and project.plan.gaps
-    has_refusals = session and session.story and session.story.refused_writes
+    has_refusals = session and session.replayed and session.replayed.refused_writes
     if (has_gaps or has_refusals) and (more := _other_options(root, options)):
         print(f"note: {more}")
     is_default = project.config.backend == BACKEND

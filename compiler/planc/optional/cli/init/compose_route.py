@@ -20,7 +20,8 @@ from planc.optional.cli.init.learned_plan import IF_EXISTS, conclude, describe, 
 from planc.optional.cli.init.new_files import refuse_to_overwrite
 from planc.optional.cli.init.plan_writer import PlanWriter, announce
 from planc.optional.init.project_files import StackProject, stack_project
-from planc.optional.init.recording.entrances import entrances
+from planc.optional.init.recorded_plan.session import RecordedPlanSession
+from planc.optional.init.recording.entry_points import service_ports
 from planc.optional.init.recording.sources import Source, source_of
 from planc.optional.init.recording.survey.api_discovery import is_database, published_entries
 from planc.optional.init.service.declared_commands import looks_like_service
@@ -28,7 +29,6 @@ from planc.optional.init.service.proposal import proposal_for
 from planc.optional.init.starting.compose_files import origin_of_files
 from planc.optional.init.starting.stack_facts import long_running
 from planc.optional.init.starting.stack_session import NotObserved, StackSessions, naming_drivers
-from planc.optional.init.story.story_session import StorySession
 from planc.project.host_capabilities import HostCapabilities, missing_on_engine
 from planc.project.init_command import init_command
 
@@ -58,7 +58,7 @@ def init_stack(folder: Path, compose_files: Sequence[str], again: str, given: Na
             "a recording needs a container engine; nothing was written",
             f"{remedies[0]}; or start the service without containers: {other}",
         )
-    session = None if project.errors or failure else _story_session(root, project, given)
+    session = None if project.errors or failure else _recording_session(root, project, given)
     is_added = session is not None and (root / project.plan_path).is_file()
     if not is_added:
         refuse_to_overwrite(folder, list(project.files), IF_EXISTS)
@@ -107,7 +107,9 @@ def _has_own_code(root: Path, project: StackProject) -> bool:
     return any("build" in each.settings for each in services) or looks_like_service(root)
 
 
-def _story_session(root: Path, project: StackProject, given: Namespace) -> StorySession | None:
+def _recording_session(
+    root: Path, project: StackProject, given: Namespace
+) -> RecordedPlanSession | None:
     """Return None if there is nothing to record. Raises UsageError before anything starts."""
     assert project.plan is not None
     stack, exists = project.plan.stack, (root / project.plan_path).is_file()
@@ -115,8 +117,8 @@ def _story_session(root: Path, project: StackProject, given: Namespace) -> Story
     has_port = any(entry.port for entry in published_entries(stack, long_running(stack)))
     if source is None or (source == Source() and not has_port):
         return None
-    entrances(stack)  # It raises the error for a stack without an HTTP port.
-    session = StorySession(root, source, announce)
+    service_ports(stack)  # It raises the error for a stack without an HTTP port.
+    session = RecordedPlanSession(root, source, announce)
     session.recording = source.existing(stack)
     return session
 
@@ -126,7 +128,7 @@ def _observe(
     project: StackProject,
     place: engine_options.Place,
     given: Namespace,
-    session: StorySession | None,
+    session: RecordedPlanSession | None,
 ) -> str:
     """Write the plans for the running stack. Return the reason if that fails."""
     missing = missing_on_engine(given.allow_remote_engine)

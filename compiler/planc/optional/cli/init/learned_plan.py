@@ -30,8 +30,8 @@ def save(folder: Path, project: StackProject) -> None:
     files = PlanFiles(root, path)
     holder = project.files if path in project.files else project.replaced
     if project.plan and not project.errors and files.sums not in project.replaced:
-        lesson = project.plan.facts.lesson
-        is_recorded = lesson.script.is_recorded and bool(lesson.writes)
+        learned_load = project.plan.facts.learned_load
+        is_recorded = learned_load.bound.is_recorded and bool(learned_load.writes)
         texts = files.fresh(holder[path], is_recorded=is_recorded)
         holder[path] = texts.pop(path)
         project.replaced |= texts
@@ -80,7 +80,7 @@ def describe(folder: Path, project: StackProject) -> None:
     notes = plan_notes(plan, project.plan_path, library)
     print_notes([*project.left_out.values(), *plan.facts.notes, *notes])
     text = "\n".join(map(str, plan.trial_lines(use="")))
-    steps = plan.facts.lesson.script.steps
+    steps = plan.facts.learned_load.bound.steps
     keep_secrets(Path(os.path.abspath(folder)), project, text, plan.draft.variables, steps)
 
 

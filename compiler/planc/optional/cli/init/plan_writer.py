@@ -15,16 +15,16 @@ from planc.optional.init.printable_text import printable
 from planc.optional.init.printing.merging.plan_items import NotMerged
 from planc.optional.init.printing.plan_files import PlanFiles
 from planc.optional.init.printing.verdict_gaps import NO_WRITE
-from planc.optional.init.project_files import StackProject, complete_story, observe_project
+from planc.optional.init.project_files import StackProject, complete_replays, observe_project
+from planc.optional.init.recorded_plan.plan_printer import RecordedPlan
+from planc.optional.init.recorded_plan.session import RecordedPlanSession
+from planc.optional.init.recorded_plan_files import RecordedPlanFiles, fitting_plan, load_path
 from planc.optional.init.recording.exchanges import GRPC, Recording
 from planc.optional.init.recording.kept_recording import KeptRecording
 from planc.optional.init.recording.sources import Source
 from planc.optional.init.recording_again import record_again
 from planc.optional.init.service.service_project import ServiceProject
 from planc.optional.init.starting.stack_session import NotObserved, StackSessions
-from planc.optional.init.story.story_plan import StoryPlan
-from planc.optional.init.story.story_session import StorySession
-from planc.optional.init.story_files import StoryFiles, fitting_plan, load_path
 from planc.syntax.printer.generated_nodes import Unprintable
 
 announce = partial(print, flush=True)
@@ -48,7 +48,7 @@ class PlanWriter:
         self.plans: list[str] = []
         """The paths of the plans that have been saved."""
 
-    def write(self, session: StorySession | None, *, with_load: bool) -> None:
+    def write(self, session: RecordedPlanSession | None, *, with_load: bool) -> None:
         """Raises NotObserved as long as nothing is saved, and UsageError."""
         try:
             if session is None or not self._from_recording(session, with_load=with_load):
@@ -61,14 +61,14 @@ class PlanWriter:
                 "fix that, and run the command again",
             ) from error
 
-    def _from_recording(self, session: StorySession, *, with_load: bool) -> bool:
-        if (plan := self._story_plan(session)) is None:
+    def _from_recording(self, session: RecordedPlanSession, *, with_load: bool) -> bool:
+        if (plan := self._recorded_plan(session)) is None:
             return False
-        if not plan.story.requests:
-            print_notes(plan.story.notes)
+        if not plan.replayed.requests:
+            print_notes(plan.replayed.notes)
             raise NotObserved("no request of the recording has succeeded")
-        files = self._save_story(
-            plan, may_take_main=plan.story.stores.has_tables and not self._main_must_stay
+        files = self._save_recorded_plan(
+            plan, may_take_main=plan.replayed.stores.has_tables and not self._main_must_stay
         )
         path = load_path(self._root, self._main)
         if with_load or plan.blind_spot or (self._root / path).exists():
@@ -86,20 +86,20 @@ class PlanWriter:
         has_rows = any(write.footprint.marks for write in self._project.plan.facts.writes)
         guesses.exchanges = [each for each in guesses.exchanges if each.request.method != GRPC]
         if has_rows and guesses.exchanges:
-            session = StorySession(self._root, Source(), announce)
+            session = RecordedPlanSession(self._root, Source(), announce)
             session.recording, guesses.notes = guesses, []
-            if (plan := self._story_plan(session)) and plan.story.stores.has_tables:
-                self._save_story(plan, may_take_main=False)
+            if (plan := self._recorded_plan(session)) and plan.replayed.stores.has_tables:
+                self._save_recorded_plan(plan, may_take_main=False)
 
-    def _story_plan(self, session: StorySession) -> StoryPlan | None:
+    def _recorded_plan(self, session: RecordedPlanSession) -> RecordedPlan | None:
         project = self._project
-        complete_story(self._sessions, project, session, announce)
-        if session.story is None or session.recording is None:
+        complete_replays(self._sessions, project, session, announce)
+        if session.replayed is None or session.recording is None:
             return None
         assert project.plan is not None
         plan_of = partial(
-            StoryPlan,
-            session.story,
+            RecordedPlan,
+            session.replayed,
             project.plan.stack,
             project.plan.facts.jobs,
             session.jobs,
@@ -111,23 +111,25 @@ class PlanWriter:
         except Unprintable as error:
             raise NotObserved(f"a plan cannot express a request: {error}") from error
 
-    def _save_story(self, plan: StoryPlan, *, may_take_main: bool) -> StoryFiles:
-        project, story = self._project, plan.story
+    def _save_recorded_plan(self, plan: RecordedPlan, *, may_take_main: bool) -> RecordedPlanFiles:
+        project, replayed = self._project, plan.replayed
         project.plan_path, text = self._main, plan.text(project.use)
-        files = StoryFiles(self._root, project, text, may_take_main=may_take_main)
+        files = RecordedPlanFiles(self._root, project, text, may_take_main=may_take_main)
         project.files.pop(self._main, None)
         # Saving takes the new files out of this, and `_accept_loaded_writes` still needs them.
         project.plan_path, project.replaced = files.path, dict(files.texts)
-        project.recorded_secrets |= story.secrets
+        project.recorded_secrets |= replayed.secrets
         self._save(is_guessed=False)
         for line in plan.summary():
             print(printable(line))
-        print_notes([*project.left_out.values(), *story.notes, *story.stores.unread, *files.notes])
-        keep_secrets(self._root, project, text, plan.variables, story.script.steps)
+        print_notes(
+            [*project.left_out.values(), *replayed.notes, *replayed.stores.unread, *files.notes]
+        )
+        keep_secrets(self._root, project, text, plan.variables, replayed.bound.steps)
         self._conclude()
         return files
 
-    def _accept_loaded_writes(self, plan: StoryPlan, files: StoryFiles) -> None:
+    def _accept_loaded_writes(self, plan: RecordedPlan, files: RecordedPlanFiles) -> None:
         project = self._project
         assert project.plan is not None
         untested = plan.leave_to_load([check.write.step for check in project.plan.checks])
@@ -145,14 +147,14 @@ class PlanWriter:
             ]
         )
 
-    def _save_load(self, beside: StoryPlan | None) -> Recording:
-        project, story = self._project, beside.story if beside else None
+    def _save_load(self, beside: RecordedPlan | None) -> Recording:
+        project, replayed = self._project, beside.replayed if beside else None
         project.plan_path = path = load_path(self._root, self._main)
-        guesses = observe_project(self._sessions, project, self._missing, story, announce)
+        guesses = observe_project(self._sessions, project, self._missing, replayed, announce)
         assert project.plan is not None
         if self._main_must_stay if path == self._main else (self._root / path).exists():
-            story_text = beside.text(project.use) if beside else ""
-            record_again(self._sessions, project, announce, story_text)
+            recorded_text = beside.text(project.use) if beside else ""
+            record_again(self._sessions, project, announce, recorded_text)
         elif beside and beside.can_stand_alone and project.plan.gaps == [NO_WRITE]:
             note = (
                 f"{path} is not written, because a load could check none of these writes; "
@@ -160,7 +162,7 @@ class PlanWriter:
             )
             print_notes([note, *project.plan.facts.warnings])
             return guesses
-        self._save(is_guessed=story is None or not project.plan.checks)
+        self._save(is_guessed=replayed is None or not project.plan.checks)
         describe(self._folder, project)
         self._conclude()
         return guesses

@@ -7,11 +7,11 @@ from collections.abc import Iterator, Sequence
 
 from planc.optional.init.binding.offers import Page
 from planc.optional.init.binding.steps import (
+    BoundRequests,
     Given,
     JarCookie,
     Origin,
     Repeat,
-    Script,
     Slot,
     Step,
     Unique,
@@ -28,8 +28,8 @@ _Cookie = tuple[str, str]
 class AccountFinder:
     """Proposes the steps of the account. Replays show which of them create one."""
 
-    def __init__(self, script: Script, *, has_cookies: bool) -> None:
-        self._script, self._has_cookies = script, has_cookies
+    def __init__(self, bound: BoundRequests, *, has_cookies: bool) -> None:
+        self._bound, self._has_cookies = bound, has_cookies
         self._passwords: dict[Step, set[str]] = {}
         self._owners: dict[_Cookie, int | None] = {}
         self._latest: int | None = None
@@ -39,14 +39,14 @@ class AccountFinder:
         self, step: Step, cookies: Sequence[_Cookie], passwords: set[str], *, is_reused: bool
     ) -> None:
         """`is_reused` says that a later request may log in with one of the passwords."""
-        script = self._script
+        bound = self._bound
         # Two browsers may both have a short cookie, such as that of the language.
         known = sorted((e for e in cookies if e in self._owners), key=lambda e: len(e[1]))
         # A browser may have removed all cookies from its export.
         assumed = None if self._has_cookies else self._latest
         step.session = self._latest = self._owners[known[-1]] if known else assumed
         if not step.is_read and self._classify(step, passwords, is_reused=is_reused):
-            script.account.append(step.index)
+            bound.account.append(step.index)
             self._passwords[step], self._latest = passwords, step.index
         elif _LOGOUT.search(step.route):
             self._latest = None
@@ -55,53 +55,53 @@ class AccountFinder:
         self._owners |= dict.fromkeys([*cookies, *Page(step.answer).cookies.items()], self._latest)
 
     def _classify(self, step: Step, passwords: set[str], *, is_reused: bool) -> bool:
-        script = self._script
+        bound = self._bound
         first = next((e for e in self._passwords if e.form == step.form), None)
         earlier = [each for each, known in self._passwords.items() if known & passwords]
         repeated = _repeated_slots(step)
         is_known = any(e.form != step.form and repeated & {*e.slots} for e in earlier)
-        is_inside = step.session is not None and bool(self._passwords[script.steps[step.session]])
+        is_inside = step.session is not None and bool(self._passwords[bound.steps[step.session]])
         has_new_text = any(
             isinstance(slot.options[0], Unique)
             and not any(isinstance(e, Repeat) for e in slot.options)
             for slot in step.body_slots
         )
         is_return = is_known and step.method == "POST" and len(passwords) == 1
-        is_return &= not (has_new_text and step.session in script.logins)
-        if LOGIN.search(step.label) or (first.index in script.logins if first else is_return):
-            script.logins.add(step.index)
+        is_return &= not (has_new_text and step.session in bound.logins)
+        if LOGIN.search(step.label) or (first.index in bound.logins if first else is_return):
+            bound.logins.add(step.index)
         elif not passwords or (is_inside and not first and not (is_reused and has_new_text)):
             return False  # A member changes a password, or adds a user who never logs in.
-        elif is_reused or (first and first.index in script.sign_ups):
-            script.sign_ups |= {step.index, (first or step).index}
+        elif is_reused or (first and first.index in bound.sign_ups):
+            bound.sign_ups |= {step.index, (first or step).index}
         elif self._has_written and not first:
             return False
-        script.visits |= {step.index} if step.session is None else set()
+        bound.visits |= {step.index} if step.session is None else set()
         return True
 
 
-def share_account(script: Script) -> None:
+def share_account(bound: BoundRequests) -> None:
     """Complete the steps of the account, which a load sends once and with constant texts."""
-    for step in script.steps:
-        script.account += _token_givers(script, step)
+    for step in bound.steps:
+        bound.account += _token_givers(bound, step)
     # Whatever its fields are called, a write whose texts the login repeats is a sign-up.
-    for login in list(script.account):
-        repeated = _repeated_slots(script.steps[login])
-        for step in script.steps[:login]:
-            if step.index not in script.account and len(repeated.intersection(step.slots)) > 1:
-                script.account.append(step.index)
-                script.sign_ups.add(step.index)
-    script.account = sorted(set(script.account) - script.omitted)
+    for login in list(bound.account):
+        repeated = _repeated_slots(bound.steps[login])
+        for step in bound.steps[:login]:
+            if step.index not in bound.account and len(repeated.intersection(step.slots)) > 1:
+                bound.account.append(step.index)
+                bound.sign_ups.add(step.index)
+    bound.account = sorted(set(bound.account) - bound.omitted)
     # A later mention of a text comes first, while its origin still shows where that was typed.
-    for slot in reversed(script.slots):
-        slot.options = [option for option in slot.options if not _varies_account(script, option)]
-    for step in script.steps:
+    for slot in reversed(bound.slots):
+        slot.options = [option for option in slot.options if not _varies_account(bound, option)]
+    for step in bound.steps:
         step.path = [as_constant(part) for part in step.path]
 
 
-def _varies_account(script: Script, option: Origin | Repeat) -> bool:
+def _varies_account(bound: BoundRequests, option: Origin | Repeat) -> bool:
     origin = option.slot.origin if isinstance(option, Repeat) else option
-    return isinstance(origin, Unique) and origin.step in script.account
+    return isinstance(origin, Unique) and origin.step in bound.account
 
 
 def _repeated_slots(step: Step) -> set[Slot]:
@@ -109,14 +109,14 @@ def _repeated_slots(step: Step) -> set[Slot]:
     return {option.slot for option in options if isinstance(option, Repeat)}
 
 
-def _token_givers(script: Script, step: Step) -> Iterator[int]:
+def _token_givers(bound: BoundRequests, step: Step) -> Iterator[int]:
     """Yield the steps whose tokens a request has in its headers, unless they are of one record."""
     for name in ("authorization", "cookie", *filter(_is_key, step.headers)):
         for slot in slots_of(step.headers.get(name, ())):
             token = slot.origin
             if not isinstance(token, Given) or isinstance(token.source, JarCookie):
                 continue
-            if script.subject(script.steps[token.step]) is None:
+            if bound.subject(bound.steps[token.step]) is None:
                 yield token.step
 
 

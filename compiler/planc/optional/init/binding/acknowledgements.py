@@ -16,7 +16,7 @@ from urllib.parse import urlsplit
 from planc.optional.init.binding.nouns import ID
 from planc.optional.init.binding.offers import Page
 from planc.optional.init.binding.shapes import is_plain
-from planc.optional.init.binding.steps import Script, Step, Unique
+from planc.optional.init.binding.steps import BoundRequests, Step, Unique
 from planc.optional.init.recording.exchanges import GRPC
 from planc.optional.init.recording.survey.request_templates import LOGIN, Place
 
@@ -95,7 +95,7 @@ def _has_failed(step: Step, recorded: Any, found: Any, depth: int) -> bool:
     return any(_has_failed(step, old[key], new.get(key), depth + 1) for key in results)
 
 
-def acknowledgement_of(script: Script, step: Step, pages: Sequence[Page]) -> Acknowledgement:
+def acknowledgement_of(bound: BoundRequests, step: Step, pages: Sequence[Page]) -> Acknowledgement:
     """Return what the responses to some successful replays have in common."""
     if not pages[0].is_ok:
         return _redirect(step, pages)
@@ -114,7 +114,7 @@ def acknowledgement_of(script: Script, step: Step, pages: Sequence[Page]) -> Ack
         return Acknowledgement(status=status if is_same else 0, signs=flags)
     if signs:
         return Acknowledgement(signs=tuple(signs))
-    return Acknowledgement(status=status, phrase=_phrase(script, pages))
+    return Acknowledgement(status=status, phrase=_phrase(bound, pages))
 
 
 def _redirect(step: Step, pages: Sequence[Page]) -> Acknowledgement:
@@ -171,21 +171,21 @@ def _has_own_text(body: Any) -> bool:
     return any(re.search(r"\D\d{7}(?![\w.+-])", each) for each in texts)
 
 
-def _phrase(script: Script, pages: Sequence[Page]) -> str:
+def _phrase(bound: BoundRequests, pages: Sequence[Page]) -> str:
     """Return a part of all responses that no recorded read has, such as `Saved`."""
     first = pages[0]
     if first.json is not None:
         found = [first.text.strip(), *re.findall(r'"\w+":\s*null', first.text)]
     else:
-        found = _XML_START.findall(first.text) or sorted(new_texts(script, first), key=len)[::-1]
+        found = _XML_START.findall(first.text) or sorted(new_texts(bound, first), key=len)[::-1]
     return next((e for e in found if _is_phrase(e) and all(e in p.text for p in pages)), "")
 
 
-def new_texts(script: Script, page: Page) -> list[str]:
+def new_texts(bound: BoundRequests, page: Page) -> list[str]:
     """Return the texts of a page that no recorded read has, and so are not its layout."""
     parts = re.split(r"(?si)<script.*?</script>|<style.*?</style>|<[^>]*>", page.text)
     found = [each for each in dict.fromkeys(map(str.strip, parts)) if each]
-    reads = {each.label: each for each in script.steps if each.is_read}
+    reads = {each.label: each for each in bound.steps if each.is_read}
     for known in (each.answer.text or "" for each in reads.values()):
         found = [each for each in found if each not in known or each == page.text.strip()]
     return found

@@ -1,4 +1,4 @@
-"""Conversion of a recording into a script.
+"""Conversion of a recording into bound requests.
 
 Whatever appears in a response and again in a later request becomes a variable, and typed text
 becomes a unique value. Both are proposals: a slot keeps its other options, and replays decide.
@@ -30,12 +30,12 @@ from planc.optional.init.binding.query_routes import routing_fields
 from planc.optional.init.binding.shapes import is_plain
 from planc.optional.init.binding.steps import (
     Base64,
+    BoundRequests,
     Encoding,
     Fixed,
     Given,
     Pieces,
     Repeat,
-    Script,
     Slot,
     Step,
     Unique,
@@ -59,9 +59,9 @@ _SWITCHES = ("0", "1")
 _MAX_STEPS = 2000
 
 
-def unfolded_script(
+def unfolded_requests(
     exchanges: Sequence[Exchange], notes: list[str], credentials: Credentials
-) -> Script:
+) -> BoundRequests:
     """Return a step for each request that has succeeded, also if it repeats another one."""
     usable = [exchange for exchange in exchanges if _has_succeeded(exchange)]
     notes += _refused_writes(exchanges, usable)
@@ -111,8 +111,8 @@ def _refused_writes(exchanges: Sequence[Exchange], usable: Sequence[Exchange]) -
 
 class _Binder:
     def __init__(self, exchanges: Sequence[Exchange], credentials: Credentials) -> None:
-        self._script = Script()
-        self._proposals = Proposals(self._script, credentials)
+        self._bound = BoundRequests()
+        self._proposals = Proposals(self._bound, credentials)
         self._set_cookies = {k: v for e in exchanges for k, v in Page(e.answer).cookies.items()}
         cookies = [value for each in exchanges for _, value in _cookies(each.request)]
         self._credentials = credentials
@@ -123,19 +123,19 @@ class _Binder:
         logins = (_basic_login(value) for name, value in self._headers if name == "authorization")
         self._basic_passwords = {password for _, password in logins}
         self._routing = routing_fields(exchanges)
-        self._accounts = AccountFinder(self._script, has_cookies=bool(cookies))
+        self._accounts = AccountFinder(self._bound, has_cookies=bool(cookies))
 
     def add(self, exchange: Exchange) -> None:
-        request, script = exchange.request, self._script
+        request, bound = exchange.request, self._bound
         passwords, _ = self._passwords.pop(0)
         body = decoded(request)
-        index = len(script.steps)
+        index = len(bound.steps)
         target = request.target if request.method == GRPC else request_target(request.target)
         path, has_query, query = target.partition("?")
         segments = self._proposals.path(request.method, path)
-        door, answer, name = exchange.door, exchange.answer, exchange.name
+        entry_point, answer, name = exchange.entry_point, exchange.answer, exchange.name
         step = Step(
-            index, door, request.method, segments, [], {}, body.encoding, None, answer, name
+            index, entry_point, request.method, segments, [], {}, body.encoding, None, answer, name
         )
         step.recorded_path = path
         step.body = self._proposals.values(body.values, "body", is_body=True)
@@ -151,8 +151,8 @@ class _Binder:
         step.headers = dict(self._header_slots(request, step))
         step.differences = [*filter(None, [body.difference]), *_differences(request)]
         step.cookies = _cookies(request)
-        script.steps.append(step)
-        needed = (script.steps[earlier] for earlier in script.closure(step.needs))
+        bound.steps.append(step)
+        needed = (bound.steps[earlier] for earlier in bound.closure(step.needs))
         same_record = [earlier for earlier in needed if earlier.noun == step.noun]
         self._keep_unchanged_texts(step, same_record)
         self._vary_a_number(step, same_record)
@@ -166,9 +166,9 @@ class _Binder:
         own = _operation(exchange)
         return bool(passwords & self._basic_passwords) or any(_operation(e) != own for e in later)
 
-    def finish(self) -> Script:
+    def finish(self) -> BoundRequests:
         """Treat a secret as one wherever it is, as in a field that confirms a password."""
-        for step in self._script.steps:
+        for step in self._bound.steps:
             origins = {slot.origin for slot in step.slots}
             for slot in step.slots:
                 secret = self._credentials.found.get(slot.recorded)
@@ -178,16 +178,16 @@ class _Binder:
                 if is_copy or len(secret.recorded) >= LONG:
                     responses = [option for option in slot.options if isinstance(option, Given)]
                     slot.options = [*responses, secret]
-        for slot in self._script.slots:
+        for slot in self._bound.slots:
             slot.proposed = slot.options[0]
-        return self._script
+        return self._bound
 
     def _keep_unchanged_texts(self, step: Step, same_record: Sequence[Step]) -> None:
         """An edit that sends the title of its record again must not rename the record."""
         known = {slot for earlier in same_record for slot in earlier.slots}
         if step.action and sum(slot.is_typed for slot in step.body_slots) == 1:
             # The only text of an action may be the key that another action has chosen.
-            for other in self._script.steps:
+            for other in self._bound.steps:
                 if other.action not in ("", step.action):
                     known.update(other.body_slots)
         for slot in step.body_slots:
@@ -201,7 +201,7 @@ class _Binder:
         if step.is_read or any(slot.is_typed for slot in fields):
             return
         numbers = [slot for slot in step.body_slots if isinstance(slot.options[0], Fixed)]
-        if self._script.records(step):
+        if self._bound.records(step):
             # A made-up id would name nothing, and the record's own text identifies the write.
             numbers = [slot for slot in numbers if not ID.fullmatch(short_name(slot.name))]
         if any(not earlier.is_read for earlier in same_record):
@@ -223,7 +223,7 @@ class _Binder:
             if name == "accept":
                 if (first := value.partition(",")[0].strip()) not in ("*/*", "text/html"):
                     yield name, [first]
-            elif name == "host" and value.endswith(site := f".{step.door.host}"):
+            elif name == "host" and value.endswith(site := f".{step.entry_point.host}"):
                 tenant = self._proposals.field(
                     "subdomain", value.removesuffix(site), is_typed=False
                 )
@@ -238,7 +238,7 @@ class _Binder:
                     name,
                     [self._proposals.field(name, value, is_typed=is_single and "key" in name)],
                 )
-        # A script may have set a cookie from a token in a response.
+        # JavaScript may have set a cookie from a token in a response.
         pieces: Pieces = []
         for name, value in (e for e in _cookies(request) if e[0] not in self._set_cookies):
             use = Use(unquote(value), name)

@@ -27,8 +27,10 @@ _FORGERY = re.compile("(?i)[cx]srf")
 
 def propose_missing_origins(replayer: Replayer, step: Step) -> None:
     """Add options to the values of a step that no recorded response had."""
-    script = replayer.script
-    earlier = [each for each in reversed(script.steps[: step.index]) if each.door == step.door]
+    bound = replayer.bound
+    earlier = [
+        each for each in reversed(bound.steps[: step.index]) if each.entry_point == step.entry_point
+    ]
     page = next((e for e in earlier if e.is_read and e.answer.status == 200), None)
     for slot in step.slots:
         if not isinstance(slot.options[0], Credential):
@@ -43,7 +45,7 @@ def propose_missing_origins(replayer: Replayer, step: Step) -> None:
 
 def spare_headers(replayer: Replayer, step: Step) -> Iterator[dict[str, Pieces]]:
     """Yield the headers that a browser sends by itself, or that an export may have removed."""
-    origin = f"http://{step.door.host}"
+    origin = f"http://{step.entry_point.host}"
     if "origin" not in step.headers:
         yield {"origin": [origin], "referer": [f"{origin}/"]}
     if "authorization" not in step.headers:
@@ -54,7 +56,7 @@ def spare_headers(replayer: Replayer, step: Step) -> Iterator[dict[str, Pieces]]
 
 def _tokens(replayer: Replayer) -> list[Given]:
     found: list[Given] = []
-    for index in reversed(replayer.script.account):
+    for index in reversed(replayer.bound.account):
         if page := replayer.session.pages.get(index):
             found += (Given(index, source) for source in page.tokens())
     return found[:2]

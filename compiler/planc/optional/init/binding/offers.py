@@ -259,7 +259,8 @@ class Page:
         source = TextPart(_escaped(lead[1:]) + r"([\w-]+)", is_escaped=True)
         places = (at for text, e in self._places.items() if lead[1:] in text for at, _ in e)
         is_single = lead.strip("/").isidentifier() and all(int not in map(type, e) for e in places)
-        # A story may put a wildcard in place of the word, which must then not match the host.
+        # A recorded plan may put a wildcard in place of the word, which must then not match the
+        # host.
         at_end = replace(source, pattern=source.pattern + '/?"')
         source = at_end if self.read(at_end, {}) == value else source
         if is_single and self.read(source, {}) == value:

@@ -27,6 +27,7 @@ from planc.optional.init.binding.nouns import (
 from planc.optional.init.binding.origins import EarlierSteps, Use
 from planc.optional.init.binding.shapes import is_plain, shape_of
 from planc.optional.init.binding.steps import (
+    BoundRequests,
     Credential,
     Document,
     Fixed,
@@ -37,7 +38,6 @@ from planc.optional.init.binding.steps import (
     JsonField,
     Origin,
     Repeat,
-    Script,
     Slot,
     Step,
     Unique,
@@ -73,10 +73,10 @@ class _Rank(IntEnum):
 
 
 class Proposals:
-    """Makes the slots of the step that a script gets next, beginning with its path."""
+    """Makes the slots of the step that is bound next, beginning with its path."""
 
-    def __init__(self, script: Script, credentials: Credentials) -> None:
-        self._script, self._credentials = script, credentials
+    def __init__(self, bound: BoundRequests, credentials: Credentials) -> None:
+        self._bound, self._credentials = bound, credentials
         self._earlier = EarlierSteps()
         self._literal_paths: set[tuple[str, ...]] = set()
         self._named: dict[tuple[str, ...], Slot] = {}
@@ -90,11 +90,11 @@ class Proposals:
         """Offer the texts and the response of a finished step to the later ones."""
         if step.method == "DELETE" or "delete" in map(VERBS.get, path_words(step.path)):
             self._named.clear()
-        self._earlier.add(step, is_account=step.index in self._script.account)
+        self._earlier.add(step, is_account=step.index in self._bound.account)
         self._index = step.index + 1
 
     def given(self, use: Use) -> list[Given]:
-        return self._earlier.given(use, self._script.sign_ups)
+        return self._earlier.given(use, self._bound.sign_ups)
 
     def path(self, method: str, path: str) -> list[str | Slot]:
         segments: list[str | Slot] = []
@@ -265,5 +265,5 @@ class Proposals:
         return self._credentials.credential(name, value) if is_secret else Fixed(value)
 
     def _giver_noun(self, options: Sequence[Origin | Repeat]) -> str:
-        givers = (self._script.steps[each.step] for each in options if isinstance(each, Given))
+        givers = (self._bound.steps[each.step] for each in options if isinstance(each, Given))
         return next((each.noun for each in givers), "")

@@ -5,11 +5,11 @@ from __future__ import annotations
 from dataclasses import replace
 
 from planc.optional.init.binding.steps import (
+    BoundRequests,
     Document,
     Given,
     Origin,
     Repeat,
-    Script,
     Slot,
     Step,
     TextPart,
@@ -18,7 +18,7 @@ from planc.optional.init.binding.steps import (
 from planc.optional.init.recording.survey.request_templates import leaves
 
 
-def fold_repetitions(script: Script) -> None:
+def fold_repetitions(bound: BoundRequests) -> None:
     """Omit each repeated step, and let later steps use its first occurrence instead.
 
     A load thus has one user, and each of its flows has one record of each kind.
@@ -27,15 +27,15 @@ def fold_repetitions(script: Script) -> None:
     pages: dict[object, Step] = {}
     same: dict[int, int] = {}
     twins: dict[Slot, Slot] = {}
-    for step in script.steps:
-        if step.index in script.omitted:
+    for step in bound.steps:
+        if step.index in bound.omitted:
             continue
-        records = [same.get(index, index) for index in script.records(step)]
+        records = [same.get(index, index) for index in bound.records(step)]
         if len(set(records)) < len(records):
-            script.with_twins.add(step.index)
+            bound.with_twins.add(step.index)
         for slot in step.slots:
             slot.options = [_folded(option, same, twins) for option in slot.options]
-        signature = _signature(script, step)
+        signature = _signature(bound, step)
         if step.is_read:
             # A page that is read again may show what was written in between.
             origins = tuple(slot.origin for slot in step.slots)
@@ -43,11 +43,11 @@ def fold_repetitions(script: Script) -> None:
         else:
             first = firsts.setdefault(signature, step)
         if first is not step:
-            script.omitted.add(step.index)
+            bound.omitted.add(step.index)
             same[step.index] = first.index
             twins |= zip(step.slots, first.slots, strict=True)
-    script.account = [index for index in script.account if index not in same]
-    script.sign_ups -= same.keys()
+    bound.account = [index for index in bound.account if index not in same]
+    bound.sign_ups -= same.keys()
 
 
 def _folded(
@@ -63,10 +63,10 @@ def _folded(
     return replace(option, step=same.get(option.step, option.step))
 
 
-def _signature(script: Script, step: Step) -> object:
+def _signature(bound: BoundRequests, step: Step) -> object:
     """Return what two requests for the same operation have in common."""
     # Without a text, only the constants tell the closing of a task from its reopening.
-    has_telling_constants = not step.has_number or script.subject(step) is not None
+    has_telling_constants = not step.has_number or bound.subject(step) is not None
 
     def kind(slot: Slot) -> object:
         if isinstance(slot.origin, Unique | Given):

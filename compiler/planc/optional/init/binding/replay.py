@@ -1,4 +1,4 @@
-"""Replay of the steps of a script, as the client of a plan would send them."""
+"""Replay of bound requests, as the client of a plan would send them."""
 
 from __future__ import annotations
 
@@ -19,6 +19,7 @@ from planc.optional.init.binding.offers import Page
 from planc.optional.init.binding.shapes import is_trivial
 from planc.optional.init.binding.steps import (
     Base64,
+    BoundRequests,
     Credential,
     Document,
     Encoding,
@@ -27,7 +28,6 @@ from planc.optional.init.binding.steps import (
     HiddenFields,
     JarCookie,
     RelativeDate,
-    Script,
     Slot,
     Step,
     Unique,
@@ -87,14 +87,14 @@ class Refusal:
     page: Page | None
     """None if the step was not sent, because `missing` has no value."""
     missing: Slot | None = None
-    script: Script | None = None
+    bound: BoundRequests | None = None
 
     def _excerpt(self) -> str:
         """Return what the response says, without the recorded values and without tokens."""
-        if self.script is None or self.page is None or self.page.location:
+        if self.bound is None or self.page is None or self.page.location:
             return ""
-        text = " ".join(" ".join(new_texts(self.script, self.page)).split())
-        values = {str(each.recorded) for each in self.script.slots if not each.is_choice}
+        text = " ".join(" ".join(new_texts(self.bound, self.page)).split())
+        values = {str(each.recorded) for each in self.bound.slots if not each.is_choice}
         for value in sorted(values, key=len, reverse=True):
             if not is_trivial(value) and value in text:
                 text = re.sub(pattern_of(value), "***", text)
@@ -134,8 +134,8 @@ class Refusal:
             text += ", but not the recorded result"
         if place := self.step.route_of(self.page.location):
             text += f", to {place}"
-            if urlsplit(self.page.location).netloc not in ("", self.step.door.host):
-                text += f" on another host than {self.step.door.host}"
+            if urlsplit(self.page.location).netloc not in ("", self.step.entry_point.host):
+                text += f" on another host than {self.step.entry_point.host}"
         text += remark
         if self.step.differences:
             text += f"; unlike the recorded request, {' and '.join(self.step.differences)}"
@@ -144,8 +144,8 @@ class Refusal:
 
 
 class Replayer:
-    def __init__(self, script: Script, send: Send) -> None:
-        self.script, self._send = script, send
+    def __init__(self, bound: BoundRequests, send: Send) -> None:
+        self.bound, self._send = bound, send
         self.session = Visit()
         self._absent: set[int] = set()
         """The steps for which waiting did not help."""
@@ -164,25 +164,25 @@ class Replayer:
 
     def run(self, visit: Visit, indexes: Iterable[int]) -> Refusal | None:
         """Send steps in order, up to the first that does not get its recorded kind of response."""
-        for step in (self.script.steps[each] for each in indexes):
+        for step in (self.bound.steps[each] for each in indexes):
             try:
                 page = self._awaited(visit, step)
             except MissingValueError as error:
                 return Refusal(step, None, error.slot)
             if not is_accepted(step, page):
-                return Refusal(step, page, script=self.script)
+                return Refusal(step, page, bound=self.bound)
             self._forget_differences(step)
         return None
 
     def repeat(self, step: Step) -> tuple[Visit, Refusal | None]:
         """Send a step after all that it needs, in a copy of the session."""
         visit = self.session.copy()
-        return visit, self.run(visit, [*self.script.prerequisites(step), step.index])
+        return visit, self.run(visit, [*self.bound.prerequisites(step), step.index])
 
     def _forget_differences(self, step: Step) -> None:
         """What a route has accepted does not explain its refusals."""
         if accepted := step.differences:
-            for other in (each for each in self.script.steps if each.route == step.route):
+            for other in (each for each in self.bound.steps if each.route == step.route):
                 other.differences = [each for each in other.differences if each not in accepted]
 
     def _awaited(self, visit: Visit, step: Step) -> Page:
@@ -191,7 +191,7 @@ class Replayer:
             time.sleep(_RATE_WINDOW)  # A plan stays below a limit for each second.
             page = self.send(visit, step)
         may_wait = not step.is_read and step.index not in self._absent
-        if page.status == 404 and may_wait and self.script.subject(step) is not None:
+        if page.status == 404 and may_wait and self.bound.subject(step) is not None:
             time.sleep(_QUEUED_SECONDS)
             if (page := self.send(visit, step)).status == 404:
                 self._absent.add(step.index)
@@ -211,9 +211,11 @@ class Replayer:
         try:
             request = self._request(visit, step, query)
             if step.method == GRPC:
-                answer = self._send(step.door, SentRequest(GRPC, step.route, (), body_of(request)))
+                answer = self._send(
+                    step.entry_point, SentRequest(GRPC, step.route, (), body_of(request))
+                )
             else:
-                answer = exchange(self._send, step.door, request, visit.cookies).answer
+                answer = exchange(self._send, step.entry_point, request, visit.cookies).answer
         except ValueError:  # The plan's client cannot encode these values either.
             answer = Answer(0)
         visit.had_cookies |= bool(visit.cookies)

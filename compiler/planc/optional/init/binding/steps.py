@@ -1,4 +1,4 @@
-"""A recording as a script: requests whose values say where a replay gets them from."""
+"""Bound requests: recorded requests whose values say where a replay gets them from."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from typing import Any
 from urllib.parse import parse_qsl, quote, urlsplit
 
 from planc.optional.init.binding.nouns import MadeUpPart, path_noun, snake_case
-from planc.optional.init.recording.exchanges import GRPC, Answer, Door
+from planc.optional.init.recording.exchanges import GRPC, Answer, EntryPoint
 from planc.optional.init.recording.survey.request_templates import GRPC_READ, Place, leaves
 
 _GRAPHQL_READ = re.compile(r"(?s)\s*(query\b|fragment\b|\{)(?!.*\}\s*mutation\b)")
@@ -240,7 +240,7 @@ class Encoding(Enum):
 @dataclass(eq=False)
 class Step:
     index: int
-    door: Door
+    entry_point: EntryPoint
     method: str
     path: list[str | Slot]
     """The segments after the first slash. A string is percent-encoded."""
@@ -288,7 +288,7 @@ class Step:
     @property
     def form(self) -> object:
         """What it has in common with the same request of another user."""
-        return self.door, self.label, tuple(each.name for each in self.body_slots)
+        return self.entry_point, self.label, tuple(each.name for each in self.body_slots)
 
     def url_before(self, query: str) -> list[str | Slot]:
         """Return the URL up to a further query, which replaces the fields that it has.
@@ -415,7 +415,7 @@ class Step:
 
 
 @dataclass
-class Script:
+class BoundRequests:
     steps: list[Step] = field(default_factory=list)
     credentials: list[Credential] = field(default_factory=list)
     account: list[int] = field(default_factory=list)
@@ -427,7 +427,7 @@ class Script:
     visits: set[int] = field(default_factory=set)
     """Those that a browser sent outside any session."""
     omitted: set[int] = field(default_factory=set)
-    """The steps that a load does not send: repetitions, and those that the story does without."""
+    """The steps that a load does not send: repetitions, and those that the recorded plan lacks."""
     with_twins: set[int] = field(default_factory=set)
     """The steps that need two records of one kind, as a transfer needs two accounts."""
     is_recorded: bool = False

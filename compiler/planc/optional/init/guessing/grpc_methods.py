@@ -20,7 +20,7 @@ from google.protobuf.descriptor import FieldDescriptor
 from planc.optional.init.guessing.body_guesses import example_for
 from planc.optional.init.guessing.path_search import Candidate
 from planc.optional.init.guessing.visitor import Response
-from planc.optional.init.recording.exchanges import GRPC, Answer, Door, Exchange, SentRequest
+from planc.optional.init.recording.exchanges import GRPC, Answer, EntryPoint, Exchange, SentRequest
 from planc.optional.init.recording.plan_client import TIMEOUT
 from planc.optional.init.recording.survey.openapi_requests import operation_name
 from planc.optional.init.recording.survey.request_templates import KEY, Request, varied_bodies
@@ -37,10 +37,10 @@ _REFLECTION_TIMEOUT = 3.0
 
 
 class GrpcSender:
-    def __init__(self, address: str, door: Door, deadline: float) -> None:
+    def __init__(self, address: str, entry_point: EntryPoint, deadline: float) -> None:
         options = [("grpc.enable_http_proxy", 0)]
-        self._channel = grpc.insecure_channel(f"{address}:{door.port}", options)
-        self._door = door
+        self._channel = grpc.insecure_channel(f"{address}:{entry_point.port}", options)
+        self._entry_point = entry_point
         self._deadline = deadline
 
     def close(self) -> None:
@@ -81,7 +81,9 @@ class GrpcSender:
     def send(self, request: Request) -> Response:
         sent = SentRequest(GRPC, request.path, body=json.dumps(request.json[0]).encode())
         answer = self.exchange(sent)
-        return Response(answer, exchanges=[Exchange(self._door, sent, answer, request.own_name)])
+        return Response(
+            answer, exchanges=[Exchange(self._entry_point, sent, answer, request.own_name)]
+        )
 
     def exchange(self, request: SentRequest) -> Answer:
         """Call a method. The answer has the HTTP status of the same meaning."""

@@ -25,8 +25,12 @@ from planc.optional.init.guessing.path_search import (
 from planc.optional.init.guessing.source_hints import read_source_hints
 from planc.optional.init.guessing.visitor import Sender, Visitor
 from planc.optional.init.recording.survey.entries import MAX_ENTRIES, NEEDS_LOGIN, Entry, Guesses
-from planc.optional.init.recording.survey.open_doors import STARTS_WITHIN, open_ports, responding
 from planc.optional.init.recording.survey.openapi_requests import Api
+from planc.optional.init.recording.survey.responding_ports import (
+    STARTS_WITHIN,
+    open_ports,
+    responding,
+)
 from planc.optional.init.starting.survey_exchange import dumps
 from planc_formats.json_schema import Document
 from planc_formats.optional.compose.stack import plan_name
@@ -112,7 +116,7 @@ class StackSurvey:
         from planc.optional.init.guessing.grpc_methods import GrpcSender
 
         address, deadline = self._addresses[entry.service], time.monotonic() + _SECONDS_PER_ENTRY
-        with closing(GrpcSender(address, entry.door, deadline)) as sender:
+        with closing(GrpcSender(address, entry.entry_point, deadline)) as sender:
             self._try(entry, sender, {}, list(sender.candidates()))
         if not entry.exchanges and not entry.rejected:
             self._notes.append(
@@ -121,7 +125,7 @@ class StackSurvey:
             )
 
     def _sender(self, entry: Entry) -> Visitor:
-        return _renewed(Visitor(self._addresses[entry.service], entry.door))
+        return _renewed(Visitor(self._addresses[entry.service], entry.entry_point))
 
     def _explore_http(self, entry: Entry) -> None:
         probe = PathProbe(self._sender(entry))

@@ -1,4 +1,4 @@
-"""The survey's visitor of a door, which opens a form's page first and follows redirects.
+"""The survey's visitor of an entry point, which opens a form's page first and follows redirects.
 
 It turns a proposed request into the exchanges that a person would have recorded.
 """
@@ -13,7 +13,13 @@ from urllib.parse import unquote, urlencode, urljoin, urlsplit
 
 from planc.optional.init.binding.offers import Page
 from planc.optional.init.guessing.html_pages import HtmlPage
-from planc.optional.init.recording.exchanges import Answer, Door, Exchange, SentRequest, header
+from planc.optional.init.recording.exchanges import (
+    Answer,
+    EntryPoint,
+    Exchange,
+    SentRequest,
+    header,
+)
 from planc.optional.init.recording.plan_client import exchange, new_jar, send_to
 from planc.optional.init.recording.survey.request_templates import LOGIN, Request
 from planc_runtime.clients.http_cookies import CookieJar
@@ -44,7 +50,7 @@ class Sender(Protocol):
 @dataclass(frozen=True)
 class Visitor:
     address: str
-    door: Door
+    entry_point: EntryPoint
     deadline: float = float("inf")
     """The monotonic time after which nothing is sent."""
     headers: Mapping[str, str] = field(default_factory=dict)
@@ -64,13 +70,18 @@ class Visitor:
         text = request.text and "&".join(filter(None, [_hidden(page, request.path), request.text]))
         body = request.json[0] if request.json else None
         sent = HttpRequest(request.method, request.path, headers, body, text, bool(request.json))
-        node, hops = Endpoint("", self.address, self.door.port), list[Exchange]()
+        node, hops = Endpoint("", self.address, self.entry_point.port), list[Exchange]()
         try:
             for _ in range(MAX_REDIRECTS + 1):
-                hops.append(exchange(self._send, self.door, sent, jar))
+                hops.append(exchange(self._send, self.entry_point, sent, jar))
                 answer = hops[-1].answer
                 redirect = redirect_target(
-                    sent, answer.status, dict(answer.headers), node, (), {"Host": self.door.host}
+                    sent,
+                    answer.status,
+                    dict(answer.headers),
+                    node,
+                    (),
+                    {"Host": self.entry_point.host},
                 )
                 is_login = answer.status // 100 == 3 and LOGIN.search(_location(hops[-1]))
                 if is_login and not LOGIN.search(request.path):
@@ -87,10 +98,10 @@ class Visitor:
             fields.append(("location", unquote(location)))
         return Response(replace(answer, headers=tuple(fields)), sent.path, [*page.exchanges, *hops])
 
-    def _send(self, door: Door, request: SentRequest) -> Answer:
+    def _send(self, entry_point: EntryPoint, request: SentRequest) -> Answer:
         if time.monotonic() > self.deadline:
             return Answer(0)
-        return send_to(self.address, door, request)
+        return send_to(self.address, entry_point, request)
 
 
 def _location(hop: Exchange) -> str:

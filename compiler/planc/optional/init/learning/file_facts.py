@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from planc.optional.init.learning.stack_facts import AssumedApi, StackFacts
-from planc.optional.init.recording.exchanges import Door
+from planc.optional.init.recording.exchanges import EntryPoint
 from planc.optional.init.recording.survey.api_discovery import (
     ApiFile,
     api_files,
@@ -73,7 +73,7 @@ def _documented(file: ApiFile, notes: list[str]) -> AssumedApi:
     usable.sort(key=lambda each: (each.guesses_key, bool(HEALTH.search(each.path))))
     writes = [each for each in usable if not each.is_read][:MAX_WRITES]
     kept = writes + [each for each in usable if each.is_read][:MAX_READS]
-    found = AssumedApi(Door(file.service, file.port), file.path, [])
+    found = AssumedApi(EntryPoint(file.service, file.port), file.path, [])
     for each in kept:
         # A healthy service may reject any value that planc had to guess.
         is_guess = not each.is_read or each.guesses_key or each.is_secured or "?" in each.path
@@ -94,7 +94,7 @@ def _published(stack: Stack, services: Sequence[str]) -> Iterator[AssumedApi]:
                 (Request(operation_name("", "get", path), "GET", path), limit)
                 for path, limit in paths.items()
             ]
-            yield AssumedApi(entry.door, "its published port", requests)
+            yield AssumedApi(entry.entry_point, "its published port", requests)
 
 
 def _last_command(arguments: Sequence[str]) -> list[str]:

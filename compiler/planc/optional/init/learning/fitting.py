@@ -1,6 +1,6 @@
 """Selection of the writes that a load can repeat, by replays against a fresh system.
 
-A refused write is tried with fewer unique texts, or with a new id of its own. The story has
+A refused write is tried with fewer unique texts, or with a new id of its own. The recorded plan has
 already found where its other ids come from. A write that needs more, such as a full cart or
 another role, is left out.
 """
@@ -23,7 +23,7 @@ from planc.optional.init.binding.steps import (
     as_constant,
     slots_of,
 )
-from planc.optional.init.learning.lessons import Obstacle
+from planc.optional.init.learning.learned_load import Obstacle
 from planc.optional.init.recording.survey.request_templates import DISRUPTIVE
 from planc_host.secret_variables import PASSWORD_FIELD
 
@@ -34,24 +34,24 @@ _Variant = dict[Slot, Origin | Repeat]
 
 
 class Fitter:
-    """Opens the session of a script, and finds the writes that succeed twice in it."""
+    """Opens the session of some requests, and finds the writes that succeed twice in it."""
 
     def __init__(self, replayer: Replayer) -> None:
-        self._replayer, self._script = replayer, replayer.script
+        self._replayer, self._bound = replayer, replayer.bound
         self._deadline = time.monotonic() + _MAX_SECONDS
         self.writes: list[Step] = []
         """The writes that succeed each time, and that leave a trace which can be sought."""
         self.left_out: dict[Step, str] = {}
         """The other writes, each with the reason."""
-        self._unusable = set(self._script.omitted)
+        self._unusable = set(self._bound.omitted)
 
     def fit(self) -> None:
-        script = self._script
+        bound = self._bound
         self._set_up()
         self._log_in()
-        needed = {index for step in script.steps for index in step.needs}
-        for step in script.steps:
-            if step.is_read or step.index in (*script.account, *self._unusable):
+        needed = {index for step in bound.steps for index in step.needs}
+        for step in bound.steps:
+            if step.is_read or step.index in (*bound.account, *self._unusable):
                 continue
             is_tried = step.index in needed or self._is_traceable(step)
             if is_tried and (reason := self._obstacle(step) or self._fit(step)):
@@ -61,7 +61,7 @@ class Fitter:
                 self.writes.append(step)
             else:
                 self.left_out[step] = Obstacle.UNTRACEABLE
-        for step in script.steps:
+        for step in bound.steps:
             step.path = [as_constant(part) for part in step.path]
 
     def _leave_out(self, step: Step, reason: str) -> None:
@@ -70,28 +70,28 @@ class Fitter:
 
     def _set_up(self) -> None:
         """Send the sign-ups and the logins in their recorded order."""
-        script, replayer = self._script, self._replayer
-        for step in [script.steps[index] for index in script.account]:
-            if step.index in script.visits and replayer.session.cookies:
-                script.begin_visit(step)
-            if step.door != script.steps[script.account[0]].door:
+        bound, replayer = self._bound, self._replayer
+        for step in [bound.steps[index] for index in bound.account]:
+            if step.index in bound.visits and replayer.session.cookies:
+                bound.begin_visit(step)
+            if step.entry_point != bound.steps[bound.account[0]].entry_point:
                 self._leave_out(step, Obstacle.SECOND_LOGIN)
             elif refusal := self._enter(step):
                 advice = "; record the sign-up too, or let the Compose file create the account"
                 self._leave_out(step, refusal.described(advice if refusal.is_denial else ""))
             if step in self.left_out:
-                script.account.remove(step.index)
+                bound.account.remove(step.index)
 
     def _log_in(self) -> None:
         """Open the session as a plan does after a crash, without anything from a sign-up."""
-        script, replayer = self._script, self._replayer
+        bound, replayer = self._bound, self._replayer
         signed_up = replayer.session
         replayer.session = Visit(had_cookies=signed_up.had_cookies)
-        for index in script.account:
-            if index not in script.sign_ups and self._enter(script.steps[index]):
-                script.sign_ups.add(index)
-        if script.may_sign_up_again and script.sign_ups.issuperset(script.account):
-            replayer.session, script.sign_ups = signed_up, set()
+        for index in bound.account:
+            if index not in bound.sign_ups and self._enter(bound.steps[index]):
+                bound.sign_ups.add(index)
+        if bound.may_sign_up_again and bound.sign_ups.issuperset(bound.account):
+            replayer.session, bound.sign_ups = signed_up, set()
 
     def _enter(self, step: Step) -> Refusal | None:
         visit, refusal = self._replayer.repeat(step)
@@ -103,7 +103,7 @@ class Fitter:
         """Return why a write is not even tried."""
         if step.is_writing_link:
             return Obstacle.LINK
-        if step.index in self._script.with_twins:
+        if step.index in self._bound.with_twins:
             return Obstacle.TWINS
         if DISRUPTIVE.search(step.route) and not (step.has_number or any(slots_of(step.path))):
             return Obstacle.DISRUPTIVE
@@ -111,28 +111,28 @@ class Fitter:
             return Obstacle.CHANGES_ACCOUNT
         if len(self.writes) >= MAX_WRITES or time.monotonic() > self._deadline:
             return Obstacle.TOO_MANY
-        if unusable := self._unusable.intersection(self._script.prerequisites(step)):
-            return f"it needs {self._script.steps[min(unusable)].label}"
+        if unusable := self._unusable.intersection(self._bound.prerequisites(step)):
+            return f"it needs {self._bound.steps[min(unusable)].label}"
         return None
 
     def _is_traceable(self, step: Step) -> bool:
-        return step.has_number or self._script.subject(step) is not None
+        return step.has_number or self._bound.subject(step) is not None
 
     def _changes_account(self, step: Step) -> bool:
         """With another password, address or name, the user could no longer log in."""
-        script = self._script
-        logins = (script.steps[index] for index in script.account if index not in script.sign_ups)
+        bound = self._bound
+        logins = (bound.steps[index] for index in bound.account if index not in bound.sign_ups)
         fields = {slot.name: slot.recorded for login in logins for slot in login.body_slots}
         passwords = [value for name, value in fields.items() if PASSWORD_FIELD.search(name)]
         if any(slot.recorded in passwords for slot in step.body_slots):
             return True
         has_new_key = any(isinstance(slot.origin, Unique) for slot in slots_of(step.path))
-        if has_new_key or script.subject(step) is not None:
+        if has_new_key or bound.subject(step) is not None:
             return False
         return any(
             step.method != "POST" or slot.recorded == fields[slot.name]
             for slot in step.body_slots
-            if slot.is_typed and slot.name in fields and (script.sign_ups or USER.search(slot.name))
+            if slot.is_typed and slot.name in fields and (bound.sign_ups or USER.search(slot.name))
         )
 
     def _fit(self, step: Step) -> str | None:
@@ -142,7 +142,7 @@ class Fitter:
         if refusal.step is not step:
             return f"{refusal.step.label} failed: {refusal}"
         if refusal.page is None:
-            return Obstacle.NEEDS_SET_UP if step.needs & self._script.sign_ups else str(refusal)
+            return Obstacle.NEEDS_SET_UP if step.needs & self._bound.sign_ups else str(refusal)
         for variant in _variants(step, refusal.page):
             if (latest := self._attempt(step, variant)) is None:
                 return None

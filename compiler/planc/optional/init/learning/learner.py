@@ -9,9 +9,9 @@ from planc.optional.init.binding.credentials import occurs_in
 from planc.optional.init.binding.offers import Page
 from planc.optional.init.binding.replay import Refusal, Replayer, Visit
 from planc.optional.init.binding.shapes import is_plain
-from planc.optional.init.binding.steps import Script, Step
+from planc.optional.init.binding.steps import BoundRequests, Step
 from planc.optional.init.learning.fitting import Fitter
-from planc.optional.init.learning.lessons import Lesson, Obstacle, ReadBack, Write
+from planc.optional.init.learning.learned_load import LearnedLoad, Obstacle, ReadBack, Write
 from planc.optional.init.learning.read_back import is_action_link, is_harmless_read
 from planc.optional.init.learning.read_back_lists import (
     find_listing,
@@ -30,11 +30,11 @@ _BURST, _BURST_SECONDS, _LISTED_SECONDS = 300, 4.0, 20.0
 
 
 class Learner:
-    def __init__(self, script: Script, send: Send, reach: Reach) -> None:
-        self._script, self._reach, self._replayer = script, reach, Replayer(script, send)
+    def __init__(self, bound: BoundRequests, send: Send, reach: Reach) -> None:
+        self._bound, self._reach, self._replayer = bound, reach, Replayer(bound, send)
         self._fitter = Fitter(self._replayer)
         self._fitter.fit()
-        self.lesson = Lesson(script, has_cookies=self._replayer.session.had_cookies)
+        self.learned_load = LearnedLoad(bound, has_cookies=self._replayer.session.had_cookies)
         self._trials: WriteTrials
         self._reaches = {each.index: self._reached_by(each) for each in self._fitter.writes}
         self._find_reads()
@@ -42,38 +42,36 @@ class Learner:
     def _find_reads(self) -> None:
         plain = {
             step.label: step
-            for step in reversed(self._script.steps)
-            if is_harmless_read(self._script, step)
-            and step.index not in self._script.closure(self._script.account)
-            and not self._script.prerequisites(step)
+            for step in reversed(self._bound.steps)
+            if is_harmless_read(self._bound, step)
+            and step.index not in self._bound.closure(self._bound.account)
+            and not self._bound.prerequisites(step)
             and step.answer.status // 100 != 3
         }
         for step in sorted(plain.values(), key=lambda each: each.index)[:_MAX_READS]:
             if (services := self._reached_by(step)) is not None:
-                self.lesson.reads[step.index] = services
+                self.learned_load.reads[step.index] = services
                 earlier = (
-                    e
-                    for e in self._script.steps[: step.index]
-                    if e.index not in self._script.account
+                    e for e in self._bound.steps[: step.index] if e.index not in self._bound.account
                 )
                 pages = Page(step.answer), self._replayer.read(self._replayer.session, step)
                 has_rows = all(isinstance(each.json, list) and each.json for each in pages)
                 if has_rows and all(each.is_read for each in earlier):
-                    self.lesson.filled.add(step.index)
+                    self.learned_load.filled.add(step.index)
 
     def _reached_by(self, step: Step) -> frozenset[str] | None:
         """Return the services that a step reaches twice, or None if it fails."""
         found = []
         for _ in range(2):
             visit = self._replayer.session.copy()
-            refusal = self._replayer.run(visit, self._script.prerequisites(step))
+            refusal = self._replayer.run(visit, self._bound.prerequisites(step))
             reached, began = self._reach(), time.monotonic()
             if refusal or self._replayer.run(visit, [step.index]):
                 return None
             seconds = time.monotonic() - began
             found.append(reached())
-            self.lesson.has_cookies |= visit.had_cookies
-        self.lesson.slowest = max(self.lesson.slowest, seconds)
+            self.learned_load.has_cookies |= visit.had_cookies
+        self.learned_load.slowest = max(self.learned_load.slowest, seconds)
         return found[0] & found[1]
 
     def prepare(self, stores: SystemStores, *, has_worker: bool) -> None:
@@ -87,11 +85,11 @@ class Learner:
         self._trials.send(is_held=is_held)
 
     def conclude(self) -> None:
-        lesson, trials = self.lesson, self._trials
+        learned_load, trials = self.learned_load, self._trials
         results = list(trials.conclude(self._is_private))
         left_out = self._fitter.left_out | dict(trials.left_out)
-        for step in self._script.steps:
-            if step.index not in self._script.omitted and is_action_link(self._script, step):
+        for step in self._bound.steps:
+            if step.index not in self._bound.omitted and is_action_link(self._bound, step):
                 left_out[step] = Obstacle.LINK
         writes = {write.step.index: write for write, _ in results}
         shown = [e for write, visits in results for e in self._showing(write, visits[0])]
@@ -101,7 +99,7 @@ class Learner:
             crowded = set(shown) - {*self._showing(write, visits[0])}
             write.reads = [each for each in write.reads if (write, each) not in crowded]
         for write, visits in results:
-            step, subject = write.step, self._script.subject(write.step)
+            step, subject = write.step, self._bound.subject(write.step)
             visit, refusal = self._replayer.repeat(step)
             is_change = subject in writes and not write.listing and not refusal
             if is_change and (created := writes[subject or 0].listing):
@@ -115,27 +113,27 @@ class Learner:
                 left_out[step] = refusal.described(advice)
             elif write.is_checked:
                 write.withhold(self._is_private)
-                lesson.writes.append(write)
+                learned_load.writes.append(write)
             elif places := write.footprint.left_out:
                 left_out[step] = f"it shows only in {'; '.join(places)}"
             else:
                 left_out[step] = Obstacle.NO_EFFECT
-        lesson.left_out = [(step.label, reason) for step, reason in left_out.items()]
-        has_update = any(self._script.subject(each.step) is not None for each in lesson.writes)
-        lesson.doubts += (
+        learned_load.left_out = [(step.label, reason) for step, reason in left_out.items()]
+        has_update = any(self._bound.subject(each.step) is not None for each in learned_load.writes)
+        learned_load.doubts += (
             f"the end of the work of {each.label}"
             for each in trials.pending
             if each in trials.jobs
             or each.answer.status == 202
             or (self._has_worker and not has_update)
         )
-        lesson.job_seconds = trials.job_seconds
+        learned_load.job_seconds = trials.job_seconds
 
     def _is_private(self, text: str) -> bool:
         """A redirect to `/admin/` says nothing new about the user `admin`, and shows a success."""
-        parts = (part for step in self._script.steps for part in step.path)
+        parts = (part for step in self._bound.steps for part in step.path)
         routes = {part for part in parts if isinstance(part, str) and is_plain(part)}
-        return occurs_in(text, {secret.recorded for secret in self._script.credentials} - routes)
+        return occurs_in(text, {secret.recorded for secret in self._bound.credentials} - routes)
 
     def _showing(self, write: Write, visit: Visit) -> Iterator[tuple[Write, ReadBack]]:
         for read in (each for each in write.reads if each.number_of is not None):
@@ -149,9 +147,9 @@ class Learner:
     ) -> tuple[dict[int, Refusal], dict[int, list[int]]]:
         """Send each creation many times, and find its list. Return its refusal and its numbers."""
         creations = [
-            (write, visits) for write, visits in results if is_creation(self._script, write.step)
+            (write, visits) for write, visits in results if is_creation(self._bound, write.step)
         ]
-        reads = [self._script.steps[each] for each in self.lesson.reads]
+        reads = [self._bound.steps[each] for each in self.learned_load.reads]
         refusals, bursts = {}, {}
         for write, visits in creations:
             step, needs_list = write.step, bool(reads) and not write.footprint.marks
@@ -167,7 +165,7 @@ class Learner:
             bursts[step.index] = numbers[len(visits) :]
             # A cached list that only a change refreshes must not pass for a full page.
             for change, _ in results:
-                if self._script.subject(change.step) == step.index:
+                if self._bound.subject(change.step) == step.index:
                     self._replayer.repeat(change.step)
             write.listing = find_listing(self._replayer, step, reads, numbers, widens=needs_list)
         return refusals, bursts

@@ -16,8 +16,8 @@ from planc.optional.init.binding.acknowledgements import State
 from planc.optional.init.binding.nouns import VERBS, path_words
 from planc.optional.init.binding.offers import Page
 from planc.optional.init.binding.replay import Replayer, Visit
-from planc.optional.init.binding.steps import Given, Script, Step, Unique
-from planc.optional.init.learning.lessons import ReadBack
+from planc.optional.init.binding.steps import BoundRequests, Given, Step, Unique
+from planc.optional.init.learning.learned_load import ReadBack
 from planc.optional.init.recording.exchanges import Answer
 from planc.optional.init.recording.survey.request_templates import DISRUPTIVE, Place, leaves
 from planc_host.secret_variables import SECRET_FIELD
@@ -29,7 +29,7 @@ _NO_VERDICT = (0, 401, 429, 502, 503, 504)
 """Statuses that say nothing about a record. A 401 would also make the client log in again."""
 
 
-def is_action_link(script: Script, step: Step) -> bool:
+def is_action_link(bound: BoundRequests, step: Step) -> bool:
     """Return whether a `GET` has a verb such as `delete` or a page's token, and gets no page."""
     if step.method != "GET" or step.answer.status == 304:
         return False
@@ -40,27 +40,27 @@ def is_action_link(script: Script, step: Step) -> bool:
         return has_verb and step.answer.text is not None and "<" not in step.answer.text
     tokens = (slot.origin for _, slot in step.query if SECRET_FIELD.search(slot.name))
     return has_verb or any(
-        isinstance(token, Given) and token.step not in script.account for token in tokens
+        isinstance(token, Given) and token.step not in bound.account for token in tokens
     )
 
 
-def is_harmless_read(script: Script, step: Step) -> bool:
+def is_harmless_read(bound: BoundRequests, step: Step) -> bool:
     """Return whether a check may send a request. A link that redirects may have changed data."""
     if not step.is_read or Page(step.answer).location or DISRUPTIVE.search(step.route):
         return False
-    return step.index not in script.omitted and not is_action_link(script, step)
+    return step.index not in bound.omitted and not is_action_link(bound, step)
 
 
-def keyed_reads(script: Script, write: Step) -> list[Step]:
+def keyed_reads(bound: BoundRequests, write: Step) -> list[Step]:
     """Return the recorded reads that name a record of a write's flow, with the likeliest first."""
-    flow = {*script.prerequisites(write), write.index}
+    flow = {*bound.prerequisites(write), write.index}
     found: dict[object, Step] = {}
-    for step in (e for e in script.steps if e.is_read and e.door == write.door):
-        needs = set(script.prerequisites(step))
-        has_key = any(not script.steps[each].is_read for each in needs)
-        if has_key and needs <= flow and is_harmless_read(script, step):
+    for step in (e for e in bound.steps if e.is_read and e.entry_point == write.entry_point):
+        needs = set(bound.prerequisites(step))
+        has_key = any(not bound.steps[each].is_read for each in needs)
+        if has_key and needs <= flow and is_harmless_read(bound, step):
             found.setdefault((step.label, step.graphql, *(e.origin for e in step.slots)), step)
-    own, noun = {write.index, script.subject(write)}, write.noun
+    own, noun = {write.index, bound.subject(write)}, write.noun
     ranked = sorted(
         found.values(),
         key=lambda e: (not own & e.needs, e.noun != noun, len(e.path), bool(e.query)),
@@ -115,7 +115,7 @@ class ReadTrial:
 
     def _results(self, after: Sequence[Page]) -> Iterator[ReadBack]:
         write, read, visits = self.write, self.read, self.done
-        subject = self.replayer.script.subject(write)
+        subject = self.replayer.bound.subject(write)
 
         def shown(pages: Sequence[Page], step: int | None, skipped: int = 0) -> list[bool]:
             pairs = zip(pages, visits[skipped:], strict=False)

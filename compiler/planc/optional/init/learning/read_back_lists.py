@@ -10,8 +10,8 @@ from dataclasses import replace
 from planc.optional.init.binding.nouns import path_noun
 from planc.optional.init.binding.offers import Page
 from planc.optional.init.binding.replay import Replayer, Visit
-from planc.optional.init.binding.steps import Script, Step, slots_of
-from planc.optional.init.learning.lessons import Listing, Pages
+from planc.optional.init.binding.steps import BoundRequests, Step, slots_of
+from planc.optional.init.learning.learned_load import Listing, Pages
 from planc.optional.init.recording.survey.request_templates import NUMBER, Place, leaves
 
 MIN_LISTED = 110
@@ -23,11 +23,11 @@ _PAGE_SIZES = ("limit", "size", "per_page", "page_size", "pageSize", "perPage", 
 _MAX_PAGES, _PAGED_ROWS = 20, 300
 
 
-def is_creation(script: Script, write: Step) -> bool:
+def is_creation(bound: BoundRequests, write: Step) -> bool:
     """Return whether a write adds to a plain list, although its body may name another record."""
-    if (subject := script.subject(write)) is None:
+    if (subject := bound.subject(write)) is None:
         return True
-    is_other = path_noun(write.path) != path_noun(script.steps[subject].path)
+    is_other = path_noun(write.path) != path_noun(bound.steps[subject].path)
     is_plain = write.method == "POST" and not any(slots_of(write.path))
     return is_plain and is_other and write.has_number
 
@@ -38,7 +38,7 @@ def find_listing(
     """`numbers` are those of the write's acknowledged replays, in order."""
     noun = path_noun(write.path)
     ranked = sorted(reads, key=lambda each: (path_noun(each.path) != noun, len(each.path)))
-    for read in (each for each in ranked[:_MAX_LISTS] if each.door == write.door):
+    for read in (each for each in ranked[:_MAX_LISTS] if each.entry_point == write.entry_point):
         plain = replayer.read(replayer.session, read)
         # A list that is cached for ever has only the records from before its first read.
         if not any(str(each) in plain.text for each in replayer.sent[write.index]):

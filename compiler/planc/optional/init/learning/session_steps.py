@@ -15,14 +15,14 @@ from pathlib import Path
 from typing import Any
 
 from planc.optional.init.binding.binder import label_of
-from planc.optional.init.binding.steps import Script
+from planc.optional.init.binding.steps import BoundRequests
 from planc.optional.init.learning.learner import Learner
 from planc.optional.init.learning.stack_facts import StackFacts
 from planc.optional.init.learning.stores.system_stores import SystemStores
-from planc.optional.init.recording.exchanges import GRPC, Answer, Door, SentRequest
+from planc.optional.init.recording.exchanges import GRPC, Answer, EntryPoint, SentRequest
 from planc.optional.init.recording.plan_client import send_to
 from planc.optional.init.recording.survey.entries import Entry
-from planc.optional.init.recording.survey.open_doors import STARTS_WITHIN, responding
+from planc.optional.init.recording.survey.responding_ports import STARTS_WITHIN, responding
 from planc.optional.init.starting.stack_facts import has_containers
 from planc.optional.init.starting.survey_exchange import dumps, progress_file
 from planc_formats.optional.compose.stack import Stack
@@ -39,7 +39,7 @@ class LearningOrder:
     services: list[str]
     """The long-running services, with the owners of networks first."""
     published: set[str]
-    script: Script
+    bound: BoundRequests
 
 
 class _Learning:
@@ -48,32 +48,34 @@ class _Learning:
         self._order, self._closing = order, ExitStack()
         nodes = running_nodes(order.services, groups)
         self._networks = networks = self._closing.enter_context(closing(NodeNetworks(nodes)))
-        self._grpc: dict[Door, Callable[[SentRequest], Answer]] = {}
+        self._grpc: dict[EntryPoint, Callable[[SentRequest], Answer]] = {}
         self.facts = facts = StackFacts(is_observed=True, published=order.published)
-        doors = dict.fromkeys(step.door for step in order.script.steps)
-        entries = [Entry(each.service, each.port, each.host) for each in doors]
+        entry_points = dict.fromkeys(step.entry_point for step in order.bound.steps)
+        entries = [Entry(each.service, each.port, each.host) for each in entry_points]
         responding(entries, networks, STARTS_WITHIN)
         facts.start_seconds, facts.start_work = networks.ages(), networks.cpu_seconds()
         by_service = dict(zip(order.services, groups, strict=True))
         self._stores = self._closing.enter_context(closing(SystemStores(by_service)))
-        self.learner = Learner(order.script, self._send, self._reach)
+        self.learner = Learner(order.bound, self._send, self._reach)
         networks.sample()
         facts.links = sorted(networks.links)
-        self.workers = [each for each in facts.workers if each not in {e.service for e in doors}]
+        self.workers = [
+            each for each in facts.workers if each not in {e.service for e in entry_points}
+        ]
         self.learner.prepare(self._stores, has_worker=bool(self.workers))
 
-    def _send(self, door: Door, request: SentRequest) -> Answer:
+    def _send(self, entry_point: EntryPoint, request: SentRequest) -> Answer:
         self._progress.write_text(label_of(request), "utf-8")
-        if (address := self._networks.addresses.get(door.service)) is None:
+        if (address := self._networks.addresses.get(entry_point.service)) is None:
             return Answer(0)
         if request.method == GRPC:
             from planc.optional.init.guessing.grpc_methods import GrpcSender
 
-            if door not in self._grpc:
-                sender = GrpcSender(address, door, time.monotonic() + _MAX_SECONDS)
-                self._grpc[door] = self._closing.enter_context(closing(sender)).exchange
-            return self._grpc[door](request)
-        return send_to(address, door, request)
+            if entry_point not in self._grpc:
+                sender = GrpcSender(address, entry_point, time.monotonic() + _MAX_SECONDS)
+                self._grpc[entry_point] = self._closing.enter_context(closing(sender)).exchange
+            return self._grpc[entry_point](request)
+        return send_to(address, entry_point, request)
 
     def _reach(self) -> Callable[[], frozenset[str]]:
         before = self._networks.received()
@@ -94,7 +96,7 @@ class _Learning:
         with self._closing:
             self.learner.send(is_held=False)
             self.learner.conclude()
-            facts.lesson = self.learner.lesson
+            facts.learned_load = self.learner.learned_load
             facts.notes += self._stores.notes
             earlier = networks.sample()
             for _ in range(5):

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from planc.optional.init.learning.lessons import Lesson, Write
-from planc.optional.init.recording.exchanges import Door
+from planc.optional.init.learning.learned_load import LearnedLoad, Write
+from planc.optional.init.recording.exchanges import EntryPoint
 from planc.optional.init.recording.survey.entries import Entry
 from planc.optional.init.recording.survey.request_templates import Request
 
@@ -14,7 +14,7 @@ from planc.optional.init.recording.survey.request_templates import Request
 class AssumedApi:
     """The requests that the files suggest for a stack that was not started."""
 
-    door: Door
+    entry_point: EntryPoint
     source: str
     """Where they come from, as a phrase."""
     requests: list[tuple[Request, int]]
@@ -27,7 +27,7 @@ class StackFacts:
     """Services have their names in the Compose file, or those of their clusters."""
 
     is_observed: bool = False
-    lesson: Lesson = field(default_factory=Lesson)
+    learned_load: LearnedLoad = field(default_factory=LearnedLoad)
     entries: list[Entry] = field(default_factory=list)
     """The ports at which requests were guessed, for lack of a recording."""
     assumed: list[AssumedApi] = field(default_factory=list)
@@ -54,14 +54,14 @@ class StackFacts:
 
     @property
     def writes(self) -> list[Write]:
-        return self.lesson.writes
+        return self.learned_load.writes
 
     @property
     def reached(self) -> set[str]:
         """The services that receive packets when the plan's requests are sent."""
-        reads = self.lesson.reads.values()
+        reads = self.learned_load.reads.values()
         found = {name for each in (*reads, *(e.reaches for e in self.writes)) for name in each}
-        return found | {each.door.service for each in self.assumed}
+        return found | {each.entry_point.service for each in self.assumed}
 
     @property
     def workers(self) -> list[str]:

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from itertools import islice
 from pathlib import Path, PurePath
 
-from planc.optional.init.binding.steps import Script
+from planc.optional.init.binding.steps import BoundRequests
 from planc.optional.init.guessing.stack_survey import SurveyOrder, survey
 from planc.optional.init.learning import session_steps
 from planc.optional.init.learning.session_steps import LearningOrder
@@ -65,11 +65,11 @@ class StackObserver:
             guesses.notes.append("no write was tried, because the stack uses an external volume")
         return guesses
 
-    def learn(self, script: Script, missing: Mapping[str, str]) -> StackFacts:
+    def learn(self, bound: BoundRequests, missing: Mapping[str, str]) -> StackFacts:
         """`missing` are the capabilities that the engine lacks."""
         stack, services = self.stack, _services(self.stack, self.jobs)
         published = {each.service for each in published_entries(stack, services)}
-        order = LearningOrder(stack, services, published, script)
+        order = LearningOrder(stack, services, published, bound)
         names = StackNames(stack)
         workers = names.unique("workers")
         held = [] if FAULTS["pause"].capability in missing else services

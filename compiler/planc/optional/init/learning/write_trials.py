@@ -12,7 +12,7 @@ from dataclasses import dataclass, field, replace
 from planc.optional.init.binding.acknowledgements import acknowledgement_of
 from planc.optional.init.binding.replay import Refusal, Replayer, Visit
 from planc.optional.init.binding.steps import Step
-from planc.optional.init.learning.lessons import Write
+from planc.optional.init.learning.learned_load import Write
 from planc.optional.init.learning.read_back import ReadTrial, keyed_reads
 from planc.optional.init.learning.stores.footprints import Replays
 from planc.optional.init.learning.stores.snapshots import Snapshot
@@ -38,11 +38,11 @@ class WriteTrials:
     def __init__(
         self, replayer: Replayer, steps: Sequence[Step], stores: SystemStores, *, has_worker: bool
     ) -> None:
-        self._replayer, self._script, self._stores = replayer, replayer.script, stores
+        self._replayer, self._bound, self._stores = replayer, replayer.bound, stores
         self._quiet = _WORKER_SECONDS if has_worker else _QUIET_SECONDS
         self._trials = [_Trial(each) for each in steps]
         for trial in self._trials:
-            reads = keyed_reads(self._script, trial.step)
+            reads = keyed_reads(self._bound, trial.step)
             trial.reads = [ReadTrial(replayer, trial.step, each, trial.done) for each in reads]
         self._before: Snapshot | None = None
         self.left_out: list[tuple[Step, str]] = []
@@ -54,9 +54,9 @@ class WriteTrials:
 
     def _split(self, step: Step) -> tuple[list[int], list[int]]:
         """Return the steps that create what a write needs, and those that go with the write."""
-        steps = self._script.prerequisites(step)
+        steps = self._bound.prerequisites(step)
         # A form's token may last only until the next page.
-        writes = [index for index in steps if not self._script.steps[index].is_read]
+        writes = [index for index in steps if not self._bound.steps[index].is_read]
         first = steps[: steps.index(writes[-1]) + 1] if writes else []
         return first, [*steps[len(first) :], step.index]
 
@@ -109,14 +109,14 @@ class WriteTrials:
             )
         settled, late = self._stores.snapshot(self._replayer.used), 0
         for trial in trials:
-            step, subject = trial.step, self._script.subject(trial.step)
+            step, subject = trial.step, self._bound.subject(trial.step)
             replays = Replays(
                 tuple(each.numbers[step.index] for each in trial.done if step.has_number),
                 tuple(each.numbers[subject] for each in trial.done if subject is not None),
                 is_private,
             )
             pages = [each.pages[step.index] for each in trial.done]
-            write = Write(step, acknowledgement_of(self._script, step, pages))
+            write = Write(step, acknowledgement_of(self._bound, step, pages))
             write.footprint = self._stores.footprint(replays, self._before, trial.early, settled)
             step.table = next((each.table for each in write.footprint.marks), "")
             found = [each for read in trial.reads for each in read.results()]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from planc.optional.init.binding.steps import Given, Script, Step
+from planc.optional.init.binding.steps import BoundRequests, Given, Step
 from planc.optional.init.printing.draft import Client
 from planc.optional.init.printing.flow_values import FlowValues
 from planc.optional.init.recording.exchanges import GRPC
@@ -17,7 +17,7 @@ _TIMEOUT = "10s"
 
 def new_client(values: FlowValues, name: str, steps: Sequence[Step], names: StackNames) -> Client:
     """Add the client for some steps that go to one port."""
-    client = Client.at(steps[-1].door, name, names, is_grpc=steps[-1].method == GRPC)
+    client = Client.at(steps[-1].entry_point, name, names, is_grpc=steps[-1].method == GRPC)
     writes = (values.writes[each.index] for each in steps if each.index in values.writes)
     statuses = {e.answer.status for e in steps} | {e.acknowledgement.redirect for e in writes}
     client.accept_redirects(statuses)
@@ -29,12 +29,12 @@ def add_account(values: FlowValues, names: StackNames) -> str:
     """Declare the set-up and the login. Return the setting with which a client logs in, if any."""
     if not values.once:
         return ""
-    script, has_cookies = values.script, values.lesson.has_cookies
-    set_up, login = _split(script)
+    bound, has_cookies = values.bound, values.learned_load.has_cookies
+    set_up, login = _split(bound)
     if not (values.tokens or has_cookies):
-        set_up, login = script.closure(script.account), []
-    door = script.steps[max(login or set_up)].door
-    steps = [each for each in values.once if each.door == door]
+        set_up, login = bound.closure(bound.account), []
+    entry_point = bound.steps[max(login or set_up)].entry_point
+    steps = [each for each in values.once if each.entry_point == entry_point]
     client = new_client(values, "account", steps, names)
     if has_cookies:
         client.settings.append("cookies")
@@ -49,12 +49,12 @@ def add_account(values: FlowValues, names: StackNames) -> str:
     return f"auth once call {client.name}.{name}()"
 
 
-def _split(script: Script) -> tuple[list[int], list[int]]:
+def _split(bound: BoundRequests) -> tuple[list[int], list[int]]:
     """Return the steps of the set-up and those of the login, which is repeated if it is lost."""
-    login = script.closure(index for index in script.account if index not in script.sign_ups)
+    login = bound.closure(index for index in bound.account if index not in bound.sign_ups)
     # An administrator's sign-up of a user needs the logins before it.
-    end = max(script.sign_ups.intersection(script.account), default=-1)
-    return script.closure(index for index in script.account if index <= end), login
+    end = max(bound.sign_ups.intersection(bound.account), default=-1)
+    return bound.closure(index for index in bound.account if index <= end), login
 
 
 def _operation(

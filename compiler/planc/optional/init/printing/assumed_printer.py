@@ -5,7 +5,7 @@ from __future__ import annotations
 from planc.optional.init.binding.template_nodes import numbered_text, numbered_value
 from planc.optional.init.learning.stack_facts import AssumedApi
 from planc.optional.init.printing.draft import Client, Draft, Probe, Workload
-from planc.optional.init.printing.lesson_printer import THINK_SECONDS
+from planc.optional.init.printing.load_printer import THINK_SECONDS
 from planc.optional.init.starting.stack_names import StackNames
 from planc.syntax import nodes as n
 from planc.syntax.printer.generated_nodes import GENERATED, text, value_node
@@ -13,8 +13,8 @@ from planc_formats.optional.compose.stack import plan_name
 
 
 def add_assumed_api(draft: Draft, api: AssumedApi, names: StackNames) -> None:
-    service = plan_name(api.door.service)
-    client = Client.at(api.door, f"{service}_client", names)
+    service = plan_name(api.entry_point.service)
+    client = Client.at(api.entry_point, f"{service}_client", names)
     client.settings.append("timeout 2s")
     for request, limit in api.requests:
         path = numbered_text(request.path)

@@ -8,7 +8,7 @@ from functools import reduce
 from planc.optional.init.binding.nouns import snake_case
 from planc.optional.init.binding.steps import Given
 from planc.optional.init.binding.template_nodes import numbered_text
-from planc.optional.init.learning.lessons import Listing, ReadBack, Write
+from planc.optional.init.learning.learned_load import Listing, ReadBack, Write
 from planc.optional.init.learning.read_back_lists import is_creation
 from planc.optional.init.learning.stores.footprints import Mark, Query, Reader
 from planc.optional.init.printing.draft import Check, Client, Draft, Moment
@@ -59,7 +59,7 @@ class CheckPrinter:
         self, session: SessionPrinter, write: Write, readers: Readers, *, has_worker: bool
     ) -> None:
         self._session, self._write, self._step, self._readers = session, write, write.step, readers
-        self._client = session.client(write.step.door)
+        self._client = session.client(write.step.entry_point)
         self._name = session.operation(write.step)
         self._operation = f"{self._client.name}.{self._name}"
         is_deferred = has_worker or write.is_late or write.step.answer.status == 202
@@ -79,7 +79,7 @@ class CheckPrinter:
                 yield self._agreement(read, twin)
             elif not marks or (read.is_late and read.states) or self._possible_twins(read):
                 yield self._lookup(read)
-        adds = is_creation(self._session.script, self._step)
+        adds = is_creation(self._session.bound, self._step)
         if (listing := self._write.listing) and not marks:
             if listing.is_whole and (adds or not self._write.reads):
                 yield from self._listing(listing)
@@ -89,7 +89,7 @@ class CheckPrinter:
     def _check(self, condition: str, claim: str, *, is_wait: bool = False) -> Check:
         moment, within = (Moment.WAIT, REDELIVERY) if is_wait else (Moment.END, f"{self.seconds}s")
         line = f"expect {condition} within {within}"
-        return Check(line, self._session.lesson, self._write, claim, moment)
+        return Check(line, self._session.learned_load, self._write, claim, moment)
 
     def _appears(self, by: str, times: str | None, rows: str) -> str:
         """Say that each write is in some rows once, such as "at most" once, or for None never."""
@@ -97,7 +97,7 @@ class CheckPrinter:
         return f"every {head} {times} once in {rows}" if times else f"no {head} in {rows}"
 
     def _number_of(self, mark: Mark) -> int:
-        subject = self._session.script.subject(self._step)
+        subject = self._session.bound.subject(self._step)
         return subject if mark.is_of_subject and subject is not None else self._step.index
 
     def _row(self, row: str, number_of: int) -> str:
@@ -142,7 +142,9 @@ class CheckPrinter:
             signs.append(binary(optional_field(step, each.place), op, each.value))
         if step.method != GRPC:
             # Only a deletion may have shown how the read reports an absent record.
-            reads = [e for write in session.lesson.writes for e in write.reads if e.is_removed]
+            reads = [
+                e for write in session.learned_load.writes for e in write.reads if e.is_removed
+            ]
             like = next((each for each in reads if each.step.label == step.label), read)
             signs.insert(0, binary(CODE, "!=", like.absent_status))
         names = [session.name(step, each) for each in session.parameters(step, is_check=True)]
@@ -150,7 +152,7 @@ class CheckPrinter:
         verb, result = (
             ("shows", shown) if self.twin(read) else ("find", conditional(shown, N, None))
         )
-        noun = operation_name(session.script, step).removeprefix("get_")
+        noun = operation_name(session.bound, step).removeprefix("get_")
         name = f"{verb}_{noun}_done" if read.is_late and read.states else f"{verb}_{noun}"
         action, after = session.action(step), [f"after_{self._name}"]
         if not read.is_late:

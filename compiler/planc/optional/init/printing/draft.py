@@ -8,8 +8,8 @@ from dataclasses import dataclass, field
 from enum import Enum, auto
 from typing import Any
 
-from planc.optional.init.learning.lessons import Lesson, Write
-from planc.optional.init.recording.exchanges import REDIRECTS, Door
+from planc.optional.init.learning.learned_load import LearnedLoad, Write
+from planc.optional.init.recording.exchanges import REDIRECTS, EntryPoint
 from planc.optional.init.starting.stack_names import StackNames
 from planc.syntax import nodes as n
 from planc.syntax.printer import literal, printed
@@ -36,10 +36,12 @@ class Client:
     """The text of each operation after its name, by name."""
 
     @classmethod
-    def at(cls, door: Door, name: str, names: StackNames, *, is_grpc: bool = False) -> Client:
-        protocol = f"{'grpc' if is_grpc else 'http'} on port {door.port}"
-        settings = [] if is_grpc else [f"header Host {literal(door.host)}"]
-        return cls(names.unique(name), protocol, names.group(door.service), settings)
+    def at(
+        cls, entry_point: EntryPoint, name: str, names: StackNames, *, is_grpc: bool = False
+    ) -> Client:
+        protocol = f"{'grpc' if is_grpc else 'http'} on port {entry_point.port}"
+        settings = [] if is_grpc else [f"header Host {literal(entry_point.host)}"]
+        return cls(names.unique(name), protocol, names.group(entry_point.service), settings)
 
     def accept_redirects(self, statuses: set[int]) -> None:
         if redirects := sorted(statuses & REDIRECTS):
@@ -112,7 +114,7 @@ class Probe:
     """A call that must succeed after each incident."""
 
     text: str
-    lesson: Lesson | None = None
+    learned_load: LearnedLoad | None = None
     step: int = 0
 
     def __str__(self) -> str:
@@ -132,7 +134,7 @@ class Moment(Enum):
 class Check:
     text: str
     """A condition to await at the start or after an incident, and otherwise a statement."""
-    lesson: Lesson
+    learned_load: LearnedLoad
     write: Write
     claim: str
     """What it says about the write, as a phrase that identifies it among the write's checks."""

@@ -12,7 +12,7 @@ from planc.optional.init.binding.steps import (
     anchor_of,
     slots_of,
 )
-from planc.optional.init.learning.lessons import Lesson, Write
+from planc.optional.init.learning.learned_load import LearnedLoad, Write
 from planc.optional.init.printing.draft import Client, Draft
 from planc.optional.init.printing.operation_names import (
     differences,
@@ -33,21 +33,19 @@ Value = Given | int
 class FlowValues:
     """`reads` are those that the plan sends besides the ones that check writes."""
 
-    def __init__(self, lesson: Lesson, reads: Sequence[Step], draft: Draft) -> None:
-        self.lesson, self.script, self.draft = lesson, lesson.script, draft
-        script = self.script
-        self.writes = {each.step.index: each for each in lesson.writes}
-        ends = [*lesson.checked_steps, *(each.index for each in reads)]
-        self.repeated = [
-            script.steps[each] for each in script.closure(ends, without=script.account)
-        ]
-        self.once = [script.steps[each] for each in script.closure(script.account) if ends]
+    def __init__(self, learned_load: LearnedLoad, reads: Sequence[Step], draft: Draft) -> None:
+        self.learned_load, self.bound, self.draft = learned_load, learned_load.bound, draft
+        bound = self.bound
+        self.writes = {each.step.index: each for each in learned_load.writes}
+        ends = [*learned_load.checked_steps, *(each.index for each in reads)]
+        self.repeated = [bound.steps[each] for each in bound.closure(ends, without=bound.account)]
+        self.once = [bound.steps[each] for each in bound.closure(bound.account) if ends]
         self._names: dict[Given, str] = {}
         self._proposals: dict[Given, str] = {}
-        self._flows = [set(script.closure([each])) for each in ends]
+        self._flows = [set(bound.closure([each])) for each in ends]
         for step in (*self.repeated, *self.once):
             self._name_values(step)
-        tokens = (e for step in self.repeated for e in step.givens if e.step in script.account)
+        tokens = (e for step in self.repeated for e in step.givens if e.step in bound.account)
         self.tokens = list(dict.fromkeys(tokens))
         """The values that the login returns."""
 
@@ -58,13 +56,13 @@ class FlowValues:
             if isinstance(given, Given) and given in step.givens and given not in self._names:
                 # A value that is found beside a record's text belongs to that record.
                 anchor = anchor_of(given)
-                owner = self.script.steps[given.step if anchor is None else anchor]
+                owner = self.bound.steps[given.step if anchor is None else anchor]
                 name = value_name(slot, owner, is_in_path=slot in slots_of(step.path))
                 self._proposals[given] = name
-                related = set(self.script.account).union(*(e for e in flows if given.step in e))
+                related = set(self.bound.account).union(*(e for e in flows if given.step in e))
                 taken = {text for each, text in self._names.items() if each.step in related}
                 owned = [f"{noun_of(owner)}_{name}"] * (noun_of(owner) not in name)
-                owned.append(f"{name}_to_{operation_name(self.script, step)}")
+                owned.append(f"{name}_to_{operation_name(self.bound, step)}")
                 counted = (_ordinal(each + 1) + name for each in range(len(taken)))
                 self._names[given] = next(e for e in (name, *owned, *counted) if e not in taken)
 
@@ -72,11 +70,11 @@ class FlowValues:
         """Return the name of a value within the operation for a step."""
         if isinstance(value, Given):
             return self._field(value, [e for e in self.parameters(step) if isinstance(e, Given)])
-        main = step.index if step.has_number else self.script.subject(step)
+        main = step.index if step.has_number else self.bound.subject(step)
         return "n" if value == main and not step.is_read else self._number_name(value)
 
     def _number_name(self, index: int) -> str:
-        noun = noun_of(self.script.steps[index])
+        noun = noun_of(self.bound.steps[index])
         twins = [
             e for e in self.repeated if e.index < index and e.has_number and noun_of(e) == noun
         ]
@@ -87,7 +85,7 @@ class FlowValues:
 
     def _sent(self, step: Step, *, is_check: bool = False) -> list[Value]:
         """Return what a request needs. A read that checks a write returns none of its values."""
-        once, is_repeated = self.script.account, step in self.repeated
+        once, is_repeated = self.bound.account, step in self.repeated
         found: list[Value] = [e for e in step.givens if e.step not in once or not is_repeated]
         found += (e.origin.step for e in step.slots if isinstance(e.origin, Unique))
         anchors = () if is_check else map(anchor_of, self.gives(step))
@@ -98,12 +96,12 @@ class FlowValues:
         found = self._sent(step, is_check=is_check)
         if write := self.writes.get(step.index):
             found += self._for_checks(write)
-        found = [each for each in dict.fromkeys(found) if each not in self.script.account]
+        found = [each for each in dict.fromkeys(found) if each not in self.bound.account]
         return sorted(found, key=lambda each: (isinstance(each, int), each == step.index))
 
     def _for_checks(self, write: Write) -> Iterator[Value]:
         """Yield what the checks of a write need. They see only its parameters and its result."""
-        step, subject = write.step, self.script.subject(write.step)
+        step, subject = write.step, self.bound.subject(write.step)
         for read in write.reads:
             values = self.parameters(read.step, is_check=True)
             yield from (each for each in values if each not in self.gives(step))
@@ -113,7 +111,7 @@ class FlowValues:
 
     def in_result(self, given: Given, result: str = "") -> n.Expr:
         """Return a value of a response, as in `result.note_id`, by default within a flow."""
-        giver = self.script.steps[given.step]
+        giver = self.bound.steps[given.step]
         part = self._part(result or self.result_name(giver), given, self.gives(giver))
         source = self._optional_source(given)
         return chosen_match(source, part) if source else part
@@ -121,8 +119,8 @@ class FlowValues:
     def _optional_source(self, given: Given) -> TextPart | None:
         """Another flow may open a list for its token, without the record whose id is sought."""
         if isinstance(source := given.source, TextPart) and source.anchor is not None:
-            is_optional = source.anchor not in self.script.closure([given.step])
-            return source if is_optional and self.gives(self.script.steps[given.step])[1:] else None
+            is_optional = source.anchor not in self.bound.closure([given.step])
+            return source if is_optional and self.gives(self.bound.steps[given.step])[1:] else None
         return None
 
     def _results(self, step: Step) -> dict[Given, n.Expr]:
@@ -164,13 +162,13 @@ class FlowValues:
     def _answer_name(self, step: Step) -> str:
         if sought := self._sought(step):
             return f"listed_{sought}"
-        return f"{operation_name(self.script, step).removeprefix('get_')}_answer"
+        return f"{operation_name(self.bound, step).removeprefix('get_')}_answer"
 
     def _sought(self, step: Step) -> str:
         """Return the noun of the record that a step finds in a list, or else nothing."""
         is_list = step.is_read and not step.givens
         anchors = [each for each in map(anchor_of, self.gives(step)) if each is not None]
-        return noun_of(self.script.steps[max(anchors)]) if is_list and anchors else ""
+        return noun_of(self.bound.steps[max(anchors)]) if is_list and anchors else ""
 
     def call_step(self, step: Step, operation: str, last: Step, *, keeps: bool = True) -> str:
         """Return the step of a flow that calls an operation, and that names its result."""
@@ -185,9 +183,9 @@ class FlowValues:
             f"other {name}" if value == step.index else name for value, name in names.items()
         ]
         values = self._results(step)
-        name = operation_name(self.script, step)
+        name = operation_name(self.bound, step)
         rivals = [
-            e for e in self.repeated if e is not step and operation_name(self.script, e) == name
+            e for e in self.repeated if e is not step and operation_name(self.bound, e) == name
         ]
         qualifiers = differences(step, [e for e in rivals if e.index < step.index] or rivals)
         qualifiers = [each for each in qualifiers if each not in name.split("_")]
@@ -199,7 +197,7 @@ class FlowValues:
 
     def printer(self, step: Step, *, is_account: bool = False) -> RequestPrinter:
         def number(index: int) -> str | None:
-            return None if index in self.script.account else self.name(step, index)
+            return None if index in self.bound.account else self.name(step, index)
 
         def value(given: Given) -> n.Expr:
             if given not in self.tokens or is_account:

@@ -82,10 +82,10 @@ class IncidentScenarios:
         ranked = sorted(self._services, key=lambda e: (e not in exercise.reached, e not in linked))
         self._targets = [each for each in self._services if each in ranked[:MAX_TARGETS]]
         self._own = [each for each in self._services if not self._is_store(each)]
-        self._doors = {each.step.door.service for each in facts.writes}
+        self._entry_points = {each.step.entry_point.service for each in facts.writes}
         # A worker may publish a port, such as that of its metrics.
-        unasked = exercise.writers - servers if self._doors else frozenset()
-        self._workers = {*facts.workers, *unasked} - self._doors
+        unasked = exercise.writers - servers if self._entry_points else frozenset()
+        self._workers = {*facts.workers, *unasked} - self._entry_points
         callers = {e: [c for c in self._own if (c, e) in facts.links] for e in self._targets}
         self._dependencies = sorted(
             (each for each in self._targets if callers[each]),
@@ -97,7 +97,7 @@ class IncidentScenarios:
         )
         self._callers = {each: callers[each] for each in self._dependencies[:MAX_DEPENDENCIES]}
         self._crashed = [e for e in self._targets if e in self._own or e in exercise.transactional]
-        writing = (exercise.writers | self._doors) - self._workers
+        writing = (exercise.writers | self._entry_points) - self._workers
         self._writers = [e for e in self._targets if e in self._own and e in writing]
         used = {server for each in self._writers for server in self._used_by(each)}
         self._reset_in_crash = [e for e in self._callers if e in used and e not in self._writers]

@@ -14,7 +14,7 @@ from planc.optional.init.binding.nouns import (
     singular,
     snake_case,
 )
-from planc.optional.init.binding.steps import Fixed, Script, Slot, Step, Unique, slots_of
+from planc.optional.init.binding.steps import BoundRequests, Fixed, Slot, Step, Unique, slots_of
 from planc.optional.init.recording.exchanges import GRPC
 from planc.optional.init.recording.survey.request_templates import LOGIN, leaves
 from planc_vocabulary.operation_verbs import VERBS as CHECKED_VERBS
@@ -37,16 +37,16 @@ def noun_of(step: Step) -> str:
     return next(filter(None, (*nouns, *(each.name for each in slots_of(step.path)))), "record")
 
 
-def operation_name(script: Script, step: Step) -> str:
+def operation_name(bound: BoundRequests, step: Step) -> str:
     """Return a name of at least two words, because the checkers give a meaning to some verbs."""
-    if step.index in script.sign_ups:
-        is_first = step.index == min(script.sign_ups)
+    if step.index in bound.sign_ups:
+        is_first = step.index == min(bound.sign_ups)
         return "sign_up" if is_first else "sign_up_another"
-    if step.index in script.logins and not step.is_read:
-        earlier = (script.steps[each] for each in script.account if each < step.index)
+    if step.index in bound.logins and not step.is_read:
+        earlier = (bound.steps[each] for each in bound.account if each < step.index)
         return "log_in_another" if any(e.form == step.form for e in earlier) else "log_in"
-    if step.index in script.account and not step.is_read:
-        is_login = LOGIN.search(step.route) or step.index == script.account[-1]
+    if step.index in bound.account and not step.is_read:
+        is_login = LOGIN.search(step.route) or step.index == bound.account[-1]
         return "log_in" if is_login else f"post_{noun_of(step)}"
     if "_" in (own := _own_name(step)):
         return own
@@ -68,7 +68,7 @@ def operation_name(script: Script, step: Step) -> str:
             return f"{words[-2]}_{noun}_page"
         is_one = _ends_with_id(step) or step.route.rstrip("/").rpartition("/")[2].isdigit()
         return f"get_{noun if is_one or last in VERBS else last or 'home'}"
-    subject = None if (index := script.subject(step)) is None else script.steps[index]
+    subject = None if (index := bound.subject(step)) is None else bound.steps[index]
     if subject and subject.form == step.form and any(e.name == "id" for e in step.body_slots):
         return f"update_{noun}"
     if verb := VERBS.get(last):
@@ -83,12 +83,12 @@ def operation_name(script: Script, step: Step) -> str:
     return f"{'set' if is_new_key else _METHODS.get(method, 'send')}_{noun}"
 
 
-def button_name(script: Script, step: Step, label: str) -> str:
+def button_name(bound: BoundRequests, step: Step, label: str) -> str:
     """Return `add_to_basket` for that button, and `save_profile` for "Save". It may be empty."""
     name = snake_case(label.lower())
     if not label.isascii() or not 0 < len(name) <= _MAX_LENGTH:
         return ""
-    noun = "account" if step.index in script.account else noun_of(step)
+    noun = "account" if step.index in bound.account else noun_of(step)
     if "_" not in name and name != noun:
         name += f"_{noun}"
     return name if name not in names_of(*CHECKED_VERBS) else ""

@@ -65,12 +65,13 @@ def _title(step: Step, writes: Iterable[Step]) -> str:
 
 def _exercised(plan: StackPlan) -> Iterator[str]:
     facts = plan.facts
-    script = facts.lesson.script
-    if script.account and plan.draft.workloads:
-        yield f"once in each scenario: {_some(script.steps[at].label for at in script.account)}"
+    bound = facts.learned_load.bound
+    if bound.account and plan.draft.workloads:
+        yield f"once in each scenario: {_some(bound.steps[at].label for at in bound.account)}"
     for api in facts.assumed:
         labels = _some(each.label for each, _ in api.requests)
-        yield f"on {plan_name(api.door.service)}:{api.door.port}, from {api.source}: {labels}"
+        service, port = plan_name(api.entry_point.service), api.entry_point.port
+        yield f"on {service}:{port}, from {api.source}: {labels}"
     if links := [" -> ".join(map(plan_name, link)) for link in facts.links]:
         yield f"dependencies: {_some(links)}"
     yield from plan.scenarios.summary()
@@ -81,7 +82,7 @@ def _unchecked(plan: StackPlan) -> Iterator[str]:
     reasons = defaultdict(list)
     # Requests that differ only in the query or the body have one label.
     checked = {each.write.step.label for each in plan.checks}
-    for label, reason in facts.lesson.left_out:
+    for label, reason in facts.learned_load.left_out:
         reasons[reason].append(f"another {label}" if label in checked else label)
     yield from (f"{_some(labels)}: {reason}" for reason, labels in reasons.items())
     for write in facts.writes:
@@ -98,9 +99,9 @@ def _unchecked(plan: StackPlan) -> Iterator[str]:
     for entry in facts.entries:
         yield from _rejected(entry)
     for api in (each for each in facts.assumed if each.omitted):
-        yield f"further operations on {plan_name(api.door.service)}: {_some(api.omitted)}"
-    doors = {each.step.door.service for each in facts.writes}
-    workers = [each for each in facts.workers if each not in doors]
+        yield f"further operations on {plan_name(api.entry_point.service)}: {_some(api.omitted)}"
+    entry_points = {each.step.entry_point.service for each in facts.writes}
+    workers = [each for each in facts.workers if each not in entry_points]
     if facts.writes and workers and not any(each.is_late for each in facts.writes):
         yield f"the work of {_services(workers)}: no recorded write was seen to cause any"
     servers = {server for _, server in facts.links}
@@ -111,7 +112,7 @@ def _unchecked(plan: StackPlan) -> Iterator[str]:
 def is_unlearned(plan: StackPlan) -> bool:
     """Return whether a recording had writes, of which the plan checks none."""
     facts = plan.facts
-    return not (plan.draft.checks or facts.entries) and bool(facts.lesson.left_out)
+    return not (plan.draft.checks or facts.entries) and bool(facts.learned_load.left_out)
 
 
 def _rejected(entry: Entry) -> Iterator[str]:
@@ -199,8 +200,8 @@ def plan_notes(plan: StackPlan, path: str, library: str) -> Iterator[str]:
     if len(plan.services) > 1 and (alone := [e for e in plan.services if e not in known]):
         found = "no connection was seen" if facts.is_observed else "the files show no dependency"
         yield f"{found} to or from {_services(alone)}, so no connection is cut there"
-    script = facts.lesson.script
-    if script.account and script.sign_ups.issuperset(script.account) and facts.lesson.left_out:
+    bound = facts.learned_load.bound
+    if bound.account and bound.sign_ups.issuperset(bound.account) and facts.learned_load.left_out:
         yield "a load cannot renew the session of a sign-up, so it has none; record a login too"
     for name in map(plan_name, facts.jobs):
         yield f"{name} is treated as a job; if it should stay up, delete `extend {name}` in {path}"

@@ -13,7 +13,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 
-from planc.optional.init.learning.lessons import Listing, ReadBack, Write
+from planc.optional.init.learning.learned_load import Listing, ReadBack, Write
 from planc.optional.init.learning.read_back_lists import is_creation
 from planc.optional.init.printing.check_printer import CheckPrinter
 from planc.optional.init.printing.draft import Check, ListedWrite, Moment, Probe
@@ -32,10 +32,10 @@ _JOBS = 5
 class ProbePrinter:
     def __init__(self, session: SessionPrinter, write: Write, checks: CheckPrinter) -> None:
         self._session, self._write, self._step, self._checks = session, write, write.step, checks
-        self._client = session.client(write.step.door)
-        self._subject = session.script.subject(write.step)
-        self._is_change = not is_creation(session.script, write.step)
-        jobs = math.ceil(_JOBS * session.lesson.job_seconds) if write.is_late else 0
+        self._client = session.client(write.step.entry_point)
+        self._subject = session.bound.subject(write.step)
+        self._is_change = not is_creation(session.bound, write.step)
+        jobs = math.ceil(_JOBS * session.learned_load.job_seconds) if write.is_late else 0
         self._within = f"within {max(checks.seconds, jobs)}s"
         listing = write.listing
         shows_new = listing and listing.is_probed and listing.shows_latest and not self._is_change
@@ -56,18 +56,18 @@ class ProbePrinter:
         return {each.rows.reader.service for each in self._write.footprint.marks}
 
     def _reach(self, listing: Listing) -> frozenset[str]:
-        return self._session.lesson.reads.get(listing.step.index, frozenset())
+        return self._session.learned_load.reads.get(listing.step.index, frozenset())
 
     def _may_be_cached(self, listing: Listing) -> bool:
         """Return whether a list was served by anything but its service and the tables."""
-        return self._reach(listing) != {self._step.door.service, *self._stores}
+        return self._reach(listing) != {self._step.entry_point.service, *self._stores}
 
     def probes(self, *, is_guessed: bool) -> Iterator[Check | Probe]:
         """Each write has one, so that every crash has an acknowledged request of it to lose.
 
         A recorded write does without the first list check if the list comes from its tables.
         """
-        write, lesson, listing = self._write, self._session.lesson, self._write.listing
+        write, learned_load, listing = self._write, self._session.learned_load, self._write.listing
         listed = ""
         is_wanted = is_guessed or not write.footprint.marks
         is_wanted |= bool(listing and self._is_change and self._may_be_cached(listing))
@@ -75,7 +75,7 @@ class ProbePrinter:
             listed = self._call(*self._list_flow(listing))
             verb = "leaves" if listing.is_removed else "reaches"
             claim = f"{verb} {listing.step.label} on a fresh stack"
-            yield Check(listed, lesson, write, claim, Moment.START)
+            yield Check(listed, learned_load, write, claim, Moment.START)
         if write.footprint.marks:
             yield self._beside_footprint()
             return
@@ -91,9 +91,9 @@ class ProbePrinter:
     def _after_incident(self, sent: str, places: list[str]) -> Check | Probe:
         """A call is a check if it awaits the write in some places, such as `GET /notes`."""
         if not places:
-            return Probe(sent, self._session.lesson, self._step.index)
+            return Probe(sent, self._session.learned_load, self._step.index)
         claim = f"reaches {' and '.join(places)} after each incident"
-        return Check(sent, self._session.lesson, self._write, claim, Moment.RECOVERY)
+        return Check(sent, self._session.learned_load, self._write, claim, Moment.RECOVERY)
 
     def _list_flow(self, listing: Listing) -> tuple[str, int]:
         """Declare the flow that lets a cache keep the list, sends the write and awaits it there."""
@@ -157,8 +157,8 @@ class ProbePrinter:
 
     def _cache_fill(self) -> list[str]:
         """Return the step with which a flow reads a record before it changes it."""
-        script, last = self._session.script, self._step
-        labels = {script.steps[each].label for each in script.prerequisites(last)}
+        bound, last = self._session.bound, self._step
+        labels = {bound.steps[each].label for each in bound.prerequisites(last)}
         for read in self._write.reads:
             is_new = last.index not in read.step.needs and read.step.label not in labels
             if is_new and self._subject is not None:

@@ -1,4 +1,4 @@
-"""Printer of the clients of one lesson, with the operations and flows at each port."""
+"""Printer of the clients of one learned load, with the operations and flows at each port."""
 
 from __future__ import annotations
 
@@ -6,12 +6,12 @@ import math
 from collections.abc import Sequence
 
 from planc.optional.init.binding.steps import Step, Unique, slots_of
-from planc.optional.init.learning.lessons import Lesson, Write
+from planc.optional.init.learning.learned_load import LearnedLoad, Write
 from planc.optional.init.printing.account_printer import add_account, new_client
 from planc.optional.init.printing.draft import Client, Draft
 from planc.optional.init.printing.flow_values import FlowValues
 from planc.optional.init.printing.request_printer import doubt
-from planc.optional.init.recording.exchanges import GRPC, Door
+from planc.optional.init.recording.exchanges import GRPC, EntryPoint
 from planc.optional.init.starting.stack_names import StackNames
 from planc.syntax import nodes as n
 from planc.syntax.printer import literal, printed
@@ -27,33 +27,36 @@ _OWN_HEADERS = ("content-type", "host")
 
 class SessionPrinter(FlowValues):
     def __init__(
-        self, lesson: Lesson, reads: Sequence[Step], names: StackNames, draft: Draft
+        self, learned_load: LearnedLoad, reads: Sequence[Step], names: StackNames, draft: Draft
     ) -> None:
-        super().__init__(lesson, reads, draft)
+        super().__init__(learned_load, reads, draft)
         self._stack_names = names
-        self._clients: dict[Door, Client] = {}
+        self._clients: dict[EntryPoint, Client] = {}
         self._operations: dict[Step, str] = {}
         self._login = add_account(self, names)
 
-    def client(self, door: Door) -> Client:
-        if door not in self._clients:
-            names, steps = self._stack_names, [e for e in self.repeated if e.door == door]
-            name = f"{plan_name(door.service)}_client"
-            self._clients[door] = client = new_client(self, name, steps, names)
-            timeout = min(max(_MIN_TIMEOUT, math.ceil(4 * self.lesson.slowest)), _MAX_TIMEOUT)
-            if self._login or self.lesson.has_cookies:
+    def client(self, entry_point: EntryPoint) -> Client:
+        if entry_point not in self._clients:
+            names, steps = (
+                self._stack_names,
+                [e for e in self.repeated if e.entry_point == entry_point],
+            )
+            name = f"{plan_name(entry_point.service)}_client"
+            self._clients[entry_point] = client = new_client(self, name, steps, names)
+            timeout = min(max(_MIN_TIMEOUT, math.ceil(4 * self.learned_load.slowest)), _MAX_TIMEOUT)
+            if self._login or self.learned_load.has_cookies:
                 client.settings.append(self._login or "cookies")
-            for header, value in self._shared_headers(door).items():
+            for header, value in self._shared_headers(entry_point).items():
                 client.settings.append(f"header {literal(header.title())} {printed(value)}")
             # Many applications answer a failed query with 400, although it may have been committed.
             if any(each.method != GRPC and not each.is_read for each in steps):
                 client.settings.append("unknown on 4xx")
             client.settings.append(f"timeout {timeout}s")
-        return self._clients[door]
+        return self._clients[entry_point]
 
-    def _shared_headers(self, door: Door) -> dict[str, n.Text]:
+    def _shared_headers(self, entry_point: EntryPoint) -> dict[str, n.Text]:
         """Return the headers that all requests have, or that only some reads lack."""
-        steps = [each for each in self.repeated if each.door == door]
+        steps = [each for each in self.repeated if each.entry_point == entry_point]
         found: dict[str, set[n.Text | None]] = {}
         for name in dict.fromkeys(name for each in steps for name in each.headers):
             for step in (e for e in steps if name in e.headers or not e.is_read):
@@ -65,14 +68,14 @@ class SessionPrinter(FlowValues):
         return {k: text for k, texts in found.items() if len(texts) == 1 and (text := texts.pop())}
 
     def action(self, step: Step, query: str = "", *end: n.Expr) -> n.Action:
-        return self.printer(step).action(step, self._shared_headers(step.door), query, *end)
+        return self.printer(step).action(step, self._shared_headers(step.entry_point), query, *end)
 
     def operation(self, step: Step) -> str:
         """Declare the operation for a step, and return its name."""
         if step not in self._operations:
             write = self.writes.get(step.index)
             unknown = doubt(step, write.acknowledgement) if write else None
-            client, action = self.client(step.door), self.action(step)
+            client, action = self.client(step.entry_point), self.action(step)
             self._operations[step] = self.declare(client, step, action, unknown_when=unknown)
         return self._operations[step]
 
@@ -91,7 +94,7 @@ class SessionPrinter(FlowValues):
         `keeps` says that the steps `after` use the write's result.
         """
         last = write.step
-        steps = [self.script.steps[each] for each in self.script.prerequisites(last)]
+        steps = [self.bound.steps[each] for each in self.bound.prerequisites(last)]
         values = {each for step in (*steps, last) for each in self.parameters(step)}
         numbers = sorted(each for each in values if isinstance(each, int))
         if not steps and not after:
@@ -106,4 +109,4 @@ class SessionPrinter(FlowValues):
         lines += [*before, f"wait {pause}"] if steps and pauses else before
         lines += [self.call_step(last, self.operation(last), last, keeps=keeps), *after]
         names = [self.in_flow(each, last) for each in numbers]
-        return self.client(last.door).flow(name, names, lines), len(numbers)
+        return self.client(last.entry_point).flow(name, names, lines), len(numbers)

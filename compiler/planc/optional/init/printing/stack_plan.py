@@ -10,7 +10,7 @@ from planc.optional.init.printing.assumed_printer import add_assumed_api
 from planc.optional.init.printing.check_printer import Readers
 from planc.optional.init.printing.draft import Check, Draft, Line, Moment
 from planc.optional.init.printing.incident_scenarios import Exercise, IncidentScenarios
-from planc.optional.init.printing.lesson_printer import add_lesson
+from planc.optional.init.printing.load_printer import add_load
 from planc.optional.init.printing.verdict_gaps import verdict_gaps
 from planc.optional.init.recording.exchanges import GRPC
 from planc.optional.init.starting.stack_facts import long_running
@@ -28,7 +28,7 @@ class StackPlan:
         self._names = names = StackNames(stack)
         self.draft = draft = Draft()
         readers = Readers(names, draft)
-        add_lesson(draft, facts, names, readers)
+        add_load(draft, facts, names, readers)
         for api in facts.assumed:
             add_assumed_api(draft, api, names)
         self.checks = [each for each in draft.checks if not each.failure]
@@ -37,7 +37,7 @@ class StackPlan:
         # The plan of the recording has only requests over HTTP.
         is_explored = all(write.step.method != GRPC for write in facts.writes)
         # SQLite is part of the service that gets the requests.
-        servers = transactional - {each.step.door.service for each in facts.writes}
+        servers = transactional - {each.step.entry_point.service for each in facts.writes}
         exercise = Exercise(
             set_up=draft.set_up,
             workloads=[each.name for each in draft.workloads],
@@ -45,7 +45,7 @@ class StackPlan:
             waits=self._checks_at(Moment.WAIT),
             checks=self._checks_at(Moment.END),
             gaps=[f"expect reached {literal(printable(each))}" for each in self.gaps],
-            job_seconds=facts.lesson.job_seconds,
+            job_seconds=facts.learned_load.job_seconds,
             writers=frozenset(name for each in facts.writes for name in each.reaches),
             reached=frozenset(facts.reached),
             first=self._checks_at(Moment.START),

@@ -28,7 +28,7 @@ def _gaps(facts: StackFacts) -> Iterator[str]:
         yield f"an answer without a server error to {', '.join(broken)}"
     yield from facts.doubts
     yield from (each for entry in facts.entries for each in entry.doubts)
-    yield from facts.lesson.doubts
+    yield from facts.learned_load.doubts
 
 
 def _is_valid(request: Request) -> bool:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from planc.optional.init.recording.entrances import published_ports
+from planc.optional.init.recording.entry_points import published_ports
 from planc.optional.init.recording.proxy_ports import ProxyPort
 from planc.optional.init.starting.stack_facts import has_containers
 from planc.optional.live.held_cluster import HeldCluster

@@ -13,7 +13,7 @@ REDIRECTS = frozenset({301, 302, 303, 307, 308})
 
 
 @dataclass(frozen=True)
-class Door:
+class EntryPoint:
     """A port through which requests enter the system."""
 
     service: str
@@ -56,7 +56,7 @@ class Answer:
 class Exchange:
     """One request. A redirect that was followed is an exchange of its own."""
 
-    door: Door
+    entry_point: EntryPoint
     request: SentRequest
     answer: Answer
     name: str = ""

@@ -10,10 +10,10 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 from planc.errors import UsageError
-from planc.optional.init.recording.entrances import DoorFinder
+from planc.optional.init.recording.entry_points import EntryPointFinder
 from planc.optional.init.recording.exchanges import (
     Answer,
-    Door,
+    EntryPoint,
     Exchange,
     Recording,
     SentRequest,
@@ -38,7 +38,7 @@ _Timed = tuple[datetime | None, Exchange]
 
 def read_har(paths: Sequence[Path], stack: Stack) -> Recording:
     """Return the requests to the application in some files, by their time. Raises UsageError."""
-    finder, notes = DoorFinder(stack), list[str]()
+    finder, notes = EntryPointFinder(stack), list[str]()
     paths = list({path.absolute(): path for path in paths}.values())
     found = [each for path in paths for each in _read_file(path, finder, notes)]
     if all(started for started, _ in found):
@@ -47,22 +47,23 @@ def read_har(paths: Sequence[Path], stack: Stack) -> Recording:
     return Recording([exchange for _, exchange in found], notes, made_at)
 
 
-def _read_file(path: Path, finder: DoorFinder, notes: list[str]) -> list[_Timed]:
+def _read_file(path: Path, finder: EntryPointFinder, notes: list[str]) -> list[_Timed]:
     creator, entries = _entries(path)
     placed = [_placed(each.seen, finder) for each in entries]
     useful = [each for each in placed if reason_to_leave_out(each[0]) in (None, LeftOut.NO_BODY)]
     assumed = finder.assumed(
-        [seen for seen, door in useful if not door], [seen for seen, door in useful if door]
+        [seen for seen, entry_point in useful if not entry_point],
+        [seen for seen, entry_point in useful if entry_point],
     )
-    hosts = {seen.origin: door.host for seen, door in placed if door}
-    hosts |= {origin: door.host for origin, door in assumed.items()}
+    hosts = {seen.origin: entry_point.host for seen, entry_point in placed if entry_point}
+    hosts |= {origin: entry_point.host for origin, entry_point in assumed.items()}
     uploads = 0
     selection, others, found = TrafficFilter(), Counter[Origin](), list[_Timed]()
     for entry, (seen, known) in zip(entries, placed, strict=True):
-        if (door := known or assumed.get(seen.origin)) is None:
+        if (entry_point := known or assumed.get(seen.origin)) is None:
             others[seen.origin] += 1 + len(entries) * seen.is_write
         elif selection.keeps(seen):
-            found.append((entry.started, exchange_of(seen, door, hosts)))
+            found.append((entry.started, exchange_of(seen, entry_point, hosts)))
             uploads += _lacks_file(seen.request)
     if not found:
         raise UsageError(
@@ -70,8 +71,9 @@ def _read_file(path: Path, finder: DoorFinder, notes: list[str]) -> list[_Timed]
             "start the recording before you use the application, and keep the bodies in it",
         )
     notes += (
-        f"the requests to {origin} in {path.name} go to port {door.port} of {door.service} instead"
-        for origin, door in assumed.items()
+        f"the requests to {origin} in {path.name} go to port {entry_point.port} "
+        f"of {entry_point.service} instead"
+        for origin, entry_point in assumed.items()
     )
     notes += selection.notes(path.name)
     if uploads:
@@ -89,7 +91,7 @@ def _read_file(path: Path, finder: DoorFinder, notes: list[str]) -> list[_Timed]
     return found
 
 
-def _placed(seen: Captured, finder: DoorFinder) -> tuple[Captured, Door | None]:
+def _placed(seen: Captured, finder: EntryPointFinder) -> tuple[Captured, EntryPoint | None]:
     return finder.routed(seen) or (seen, finder.published(seen.origin))
 
 

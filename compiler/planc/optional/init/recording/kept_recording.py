@@ -10,8 +10,14 @@ from pathlib import Path
 from typing import Any
 
 from planc.optional.init.private_files import write_privately
-from planc.optional.init.recording.entrances import entrances
-from planc.optional.init.recording.exchanges import Answer, Door, Exchange, Recording, SentRequest
+from planc.optional.init.recording.entry_points import service_ports
+from planc.optional.init.recording.exchanges import (
+    Answer,
+    EntryPoint,
+    Exchange,
+    Recording,
+    SentRequest,
+)
 from planc_formats.optional.compose.stack import Stack
 from planc_host.kept_secrets import secrets_file
 
@@ -57,21 +63,23 @@ class KeptRecording:
         return None
 
 
-def _exchange(door: list[Any], request: list[Any], answer: list[Any], name: str) -> Exchange:
+def _exchange(entry_point: list[Any], request: list[Any], answer: list[Any], name: str) -> Exchange:
     method, target, sent_headers, body = request
     status, headers, text = answer
     sent = SentRequest(method, target, tuple(map(tuple, sent_headers)), body.encode("latin-1"))
-    return Exchange(Door(*door), sent, Answer(status, tuple(map(tuple, headers)), text), name)
+    return Exchange(
+        EntryPoint(*entry_point), sent, Answer(status, tuple(map(tuple, headers)), text), name
+    )
 
 
 def at_present_ports(recording: Recording, stack: Stack) -> Recording:
     """Another option may have moved the service to another port."""
-    present = entrances(stack)
-    ports = {(entrance.service, entrance.port) for entrance in present}
+    present = service_ports(stack)
+    ports = {(service_port.service, service_port.port) for service_port in present}
     exchanges = [
         exchange
-        if (exchange.door.service, exchange.door.port) in ports
-        else replace(exchange, door=present[0].door())
+        if (exchange.entry_point.service, exchange.entry_point.port) in ports
+        else replace(exchange, entry_point=present[0].entry_point())
         for exchange in recording.exchanges
     ]
     return replace(recording, exchanges=exchanges)

@@ -12,12 +12,12 @@ from pathlib import Path
 
 from planc.errors import UsageError
 from planc.optional.init.recording.command_sandbox import command_sandbox
-from planc.optional.init.recording.entrances import Entrance, entrances
-from planc.optional.init.recording.exchanges import Door, Recording
+from planc.optional.init.recording.entry_points import ServicePort, service_ports
+from planc.optional.init.recording.exchanges import EntryPoint, Recording
 from planc.optional.init.recording.proxy_ports import ProxyPort, reserve, reserve_for_sandbox
 from planc.optional.init.recording.recorded_command import USE_THE_URL, RecordedCommand
 from planc.optional.init.recording.recording_proxy import Forwarding, RecordingProxy
-from planc.optional.init.recording.survey.open_doors import STARTING
+from planc.optional.init.recording.survey.responding_ports import STARTING
 from planc.optional.init.recording.traffic_filter import (
     Captured,
     LeftOut,
@@ -50,7 +50,7 @@ def record(
     root: Path,
     cluster: HeldCluster,
     stack: Stack,
-    upstreams: dict[Entrance, int],
+    upstreams: dict[ServicePort, int],
     command: str | None,
     show: Callable[[str], None],
     keep: Callable[[Recording], None],
@@ -66,7 +66,7 @@ def record(
             show(f"warning: {warning}")
         is_sandboxed = source is not None and not gaps.sandbox
         listen = reserve_for_sandbox if is_sandboxed else reserve
-        ports = [listen(entrance, closer) for entrance in upstreams]
+        ports = [listen(service_port, closer) for service_port in upstreams]
         recorder = _Recorder(stack, ports, source, show, is_sandboxed=is_sandboxed)
         for warning in recorder.warnings:
             show(f"warning: {warning}")
@@ -80,22 +80,26 @@ def record(
     return recording
 
 
-def await_answers(cluster: HeldCluster, stack: Stack) -> dict[Entrance, int]:
+def await_answers(cluster: HeldCluster, stack: Stack) -> dict[ServicePort, int]:
     """Return the ports that lead to a stack, first those that answer. Raises NotObserved."""
     upstreams = {
-        entrance: cluster.forward(node, entrance.port)
-        for entrance in entrances(stack)
-        if (node := first_node(cluster, entrance.service))
+        service_port: cluster.forward(node, service_port.port)
+        for service_port in service_ports(stack)
+        if (node := first_node(cluster, service_port.service))
     }
 
-    def is_up(entrance: Entrance) -> bool:
-        node = first_node(cluster, entrance.service)
+    def is_up(service_port: ServicePort) -> bool:
+        node = first_node(cluster, service_port.service)
         return node is not None and node["is_up"]
 
     silent, deadline = list(upstreams), time.monotonic() + _FIRST_ANSWER
     while time.monotonic() < deadline:
         # A gateway is ready long before the application behind it.
-        silent = [entrance for entrance in silent if not _answers(entrance, upstreams[entrance])]
+        silent = [
+            service_port
+            for service_port in silent
+            if not _answers(service_port, upstreams[service_port])
+        ]
         if len(silent) < len(upstreams):
             deadline = min(deadline, time.monotonic() + _OTHER_ANSWERS)
         if not any(map(is_up, silent)):
@@ -123,7 +127,7 @@ class _Recorder:
         self._ports, self._command, self._show = ports, command, show
         self.warnings = [each.warning for each in ports if each.warning]
         self._filter, self._status = TrafficFilter(), 0
-        self._kept: dict[int, tuple[Entrance, Captured]] = {}
+        self._kept: dict[int, tuple[ServicePort, Captured]] = {}
 
     def recording(self) -> Recording:
         """Raises UsageError if a command sent nothing."""
@@ -138,26 +142,28 @@ class _Recorder:
             notes.append(f"{name} {ending}, so {_SOURCE} may lack some of its requests")
             # Replaying takes a while, and may be pointless now.
             self._show(f"warning: {name} {ending} after {_described(kept[-1][1])}")
-        doors: dict[Entrance, Door] = {}
-        for entrance, seen in kept:
-            doors.setdefault(entrance, entrance.door(seen.origin.host))
-        hosts = {seen.origin: doors[entrance].host for entrance, seen in kept}
-        exchanges = [exchange_of(seen, doors[entrance], hosts) for entrance, seen in kept]
+        entry_points: dict[ServicePort, EntryPoint] = {}
+        for service_port, seen in kept:
+            entry_points.setdefault(service_port, service_port.entry_point(seen.origin.host))
+        hosts = {seen.origin: entry_points[service_port].host for service_port, seen in kept}
+        exchanges = [
+            exchange_of(seen, entry_points[service_port], hosts) for service_port, seen in kept
+        ]
         return Recording(exchanges, notes)
 
-    def record(self, cluster: HeldCluster, upstreams: dict[Entrance, int]) -> None:
+    def record(self, cluster: HeldCluster, upstreams: dict[ServicePort, int]) -> None:
         forwardings = [
             Forwarding(
                 each.sockets,
-                upstreams[each.entrance],
-                partial(self._report, each.entrance),
-                each.entrance.routed_host,
+                upstreams[each.service_port],
+                partial(self._report, each.service_port),
+                each.service_port.routed_host,
             )
             for each in self._ports
         ]
         with closing(RecordingProxy(forwardings, _moved(self._ports))):
             for each in self._ports:
-                service, port = each.entrance.service, each.entrance.port
+                service, port = each.service_port.service, each.service_port.port
                 self._show(f"recording at {each.url} (port {port} of {service})")
             if self._command is None:
                 prompt = (
@@ -181,11 +187,13 @@ class _Recorder:
         found: list[tuple[int, NodeAddress]] = []
         for node in cluster.nodes:
             service = service_of(node)
-            own = [each for each in self._ports if plan_name(each.entrance.service) == service]
+            own = [each for each in self._ports if plan_name(each.service_port.service) == service]
             # At its first start, a service has not declared the ports that were then found.
             declared = node["ports"] or self._stack.port_names.get(service, {})
             names = {number: name for name, number in declared.items()}
-            ports = {names.get(e.entrance.port, f"p{e.entrance.port}"): e.number for e in own}
+            ports = {
+                names.get(e.service_port.port, f"p{e.service_port.port}"): e.number for e in own
+            }
             for name, number in node["ports"].items():
                 if name not in ports:
                     ports[name] = cluster.forward(node, number)
@@ -195,11 +203,11 @@ class _Recorder:
             found.append((rank, NodeAddress(node["cluster"], node["name"], host, ports, tls)))
         return [address for _, address in sorted(found, key=lambda each: each[0])]
 
-    def _report(self, entrance: Entrance, number: int, seen: Captured | None) -> None:
+    def _report(self, service_port: ServicePort, number: int, seen: Captured | None) -> None:
         if seen is None:
             self._filter.left_out[LeftOut.NOT_HTTP1] += 1
         elif self._filter.keeps(seen):
-            self._kept[number] = entrance, seen
+            self._kept[number] = service_port, seen
             if seen.is_write and self._command is None:
                 self._show(f"  recorded {_described(seen)}")
 
@@ -209,10 +217,10 @@ def _described(seen: Captured) -> str:
     return f"{seen.request.method} {path} ({seen.answer.status or 'no response'})"
 
 
-def _answers(entrance: Entrance, upstream: int) -> bool:
+def _answers(service_port: ServicePort, upstream: int) -> bool:
     try:
         with closing(http.client.HTTPConnection(LOOPBACK, upstream, timeout=2)) as connection:
-            connection.request("GET", "/", headers={"Host": entrance.door().host})
+            connection.request("GET", "/", headers={"Host": service_port.entry_point().host})
             return connection.getresponse().status not in STARTING
     except (OSError, ValueError, http.client.HTTPException):
         return False
@@ -222,8 +230,8 @@ def _moved(ports: Sequence[ProxyPort]) -> dict[Origin, str]:
     """Return the proxy's URL for each origin that the application may take for its own."""
     moved: dict[Origin, str] = {}
     for each in reversed(ports):
-        if each.entrance.routed_host:
-            moved |= {Origin(each.entrance.routed_host, port): each.url for port in (80, 443)}
-        for number in set(each.entrance.published) - set(each.numbers):
+        if each.service_port.routed_host:
+            moved |= {Origin(each.service_port.routed_host, port): each.url for port in (80, 443)}
+        for number in set(each.service_port.published) - set(each.numbers):
             moved |= {Origin(name, number): each.url for name in ("localhost", LOOPBACK)}
     return moved

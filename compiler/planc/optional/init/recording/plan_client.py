@@ -11,7 +11,7 @@ import time
 from collections.abc import Callable
 
 from planc.optional.init.recording.bodies import MAX_BODY
-from planc.optional.init.recording.exchanges import Answer, Door, Exchange, SentRequest
+from planc.optional.init.recording.exchanges import Answer, EntryPoint, Exchange, SentRequest
 from planc_runtime.clients.errors import NoResponse, NotSent
 from planc_runtime.clients.http_body import fields_of
 from planc_runtime.clients.http_cookies import CookieJar, site_name
@@ -20,8 +20,8 @@ from planc_runtime.clients.http_parser import CookieLines, HttpResponse, Respons
 from planc_runtime.clients.http_step_client import ask_once
 from planc_runtime.clients.spec import Endpoint, HttpRequest
 
-Send = Callable[[Door, SentRequest], Answer]
-"""Carries a request to a door. The status is 0 if there was no complete response."""
+Send = Callable[[EntryPoint, SentRequest], Answer]
+"""Carries a request to an entry point. The status is 0 if there was no complete response."""
 TIMEOUT = 10.0
 
 
@@ -30,7 +30,7 @@ def new_jar() -> CookieJar:
     return CookieJar(time.monotonic)
 
 
-def exchange(send: Send, door: Door, request: HttpRequest, jar: CookieJar) -> Exchange:
+def exchange(send: Send, entry_point: EntryPoint, request: HttpRequest, jar: CookieJar) -> Exchange:
     """Send a request as a client with `cookies` does, and return what a recording would hold."""
     request = jar.added_to(request, {}, secure=False)
     headers = {name.lower(): value for name, value in request.headers.items()}
@@ -38,30 +38,32 @@ def exchange(send: Send, door: Door, request: HttpRequest, jar: CookieJar) -> Ex
         headers.setdefault("content-type", "application/json")
     target = request_target(request.path)
     sent = SentRequest(request.method, target, tuple(headers.items()), body_of(request))
-    answer = send(door, sent)
+    answer = send(entry_point, sent)
     dates = {name: value for name, value in answer.headers if name == "date"}
     for name, value in answer.headers:
         if name == "set-cookie":
-            jar.store({**dates, name: value}, target, site=site_name({"Host": door.host}))
-    return Exchange(door, sent, answer)
+            jar.store({**dates, name: value}, target, site=site_name({"Host": entry_point.host}))
+    return Exchange(entry_point, sent, answer)
 
 
-def send_to(address: str, door: Door, request: SentRequest) -> Answer:
+def send_to(address: str, entry_point: EntryPoint, request: SentRequest) -> Answer:
     """The `Send` for the node at an address."""
     try:
-        return ask(address, door, request)
+        return ask(address, entry_point, request)
     except (NotSent, NoResponse, TimeoutError):
         return Answer(0)
 
 
-def ask(address: str, door: Door, request: SentRequest) -> Answer:
+def ask(address: str, entry_point: EntryPoint, request: SentRequest) -> Answer:
     """Send a request on a new connection. Raises NotSent, NoResponse and TimeoutError."""
     body = request.body.decode(errors="surrogateescape")
     message = HttpRequest(request.method, request.target, dict(request.headers), body=body)
-    data = RequestEncoder({}).encode(door.host, message)
+    data = RequestEncoder({}).encode(entry_point.host, message)
     reader = _FiniteParser()
     reader.expect(request.method)
-    response = asyncio.run(ask_once(Endpoint(door.host, address, door.port), data, reader, TIMEOUT))
+    response = asyncio.run(
+        ask_once(Endpoint(entry_point.host, address, entry_point.port), data, reader, TIMEOUT)
+    )
     headers = [
         (name, line)
         for name, value in response.headers.items()

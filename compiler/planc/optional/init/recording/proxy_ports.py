@@ -8,13 +8,13 @@ import sys
 from contextlib import ExitStack
 from dataclasses import dataclass, replace
 
-from planc.optional.init.recording.entrances import Entrance
+from planc.optional.init.recording.entry_points import ServicePort
 from planc.optional.live.loopback_port import LOOPBACK
 
 
 @dataclass(frozen=True)
 class ProxyPort:
-    entrance: Entrance
+    service_port: ServicePort
     sockets: list[socket.socket]
     numbers: list[int]
     """The ports of the client's localhost that lead to the sockets."""
@@ -30,16 +30,16 @@ class ProxyPort:
         return f"http://localhost:{self.number}"
 
 
-def reserve_for_sandbox(entrance: Entrance, closer: ExitStack) -> ProxyPort:
+def reserve_for_sandbox(service_port: ServicePort, closer: ExitStack) -> ProxyPort:
     """Listen at any port. A sandbox has its own localhost, where the published ports are free."""
-    port = reserve(replace(entrance, published=()), closer)
-    return ProxyPort(entrance, port.sockets, [*entrance.published] or port.numbers)
+    port = reserve(replace(service_port, published=()), closer)
+    return ProxyPort(service_port, port.sockets, [*service_port.published] or port.numbers)
 
 
-def reserve(entrance: Entrance, closer: ExitStack) -> ProxyPort:
+def reserve(service_port: ServicePort, closer: ExitStack) -> ProxyPort:
     """Listen at the published port if that is free, because applications often know their URL."""
     sockets, warning = list[socket.socket](), ""
-    for number in entrance.published:
+    for number in service_port.published:
         try:
             sockets += _listeners(number, closer)
         except OSError as error:
@@ -52,7 +52,7 @@ def reserve(entrance: Entrance, closer: ExitStack) -> ProxyPort:
         except OSError as error:
             if error.errno != errno.EADDRINUSE:
                 raise
-    return ProxyPort(entrance, sockets, [each.getsockname()[1] for each in sockets], warning)
+    return ProxyPort(service_port, sockets, [each.getsockname()[1] for each in sockets], warning)
 
 
 def _listeners(number: int, closer: ExitStack) -> list[socket.socket]:

@@ -12,7 +12,7 @@ from urllib.parse import urlsplit
 from planc.optional.init.recording.bodies import MAX_BODY, media_type
 from planc.optional.init.recording.exchanges import (
     Answer,
-    Door,
+    EntryPoint,
     Exchange,
     Headers,
     SentRequest,
@@ -84,7 +84,7 @@ def target_of(url: str) -> str:
 
 @dataclass(frozen=True)
 class Captured:
-    """A request and its response as they were recorded, before they have a door."""
+    """A request and its response as they were recorded, before they have an entry point."""
 
     origin: Origin
     request: SentRequest
@@ -172,12 +172,14 @@ class TrafficFilter:
         return notes
 
 
-def exchange_of(seen: Captured, door: Door, hosts: dict[Origin, str]) -> Exchange:
-    """Return an exchange as if it had gone to its door. `hosts` has each origin's Host header."""
+def exchange_of(seen: Captured, entry_point: EntryPoint, hosts: dict[Origin, str]) -> Exchange:
+    """Return an exchange as if it had gone to its entry point. `hosts` has each origin's Host
+    header.
+    """
     dropped = _FRAMING if seen.is_write else _FRAMING.union(CONDITIONS)
     # A subdomain may select a tenant.
-    tenant, site, rest = seen.origin.host.rpartition("." + door.host.partition(":")[0])
-    sent = [("host", f"{tenant}.{door.host}" if site and not rest else door.host)]
+    tenant, site, rest = seen.origin.host.rpartition("." + entry_point.host.partition(":")[0])
+    sent = [("host", f"{tenant}.{entry_point.host}" if site and not rest else entry_point.host)]
     for name, value in seen.request.headers:
         # A check against CSRF compares these with the Host header.
         if name in ("origin", "referer") and (origin := origin_of(value)) and origin in hosts:
@@ -187,5 +189,7 @@ def exchange_of(seen: Captured, door: Door, hosts: dict[Origin, str]) -> Exchang
             sent.append((name, value))
     received = tuple(each for each in seen.answer.headers if each[0] not in _FRAMING)
     return Exchange(
-        door, replace(seen.request, headers=tuple(sent)), replace(seen.answer, headers=received)
+        entry_point,
+        replace(seen.request, headers=tuple(sent)),
+        replace(seen.answer, headers=received),
     )

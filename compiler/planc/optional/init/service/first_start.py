@@ -18,9 +18,9 @@ from typing import Any, NamedTuple
 
 from planc.optional.init.guessing.path_search import PathProbe
 from planc.optional.init.guessing.visitor import Visitor
-from planc.optional.init.recording.exchanges import Door, SentRequest
+from planc.optional.init.recording.exchanges import EntryPoint, SentRequest
 from planc.optional.init.recording.plan_client import ask
-from planc.optional.init.recording.survey.open_doors import STARTING
+from planc.optional.init.recording.survey.responding_ports import STARTING
 from planc_host.node_networks import NodeNetworks, running_nodes
 from planc_runtime.clients.errors import NoResponse, NotSent
 
@@ -80,34 +80,44 @@ def observe(order_file: str, *groups: Any) -> bool:
     """
     services, is_last_attempt = pickle.loads(Path(order_file).read_bytes())
     deadline = time.monotonic() + OPENS_WITHIN
-    answers: dict[Door, OpenPort] = {}
-    settled: set[Door] = set()
+    answers: dict[EntryPoint, OpenPort] = {}
+    settled: set[EntryPoint] = set()
     with closing(NodeNetworks(running_nodes(services, groups))) as networks:
         addresses, activity = networks.addresses, _Activity(networks)
         while time.monotonic() < deadline:
             networks.sample()
-            doors = {Door(name, e) for name in addresses for e in _likely(networks.ports(name))}
-            for door in doors - settled:
-                answer, is_final = probed(addresses[door.service], door)
-                answers |= {door: answer} if answer else {}
-                settled |= {door} if is_final else set()
-            answers = {door: each for door, each in answers.items() if door in doors}
+            entry_points = {
+                EntryPoint(name, e) for name in addresses for e in _likely(networks.ports(name))
+            }
+            for entry_point in entry_points - settled:
+                answer, is_final = probed(addresses[entry_point.service], entry_point)
+                answers |= {entry_point: answer} if answer else {}
+                settled |= {entry_point} if is_final else set()
+            answers = {
+                entry_point: each
+                for entry_point, each in answers.items()
+                if entry_point in entry_points
+            }
             # The first command is the service. A worker may offer its metrics long before that.
-            own = [each for door, each in answers.items() if door.service == services[0]]
-            if doors <= settled and any(each.is_success for each in own):
+            own = [
+                each for entry_point, each in answers.items() if entry_point.service == services[0]
+            ]
+            if entry_points <= settled and any(each.is_success for each in own):
                 break
             if any(each.path or each.number < FIRST_RANDOM_PORT for each in own):
-                seconds = _SETTLES_WITHIN * (1 if doors <= settled else 4)
+                seconds = _SETTLES_WITHIN * (1 if entry_points <= settled else 4)
                 deadline = min(deadline, time.monotonic() + seconds)
-            if not (doors or is_last_attempt) and activity.only_listens():
+            if not (entry_points or is_last_attempt) and activity.only_listens():
                 break
-            has_port = any(door.service == services[0] for door in doors)
+            has_port = any(entry_point.service == services[0] for entry_point in entry_points)
             if not has_port and len(networks.ages()) < len(services):
                 # The scenario reports the exit, unless the command has left a daemon behind.
                 deadline = min(deadline, time.monotonic() + _DAEMON_OPENS_WITHIN)
             time.sleep(_POLL_SECONDS)
     ports = {
-        name: _ranked([each for door, each in answers.items() if door.service == name])
+        name: _ranked(
+            [each for entry_point, each in answers.items() if entry_point.service == name]
+        )
         for name in services
     }
     Path(order_file).write_bytes(pickle.dumps(ports))
@@ -128,11 +138,11 @@ def _ranked(ports: Sequence[OpenPort]) -> list[OpenPort]:
     return sorted(ports, key=lambda e: (not e.path, e.status >= 500, e.number))[:_MAX_PORTS]
 
 
-def probed(address: str, door: Door) -> tuple[OpenPort | None, bool]:
+def probed(address: str, entry_point: EntryPoint) -> tuple[OpenPort | None, bool]:
     """Return what a port answers, if it does, and whether that is unlikely to change."""
 
     def status(path: str) -> int:
-        return ask(address, door, SentRequest("GET", path)).status
+        return ask(address, entry_point, SentRequest("GET", path)).status
 
     try:
         unknown = status(_UNKNOWN_PATH)
@@ -140,23 +150,23 @@ def probed(address: str, door: Door) -> tuple[OpenPort | None, bool]:
         # A server may open its port long before its workers accept from it.
         return None, False
     except NoResponse:
-        return OpenPort(door.port), True
+        return OpenPort(entry_point.port), True
     answers = []
     # A service that answers every path has no health check to find.
     for path in (*(() if 200 <= unknown < 300 else _HEALTH_PATHS), "/"):
         try:
-            answer = OpenPort(door.port, path, status(path))
+            answer = OpenPort(entry_point.port, path, status(path))
         except (NotSent, NoResponse, TimeoutError):
             continue
         # A catch-all page may serve only some paths, such as those with two segments.
-        paths = PathProbe(Visitor(address, door))
+        paths = PathProbe(Visitor(address, entry_point))
         if answer.is_success and path != "/" and not paths.exists(path):
             continue
         answers.append(answer)
         if answer.is_success:
             break
     is_final = not any(each.status in STARTING for each in answers)
-    answers.append(OpenPort(door.port, _UNKNOWN_PATH, unknown))
+    answers.append(OpenPort(entry_point.port, _UNKNOWN_PATH, unknown))
     # A probe would follow a redirect, which may lead out of the test network.
     best = min(
         answers,

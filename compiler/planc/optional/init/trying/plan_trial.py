@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import TypeVar
 
-from planc.optional.init.learning.lessons import Lesson
+from planc.optional.init.learning.learned_load import LearnedLoad
 from planc.optional.init.learning.stack_facts import StackFacts
 from planc.optional.init.printing.draft import Check, Line, Moment, Probe
 from planc.optional.init.printing.stack_plan import StackPlan
@@ -64,8 +64,10 @@ def prune(lines: Sequence[Line], results: Sequence[ExpectationSummary]) -> bool:
     probes = [(line, found) for line, found in failures if isinstance(line, Probe)]
     checks = [(line, found) for line, found in failures if isinstance(line, Check)]
     for probe, found in probes:
-        if probe.lesson:
-            _leave_out(probe.lesson, probe.step, f"it failed on a fresh system: {measured(found)}")
+        if probe.learned_load:
+            _leave_out(
+                probe.learned_load, probe.step, f"it failed on a fresh system: {measured(found)}"
+            )
     # If a write itself fails, its probes fail too, and its final checks have no verdict.
     final = [(e, found) for e, found in checks if e.moment in (Moment.WAIT, Moment.END)]
     for check, found in checks:
@@ -73,7 +75,7 @@ def prune(lines: Sequence[Line], results: Sequence[ExpectationSummary]) -> bool:
             check.write.failed[check.claim] = measured(found)
         elif not any(e.write is check.write and f.result is Result.FAILED for e, f in final):
             reason = f"its check had no verdict on a fresh system: {measured(found)}"
-            _leave_out(check.lesson, check.write.step.index, reason)
+            _leave_out(check.learned_load, check.write.step.index, reason)
     return bool(probes or checks)
 
 
@@ -83,9 +85,9 @@ def measured(found: ExpectationSummary) -> str:
     return "; ".join(filter(None, parts)) or "no result"
 
 
-def _leave_out(lesson: Lesson, index: int, reason: str) -> None:
-    if lesson.reads.pop(index, None) is not None and lesson.script.is_recorded:
-        lesson.left_out.append((lesson.script.steps[index].label, reason))
-    for write in [e for e in lesson.writes if e.step.index == index]:
-        lesson.writes.remove(write)
-        lesson.left_out.append((write.step.label, reason))
+def _leave_out(learned_load: LearnedLoad, index: int, reason: str) -> None:
+    if learned_load.reads.pop(index, None) is not None and learned_load.bound.is_recorded:
+        learned_load.left_out.append((learned_load.bound.steps[index].label, reason))
+    for write in [e for e in learned_load.writes if e.step.index == index]:
+        learned_load.writes.remove(write)
+        learned_load.left_out.append((write.step.label, reason))

@@ -49,7 +49,7 @@ class PlanIndex:
         }
         self.blocks = {each.name: each for each in self.declared(n.FaultDeclaration)}
         has_block = any(isinstance(item.node, n.ExploreTogether) for item in self.items())
-        self.is_story = has_block and not self.declared(n.Workload)
+        self.is_recorded = has_block and not self.declared(n.Workload)
         self.checks_no_write = any(gap_of(item.node).startswith(_NO_WRITE) for item in self.items())
 
     @property

@@ -23,10 +23,10 @@ _DECLARATIONS = n.Operation | n.Client | n.Workload | n.FaultDeclaration
 
 
 class PlanUpdate:
-    """`story` is the plan of the same recording if `new` is a load. It may be empty."""
+    """`recorded_plan` is the plan of the same recording if `new` is a load. It may be empty."""
 
     def __init__(
-        self, existing: Mapping[str, str], sums: Checksums, new: PlanIndex, story: PlanIndex
+        self, existing: Mapping[str, str], sums: Checksums, new: PlanIndex, recorded_plan: PlanIndex
     ) -> None:
         old, before = PlanIndex(existing), PlanIndex(existing)
         sums.attribute(old.declared())
@@ -37,7 +37,7 @@ class PlanUpdate:
         """The lines that `planc init` has put into the plan. Their details may be edited."""
         # A text that the new plan takes from an edit must still count as an edit next time.
         fresh = checksums_of(new)
-        self._new = new = self._with_all_writes(new, story)
+        self._new = new = self._with_all_writes(new, recorded_plan)
         self._topics |= topics(new)
         self._pairs: dict[Item, Item] = {}
         """The existing counterpart of each new line."""
@@ -64,7 +64,7 @@ class PlanUpdate:
             if item.name in unused and not item.is_unedited:
                 self.warnings.append(f"{name} has your edits, but the plan no longer uses it")
 
-    def _with_all_writes(self, new: PlanIndex, story: PlanIndex) -> PlanIndex:
+    def _with_all_writes(self, new: PlanIndex, recorded_plan: PlanIndex) -> PlanIndex:
         """Make sure that no write of the plan, and no edit about one, goes out of use."""
         old = self._old
         learned = (name for name, item in old.operations.items() if item in self._offered)
@@ -75,7 +75,7 @@ class PlanUpdate:
         kept = [
             name
             for name in others
-            if name not in new.operations and story.names_of(old.operation(name))
+            if name not in new.operations and recorded_plan.names_of(old.operation(name))
         ]
         if lacking := [str(name) for name in others if name not in kept]:
             raise NotMerged(f"the recording lacks {', '.join(lacking)}")
@@ -90,7 +90,7 @@ class PlanUpdate:
         # Release 0.8.0 also learned writes that are hard to repeat. Their lines stay like edits.
         for line in old.lines_for(kept):
             line.author = Author.USER
-        return new if new.is_story else with_spelled_texts(new, old, successors)
+        return new if new.is_recorded else with_spelled_texts(new, old, successors)
 
     def _pair(self, own_block: Item, new_block: Item) -> None:
         free = list(own_block.children)
@@ -148,7 +148,7 @@ class PlanUpdate:
 
     def _merge(self, own: Item, item: Item) -> None:
         if own.author is Author.INIT and not isinstance(own.node, n.Together):
-            is_needed = own.name in self._needed and not self._new.is_story
+            is_needed = own.name in self._needed and not self._new.is_recorded
             head = with_result_of(own, item) if is_needed else item.head
             own.head = own.head if own.head.split() == head.split() else head
         elif self._follows(own) and own.is_check:

@@ -21,8 +21,8 @@ def checksums_of(plan: PlanIndex) -> Checksums:
 
 
 def topics(plan: PlanIndex) -> dict[Item, str]:
-    if plan.is_story:
-        return {item: _in_story(item) for item in plan.items()}
+    if plan.is_recorded:
+        return {item: _in_recorded_plan(item) for item in plan.items()}
     return {
         item: _in_load(plan, item, previous)
         for parent in (*plan.files.values(), *plan.items())
@@ -37,7 +37,7 @@ def claim_of(plan: PlanIndex, line: Item) -> str:
     return f"{'call' if isinstance(node, n.Let | n.CallStatement) else kind} {plan.subject(line)}"
 
 
-def _in_story(item: Item) -> str:
+def _in_recorded_plan(item: Item) -> str:
     node = item.node
     if isinstance(node, n.Let | n.CallStatement) and (calls := calls_of(node)):
         return f"call {calls[0]}"

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from planc.optional.init.recording.exchanges import Door, Exchange
+from planc.optional.init.recording.exchanges import EntryPoint, Exchange
 from planc.optional.init.recording.survey.request_templates import Request
 
 NEEDS_LOGIN = (401, 403)
@@ -33,8 +33,8 @@ class Entry:
     """What a healthy service would probably have shown, and this one did not."""
 
     @property
-    def door(self) -> Door:
-        return Door(self.service, self.port, self.host)
+    def entry_point(self) -> EntryPoint:
+        return EntryPoint(self.service, self.port, self.host)
 
     @property
     def is_locked(self) -> bool:

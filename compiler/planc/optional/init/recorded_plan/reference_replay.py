@@ -7,29 +7,29 @@ from collections.abc import Callable
 from planc.optional.init.binding.credentials import LONG
 from planc.optional.init.binding.replay import Refusal
 from planc.optional.init.binding.steps import Given, Source, slots_of
-from planc.optional.init.story.player import Moment, Player
-from planc.optional.init.story.repairs import repair
-from planc.optional.init.story.story import Request, Story
+from planc.optional.init.recorded_plan.player import Moment, Player
+from planc.optional.init.recorded_plan.repairs import repair
+from planc.optional.init.recorded_plan.replayed_recording import ReplayedRecording, Request
 
 
-def missing_giver(story: Story, request: Request) -> str:
+def missing_giver(replayed: ReplayedRecording, request: Request) -> str:
     """Return the reason why a request cannot be sent, or an empty string."""
-    givers = (story.request_at(given.step) for given in request.step.givens)
+    givers = (replayed.request_at(given.step) for given in request.step.givens)
     refused = next((giver for giver in givers if giver.refusal), None)
     return f"it needs the response to {refused.step.label}" if refused else ""
 
 
 class ReferenceReplay:
-    def __init__(self, story: Story, player: Player) -> None:
-        self._story, self._player = story, player
+    def __init__(self, replayed: ReplayedRecording, player: Player) -> None:
+        self._replayed, self._player = replayed, player
         self._works_once: dict[Source, bool] = {}
 
     def run(self, on_request: Callable[[Request], None]) -> None:
         """Raises NotRestored."""
-        for request in self._story.requests:
+        for request in self._replayed.requests:
             on_request(request)
-            request.refusal = missing_giver(self._story, request) or self._replay(request)
-        for request in self._story.writes:
+            request.refusal = missing_giver(self._replayed, request) or self._replay(request)
+        for request in self._replayed.writes:
             if any(map(self._works_once.get, self._tokens(request))):
                 request.own_pages = [page.step.index for page in self._player.token_pages(request)]
 
@@ -41,7 +41,7 @@ class ReferenceReplay:
             player.return_to(before)
             return player.send_all([*player.token_pages(request), request])
 
-        if (refusal := player.send(request)) and not repair(self._story, player, request, again):
+        if (refusal := player.send(request)) and not repair(self._replayed, player, request, again):
             player.return_to(before)
             return str(refusal)
         request.page, request.effect = player.page_of(request), player.effect_since(before)
@@ -64,7 +64,7 @@ class ReferenceReplay:
         player.return_to(after)
 
     def _tokens(self, request: Request) -> list[Source]:
-        if request.step.index in self._story.script.account:
+        if request.step.index in self._replayed.bound.account:
             return []  # A login replaces the tokens of its session.
         pages = {page.step.index for page in self._player.token_pages(request)}
         return [

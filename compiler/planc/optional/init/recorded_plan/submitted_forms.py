@@ -24,8 +24,13 @@ from planc.optional.init.binding.steps import (
     Slot,
     Step,
 )
-from planc.optional.init.story.page_places import names_of
-from planc.optional.init.story.story import Purpose, Request, Story, words_of
+from planc.optional.init.recorded_plan.page_places import names_of
+from planc.optional.init.recorded_plan.replayed_recording import (
+    Purpose,
+    ReplayedRecording,
+    Request,
+    words_of,
+)
 from planc_runtime.plan.html_elements import Element
 from planc_runtime.plan.html_forms import controls_of, hidden_values
 
@@ -45,27 +50,27 @@ class SubmittedForm:
     """Those fields of the write."""
 
 
-def submitted_form(story: Story, write: Request) -> SubmittedForm | None:
+def submitted_form(replayed: ReplayedRecording, write: Request) -> SubmittedForm | None:
     step = write.step
     is_form = step.encoding in (Encoding.FORM, Encoding.MULTIPART, Encoding.NONE)
     if step.method != "POST" or not is_form or write.refusal:
         return None
     givers = {given.step for given in step.givens if isinstance(given.source, FormField)}
-    if any(story.request_at(index).purpose is not Purpose.READ for index in givers):
+    if any(replayed.request_at(index).purpose is not Purpose.READ for index in givers):
         return None  # Its form was the response to another write, as in a wizard.
-    earlier = reversed(story.requests[: story.requests.index(write)])
+    earlier = reversed(replayed.requests[: replayed.requests.index(write)])
     pages = [each for each in earlier if _is_page_for(each, write)][:_MAX_PAGES]
     for page in pages:
-        if found := _FormSearch(story, write, page).best():
+        if found := _FormSearch(replayed, write, page).best():
             return found
-    # A script may build the form, and take only its token from the page.
+    # JavaScript may build the form, and take only its token from the page.
     if pages and pages[0].step.index in givers and step.encoding is not Encoding.NONE:
         return SubmittedForm(pages[0])
     return None
 
 
 def _is_page_for(read: Request, write: Request) -> bool:
-    is_own = (read.user, read.step.door) == (write.user, write.step.door)
+    is_own = (read.user, read.step.entry_point) == (write.user, write.step.entry_point)
     is_page = read.page is not None and read.page.is_ok and read.page.json is None
     return is_own and is_page and read.purpose is Purpose.READ
 
@@ -73,9 +78,9 @@ def _is_page_for(read: Request, write: Request) -> bool:
 class _FormSearch:
     """It compares the page and the write of the last replay, whose values fit each other."""
 
-    def __init__(self, story: Story, write: Request, read: Request) -> None:
+    def __init__(self, replayed: ReplayedRecording, write: Request, read: Request) -> None:
         assert read.page is not None
-        self._story, self._step, self._read = story, write.step, read
+        self._replayed, self._step, self._read = replayed, write.step, read
         self._page: Page = read.page
         records = write.step.body if isinstance(write.step.body, list) else [write.step.body or {}]
         self._sent = {self._value(name): value for each in records for name, value in each.items()}
@@ -97,7 +102,7 @@ class _FormSearch:
         """Return what the last replay has sent for a part of a request."""
         origin = part.origin if isinstance(part, Slot) else Fixed(part)
         if isinstance(origin, Given):
-            page = self._story.request_at(origin.step).page
+            page = self._replayed.request_at(origin.step).page
             return str(page and page.read(origin.source, {}))
         if isinstance(origin, Credential):
             return origin.recorded
@@ -132,7 +137,7 @@ class _FormSearch:
 
     def _is_unchanged(self, sent: object, value: object) -> bool:
         if not (isinstance(sent, Slot) and isinstance(value, str)):
-            return sent is None and value == ""  # A script may omit an empty field.
+            return sent is None and value == ""  # JavaScript may omit an empty field.
         if not isinstance(given := sent.origin, Given):
             return value in (sent.recorded, self._value(sent))
         if isinstance(given.source, JarCookie):
@@ -143,7 +148,7 @@ class _FormSearch:
         return value == self._value(sent) or len(value) >= 2 * LONG
 
     def _selectors(self, form: Element) -> Iterator[str]:
-        private = self._story.private_words
+        private = self._replayed.private_words
         yield from (each for each in names_of(form, private) if "." not in each)
         path = self._step.path
         start = "".join(f"/{each}" for each in takewhile(_is_route, path))
@@ -168,7 +173,7 @@ class _FormSearch:
         candidates = pressed or unnamed or buttons
         labels = set(map(_label, candidates))
         label = labels.pop() if len(labels) == 1 else ""
-        return label if self._story.private_words.isdisjoint(words_of(label)) else ""
+        return label if self._replayed.private_words.isdisjoint(words_of(label)) else ""
 
     def _was_pressed(self, button: Element) -> bool:
         sent = self._sent.get(button.attributes.get("name", ""))

@@ -1,4 +1,4 @@
-"""The stack against which a story is replayed: its ports, and the states of its tables."""
+"""The stack against which a recording is replayed: its ports, and the states of its tables."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
-from planc.optional.init.recording.exchanges import Answer, Door, SentRequest
+from planc.optional.init.recording.exchanges import Answer, EntryPoint, SentRequest
 from planc.optional.init.recording.live_recording import await_answers
 from planc.optional.init.recording.plan_client import send_to
 from planc.optional.init.starting.held_stack import first_node, service_of
@@ -59,12 +59,12 @@ class RunningStack:
     def __init__(self, cluster: HeldCluster, stack: Stack) -> None:
         self._cluster, self._stack = cluster, stack
 
-    def send(self, door: Door, request: SentRequest) -> Answer:
+    def send(self, entry_point: EntryPoint, request: SentRequest) -> Answer:
         self._cluster.poll()
-        if (node := first_node(self._cluster, door.service)) is None:
+        if (node := first_node(self._cluster, entry_point.service)) is None:
             return Answer(0)
-        port = self._cluster.forward(node, door.port)
-        answer = send_to(LOOPBACK, replace(door, port=port), request)
+        port = self._cluster.forward(node, entry_point.port)
+        answer = send_to(LOOPBACK, replace(entry_point, port=port), request)
         if not answer.status and not has_containers(self._stack):
             # A made-up value may crash a service, which has no restart policy at its first start.
             self._cluster.revive()

@@ -11,20 +11,23 @@ from itertools import islice
 from planc.optional.init.binding.missing_origins import propose_missing_origins, spare_headers
 from planc.optional.init.binding.replay import Refusal
 from planc.optional.init.binding.steps import Fixed, Given, Pieces, RelativeDate
-from planc.optional.init.story.player import Player
-from planc.optional.init.story.story import Request, Story
+from planc.optional.init.recorded_plan.player import Player
+from planc.optional.init.recorded_plan.replayed_recording import ReplayedRecording, Request
 
 _MAX_REPAIRS = 12
 _Repair = Callable[[ExitStack], None]
-"""Changes a story, and registers how to undo that."""
+"""Changes a recording, and registers how to undo that."""
 
 
 def repair(
-    story: Story, player: Player, request: Request, attempt: Callable[[], Refusal | None]
+    replayed: ReplayedRecording,
+    player: Player,
+    request: Request,
+    attempt: Callable[[], Refusal | None],
 ) -> bool:
     """Keep the first change with which an attempt succeeds, and return whether there is one."""
     propose_missing_origins(player.replayer, request.step)
-    for change in islice(_repairs(story, player, request), _MAX_REPAIRS):
+    for change in islice(_repairs(replayed, player, request), _MAX_REPAIRS):
         with ExitStack() as undo:
             change(undo)
             if attempt() is None:
@@ -33,12 +36,15 @@ def repair(
     return False
 
 
-def _repairs(story: Story, player: Player, request: Request) -> Iterator[_Repair]:
-    step, working = request.step, {each.step.index for each in story.requests if not each.refusal}
+def _repairs(replayed: ReplayedRecording, player: Player, request: Request) -> Iterator[_Repair]:
+    step, working = (
+        request.step,
+        {each.step.index for each in replayed.requests if not each.refusal},
+    )
     if step.spare_cookies and "cookie" not in step.headers:
-        yield partial(_add_headers, story, request, {"cookie": step.spare_cookies})
+        yield partial(_add_headers, replayed, request, {"cookie": step.spare_cookies})
     for headers in spare_headers(player.replayer, step):
-        yield partial(_add_headers, story, request, headers)
+        yield partial(_add_headers, replayed, request, headers)
     yield partial(_wait, request)
     for slot in step.slots:
         is_computed = isinstance(slot.origin, Given | RelativeDate)
@@ -53,9 +59,11 @@ def _wait(request: Request, undo: ExitStack) -> None:
     request.must_wait = True
 
 
-def _add_headers(story: Story, first: Request, headers: dict[str, Pieces], undo: ExitStack) -> None:
-    for request in story.requests[story.requests.index(first) :]:
-        if (request.user, request.step.door) == (first.user, first.step.door):
+def _add_headers(
+    replayed: ReplayedRecording, first: Request, headers: dict[str, Pieces], undo: ExitStack
+) -> None:
+    for request in replayed.requests[replayed.requests.index(first) :]:
+        if (request.user, request.step.entry_point) == (first.user, first.step.entry_point):
             undo.callback(setattr, request.step, "headers", request.step.headers)
             # Each request decides by itself whether it needs a recorded value.
             request.step.headers = deepcopy(headers) | request.step.headers

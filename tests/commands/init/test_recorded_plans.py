@@ -20,15 +20,15 @@ from tests.commands.init.test_recorded_values import keys_of, recorded
 
 from planc.optional.init.binding.steps import Fixed, Slot
 from planc.optional.init.project_files import stack_project
+from planc.optional.init.recorded_plan.dates import relative_date
+from planc.optional.init.recorded_plan.plan_printer import RecordedPlan
+from planc.optional.init.recorded_plan.replayed_recording import Purpose, ReplayedRecording, Request
+from planc.optional.init.recorded_plan.replays import _find_purposes, replay_recording
+from planc.optional.init.recorded_plan.running_stack import Stores, Touch
+from planc.optional.init.recorded_plan.slow_jobs import find_slow_jobs
+from planc.optional.init.recorded_plan_files import RecordedPlanFiles
 from planc.optional.init.recording.exchanges import Recording
 from planc.optional.init.recording.kept_recording import KeptRecording
-from planc.optional.init.story.dates import relative_date
-from planc.optional.init.story.running_stack import Stores, Touch
-from planc.optional.init.story.slow_jobs import find_slow_jobs
-from planc.optional.init.story.story import Purpose, Request, Story
-from planc.optional.init.story.story_plan import StoryPlan
-from planc.optional.init.story.telling import _find_purposes, tell
-from planc.optional.init.story_files import StoryFiles
 from planc_formats.optional.compose.loader import load_stack
 from planc_runtime.plan.dates import date_after
 
@@ -92,11 +92,13 @@ class InProcess:
         return Stores(has_tables=True)
 
 
-def replayed(exchanges, application=None, *, restores=True):
+def replayed_plan(exchanges, application=None, *, restores=True):
     """Return a plan, and its text with its summary. The plan has been compiled."""
     stack = InProcess(application or Shop())
-    story = tell(Recording(exchanges), stack, stack.save() if restores else None, {}, print)
-    plan = StoryPlan(story, load_stack(".", ["compose.yaml"]), [], [], {})
+    replayed = replay_recording(
+        Recording(exchanges), stack, stack.save() if restores else None, {}, print
+    )
+    plan = RecordedPlan(replayed, load_stack(".", ["compose.yaml"]), [], [], {})
     text = "\n".join([*files_of(plan).texts.values(), *plan.summary()])
     print(text)
     return plan, re.sub(" +", " ", text)
@@ -105,7 +107,7 @@ def replayed(exchanges, application=None, *, restores=True):
 def files_of(plan):
     project = stack_project(Path.cwd(), "compose.yaml")
     is_free = not Path(project.plan_path).exists()
-    return StoryFiles(Path.cwd(), project, plan.text(project.use), may_take_main=is_free)
+    return RecordedPlanFiles(Path.cwd(), project, plan.text(project.use), may_take_main=is_free)
 
 
 def with_key():
@@ -121,12 +123,12 @@ def test_each_write_replays_and_no_private_value_is_written(name, restores):
     use(person := Person())
     exchanges = [sanitized(each) if is_sanitized else each for each in person.exchanges]
 
-    plan, text = replayed(exchanges, restores=restores)
+    plan, text = replayed_plan(exchanges, restores=restores)
 
     writes = [
         e for e in exchanges if e.request.method != "GET" and b'"query(' not in e.request.body
     ]
-    assert (len(plan.story.writes), plan.story.refused_writes) == (len(writes), [])
+    assert (len(plan.replayed.writes), plan.replayed.refused_writes) == (len(writes), [])
     assert set(plan.variables.values()) <= {"admin", ADMIN_PASSWORD, API_KEY}
     for private in (ADMIN_PASSWORD, API_KEY, OWN_PASSWORD, r"\b[tcs]0000\w+", "milk|tester|Second"):
         assert not re.search(private, text)
@@ -145,9 +147,9 @@ def test_two_users_take_turns(style, restores):
 
     member_club.use(record, style)
 
-    plan, text = replayed(person.exchanges, club, restores=restores)
+    plan, text = replayed_plan(person.exchanges, club, restores=restores)
 
-    assert (len(plan.story.writes), plan.story.refused_writes) == (9, [])
+    assert (len(plan.replayed.writes), plan.replayed.refused_writes) == (9, [])
     assert club.one("select fan || idol from follows") == "12"
     assert club.one("select id from users where bio is not null") == 2
     assert re.findall(r"allow skipped by \w+\.(\w+)", text) == ["log_in"]
@@ -167,11 +169,11 @@ def test_a_marked_value_is_a_secret_if_it_is_needed_and_otherwise_made_up(
         marks = {"entrar": {}, "notes": {}, "note": {}} | {route: {position: mark}}
         keys = keys_of(marks) if denial else {each: [] for each in marks}
 
-        plan, text = replayed(
+        plan, text = replayed_plan(
             recorded(marks), GuardedNotes(keys, denial, limit=3), restores=restores
         )
 
-        assert plan.story.refused_writes == []
+        assert plan.replayed.refused_writes == []
         assert not shows(text, mark)
         assert not shows(text, TITLE)
         assert shows(str(plan.variables), mark) == (bool(denial) or position.startswith("basic"))
@@ -180,7 +182,7 @@ def test_a_marked_value_is_a_secret_if_it_is_needed_and_otherwise_made_up(
 def test_a_word_in_a_path_is_a_secret_if_it_is_the_only_key():
     marks = {"notes": {"path": "open-sesame"}, "note": {}}
 
-    plan, text = replayed(recorded(marks), GuardedNotes(keys_of(marks)))
+    plan, text = replayed_plan(recorded(marks), GuardedNotes(keys_of(marks)))
 
     assert list(plan.variables.values()) == ["open-sesame"]
     assert "sesame" not in text
@@ -194,9 +196,9 @@ def test_a_value_is_kept_if_only_a_later_write_needs_it():
 
     bearer(person := Person())
 
-    plan, _ = replayed(person.exchanges, WithOwner())
+    plan, _ = replayed_plan(person.exchanges, WithOwner())
 
-    assert (plan.story.refused_writes, list(plan.variables.values())) == ([], ["tester"])
+    assert (plan.replayed.refused_writes, list(plan.variables.values())) == ([], ["tester"])
 
 
 def test_a_value_is_kept_if_its_replacement_is_accepted_without_an_effect():
@@ -206,7 +208,7 @@ def test_a_value_is_kept_if_its_replacement_is_accepted_without_an_effect():
 
     (person := with_key()).api("POST", "1/boards", {"title": "My plans", "shelf": "upper"})
 
-    _, text = replayed(person.exchanges, Quiet())
+    _, text = replayed_plan(person.exchanges, Quiet())
 
     assert 'in POST /api/1/boards: shelf "upper"\n' in f"{text}\n"
 
@@ -222,7 +224,7 @@ def test_a_write_that_does_not_replay_stays_with_its_reason():
 
     bearer(person := Person())
 
-    _, text = replayed(person.exchanges, WithoutCards())
+    _, text = replayed_plan(person.exchanges, WithoutCards())
 
     assert re.search(r"# This did not replay: it got 422 .*closed.*\n.*\.create_card\(", text)
     assert re.search(r"# This did not replay: it needs .*\n.*\.delete_card\(", text)
@@ -233,7 +235,7 @@ def test_a_date_keeps_its_distance_and_a_birthday_is_made_up():
     due = f"{datetime.now(UTC) + timedelta(days=7):%Y-%m-%d}"
     (person := with_key()).api("POST", "1/boards", {"title": "x", "due": due, "born": "1987-06-23"})
 
-    plan, text = replayed(person.exchanges, shop := Shop())
+    plan, text = replayed_plan(person.exchanges, shop := Shop())
 
     assert 'due: today(7, "%Y-%m-%d"), born: "1985-01-01"' in text
     assert (shop.rows["board/1"]["due"], list(plan.variables.values())) == (due, [API_KEY])
@@ -252,7 +254,7 @@ def saved(*paths):
     person = with_key()
     for path in paths:
         person.api("POST", path, {"title": "My plans", "text": "Buy paint", "colour": "red"})
-    files = files_of(replayed(person.exchanges)[0])
+    files = files_of(replayed_plan(person.exchanges)[0])
     for path, text in files.texts.items():
         Path(path).write_text(text)
     return files
@@ -299,9 +301,9 @@ def test_a_kept_recording_is_whole_and_private():
 def test_a_reason_has_no_private_part_of_a_path():
     marks = {"notes": {"path": (key := "kq83Hd7sLw02mZx5")}, "note": {}}
 
-    plan, text = replayed(recorded(marks), GuardedNotes({"notes": ["another"], "note": []}))
+    plan, text = replayed_plan(recorded(marks), GuardedNotes({"notes": ["another"], "note": []}))
 
-    assert plan.story.requests[-1].refusal == "it needs the response to POST /notes/***"
+    assert plan.replayed.requests[-1].refusal == "it needs the response to POST /notes/***"
     assert key not in text
 
 
@@ -323,7 +325,7 @@ def pinned(**fields):
     person.api("POST", "1/boards", {"title": "My plans"})
     person.api("POST", "1/boards/1/cards", {"text": "Buy paint", "colour": "red"})
     person.api("POST", "1/pins", {"count": 1, "target": 1, "wall_id": 1, **fields})
-    return replayed(person.exchanges, WithPins())[1]
+    return replayed_plan(person.exchanges, WithPins())[1]
 
 
 def test_equal_ids_get_their_true_origins_whatever_their_names():
@@ -349,7 +351,7 @@ def with_parcel(fields):
     person.api("POST", "1/boards", {"title": "My plans"})
     person.api("POST", "1/boards/1/cards", {"text": "Buy paint", "colour": "red"})
     person.api("POST", "1/parcels", fields)
-    return replayed(person.exchanges, WithParcels())[1]
+    return replayed_plan(person.exchanges, WithParcels())[1]
 
 
 def test_the_outer_field_says_which_of_two_equal_ids_is_meant():
@@ -393,7 +395,7 @@ def test_a_request_that_redirects_with_307_is_a_write_if_it_changes_a_table(meth
     person.api("POST", "1/boards", {"title": "My plans"})
     person(method, "/boards/1/vote")
 
-    _, text = replayed(person.exchanges, Redirecting())
+    _, text = replayed_plan(person.exchanges, Redirecting())
 
     assert re.search(rf"{method} /boards/{{id}}/vote \(.*\) changes rows", text)
     assert "ok on 307" in text
@@ -429,10 +431,10 @@ def test_only_the_writes_that_a_load_checks_are_left_to_it():
             return Stores()
 
     bearer(person := Person())
-    story = tell(Recording(person.exchanges), InMemory(Shop()), None, {}, print)
-    plan = StoryPlan(story, load_stack(".", ["compose.yaml"]), [], [], {})
+    replayed = replay_recording(Recording(person.exchanges), InMemory(Shop()), None, {}, print)
+    plan = RecordedPlan(replayed, load_stack(".", ["compose.yaml"]), [], [], {})
 
-    untested = plan.leave_to_load([e.step for e in story.writes if e.step.method != "DELETE"])
+    untested = plan.leave_to_load([e.step for e in replayed.writes if e.step.method != "DELETE"])
 
     allowances = re.findall(r"allow (?:untested by )?(\S+)", plan.text('use "compose.yaml"'))
     assert untested == ["web_client.delete_card"]
@@ -442,13 +444,13 @@ def test_only_the_writes_that_a_load_checks_are_left_to_it():
 
 def test_the_load_of_one_action_excuses_no_other_action_at_its_path():
     bearer(person := Person())
-    story = replayed(person.exchanges)[0].story
-    story.stores = Stores()
-    write = story.writes[-1]
+    replayed = replayed_plan(person.exchanges)[0].replayed
+    replayed.stores = Stores()
+    write = replayed.writes[-1]
     write.effect, other = frozenset(), copy.copy(write.step)
     for step, action in ((write.step, "archive"), (other, "expand")):
         step.query = [("action=", Slot("action", action, [Fixed(action)], is_choice=True))]
-    plan = StoryPlan(story, load_stack(".", ["compose.yaml"]), [], [], {})
+    plan = RecordedPlan(replayed, load_stack(".", ["compose.yaml"]), [], [], {})
 
     assert plan.leave_to_load([other]) == ["web_client.archive_row"]
     assert plan.leave_to_load([write.step]) == []
@@ -461,8 +463,8 @@ def test_without_sql_each_allowance_has_a_table_and_so_accepts_no_refusal():
 
     bearer(person := Person())
     stack = WithDocuments(Shop())
-    story = tell(Recording(person.exchanges), stack, stack.save(), {}, print)
-    plan = StoryPlan(story, load_stack(".", ["compose.yaml"]), [], [], {})
+    replayed = replay_recording(Recording(person.exchanges), stack, stack.save(), {}, print)
+    plan = RecordedPlan(replayed, load_stack(".", ["compose.yaml"]), [], [], {})
 
     lines = re.findall("allow untested .*", files_of(plan).texts["plans/stack.plan"])
     assert len(lines) == 5
@@ -480,7 +482,7 @@ def test_the_secret_name_of_an_account_is_in_no_path():
     person.headers["authorization"] = f"Basic {login}"
     person.api("POST", "admin/1/boards", {"title": "My plans"})
 
-    _, text = replayed(person.exchanges, ByOwner())
+    _, text = replayed_plan(person.exchanges, ByOwner())
 
     assert 'POST "/api/{env.RECORDED_USER}/1/boards"' in text
     assert "admin" not in text
@@ -504,7 +506,8 @@ def test_a_link_that_logs_in_is_declared_a_write_only_for_a_new_record(
     link.effect = {Touch("users", of_user, ""), Touch("sessions", of_session, "")}
 
     _find_purposes(
-        Story(MagicMock(), [sign_up, link], [], Stores(session_tables=["sessions"])), MagicMock()
+        ReplayedRecording(MagicMock(), [sign_up, link], [], Stores(session_tables=["sessions"])),
+        MagicMock(),
     )
 
     assert link.purpose is purpose
@@ -531,9 +534,9 @@ def test_the_job_of_a_write_is_not_taken_for_the_effect_of_a_read():
     person.api("POST", "1/boards", {"title": "My garden"})
     person.api("GET", "1/boards/1")
 
-    plan, _ = replayed(person.exchanges, BusyShop())
+    plan, _ = replayed_plan(person.exchanges, BusyShop())
 
-    assert plan.story.requests[1].effect == {Touch("views", "", "")}
+    assert plan.replayed.requests[1].effect == {Touch("views", "", "")}
 
 
 @pytest.mark.parametrize(("delay", "lines"), [(7.0, 1), (0.3, 0)])
@@ -551,9 +554,9 @@ def test_a_slow_job_gets_its_line(monkeypatch, delay, lines):
     use, *_ = next(iter(CASES.values()))
     use(person := Person())
 
-    plan, text = replayed(person.exchanges)
+    plan, text = replayed_plan(person.exchanges)
 
-    writes = [each for each in plan.story.requests if each.purpose is Purpose.WRITE]
+    writes = [each for each in plan.replayed.requests if each.purpose is Purpose.WRITE]
     assert len(re.findall(r'expect job by \S+ in "receipts" within 20s', text)) == lines
     assert [each for each in writes if each.slow_jobs] == writes[1 : 1 + lines]
     assert len(followed) == 2 * lines

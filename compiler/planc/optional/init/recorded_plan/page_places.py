@@ -22,10 +22,10 @@ from planc.optional.init.binding.steps import (
     Slot,
     TextPart,
 )
+from planc.optional.init.recorded_plan.replayed_recording import ReplayedRecording, words_of
+from planc.optional.init.recorded_plan.value_places import patterns_for
 from planc.optional.init.recording.exchanges import Answer
 from planc.optional.init.recording.survey.request_templates import leaves
-from planc.optional.init.story.story import Story, words_of
-from planc.optional.init.story.value_places import patterns_for
 from planc_runtime.plan.html_elements import Document, Element
 
 _MARK = "9081726354"
@@ -36,16 +36,18 @@ _STABLE_NAME = re.compile(r"[A-Za-z_-]+")
 _MAX_HOLDERS, _MAX_ANCESTORS, _MAX_PATTERNS = 3, 4, 3
 
 
-def find_places(story: Story) -> bool:
+def find_places(replayed: ReplayedRecording) -> bool:
     """Give the values that come from markup a place, if they have one. Return whether any has."""
-    made_up = (slot.origin.value for slot in story.script.slots if isinstance(slot.origin, MadeUp))
-    typed = story.private_words.union(*map(words_of, made_up))
+    made_up = (
+        slot.origin.value for slot in replayed.bound.slots if isinstance(slot.origin, MadeUp)
+    )
+    typed = replayed.private_words.union(*map(words_of, made_up))
     places: dict[Given, Given | None] = {}
-    for slot in (slot for request in story.requests for slot in request.step.slots):
+    for slot in (slot for request in replayed.requests for slot in request.step.slots):
         if not (isinstance(given := slot.origin, Given) and _needs_place(given)):
             continue
         if given not in places:
-            places[given] = _place_of(story, slot, given, typed)
+            places[given] = _place_of(replayed, slot, given, typed)
         if place := places[given]:
             slot.options = [place]
     return any(places.values())
@@ -59,18 +61,20 @@ def _needs_place(given: Given) -> bool:
     return isinstance(source, FormField) and bool(source.form)
 
 
-def _place_of(story: Story, slot: Slot, given: Given, typed: set[str]) -> Given | None:
+def _place_of(
+    replayed: ReplayedRecording, slot: Slot, given: Given, typed: set[str]
+) -> Given | None:
     """Return the first place that has the value in the last replay, and also in the recording."""
-    page, source = story.request_at(given.step).page, given.source
+    page, source = replayed.request_at(given.step).page, given.source
     if page is None or not (value := page.read(source, {})):
         return None
-    label = _label_of(story, given)
+    label = _label_of(replayed, given)
     if isinstance(source, TextPart) and source.label and not label:
         return None  # The text is a secret.
     is_last = isinstance(source, TextPart) and source.is_last
     marked, mark = _marked(page, given, value)
     search = _Search(page, marked, value, mark, label, is_last, typed)
-    recorded = Page(story.script.steps[given.step].answer)
+    recorded = Page(replayed.bound.steps[given.step].answer)
     for place in search.in_html() if page.json is None else search.in_json():
         # The recording has another label.
         if label or not recorded.text or str(recorded.read(place, {})) == str(slot.recorded):
@@ -135,12 +139,12 @@ def _marked(page: Page, given: Given, value: str) -> tuple[Page, str]:
     return Page(Answer(page.status, (), page.text[:start] + _MARK + page.text[end:])), _MARK
 
 
-def _label_of(story: Story, given: Given) -> str:
+def _label_of(replayed: ReplayedRecording, given: Given) -> str:
     """Return the text that was typed for the record which a value belongs to."""
     source = given.source
     if not (isinstance(source, TextPart) and source.label):
         return ""
-    origins = (slot.origin for slot in story.script.slots if slot.recorded == source.label)
+    origins = (slot.origin for slot in replayed.bound.slots if slot.recorded == source.label)
     return next((" ".join(str(e.value).split()) for e in origins if isinstance(e, Fixed)), "")
 
 

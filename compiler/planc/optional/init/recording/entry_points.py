@@ -13,7 +13,7 @@ from dataclasses import dataclass, replace
 
 from planc.errors import UsageError
 from planc.optional.init.recording.bodies import media_type
-from planc.optional.init.recording.exchanges import Door, header
+from planc.optional.init.recording.exchanges import EntryPoint, header
 from planc.optional.init.recording.survey.api_discovery import is_database, published_entries
 from planc.optional.init.recording.traffic_filter import Captured, Origin
 from planc.optional.init.starting.stack_facts import long_running
@@ -24,7 +24,7 @@ _LOCALHOST = "localhost"
 
 
 @dataclass(frozen=True)
-class Entrance:
+class ServicePort:
     service: str
     port: int
     published: tuple[int, ...] = ()
@@ -32,27 +32,27 @@ class Entrance:
     routed_host: str = ""
     """The name under which a proxy that is left out would send requests here."""
 
-    def door(self, name: str = _LOCALHOST) -> Door:
-        """Return the door for requests that reach the published port under a name."""
+    def entry_point(self, name: str = _LOCALHOST) -> EntryPoint:
+        """Return the entry point for requests that reach the published port under a name."""
         host = self.routed_host or str(Origin(name, next(iter(self.published), 80)))
-        return Door(self.service, self.port, host)
+        return EntryPoint(self.service, self.port, host)
 
 
-def entrances(stack: Stack) -> list[Entrance]:
+def service_ports(stack: Stack) -> list[ServicePort]:
     """Return the ports that may serve HTTP, the likeliest first. Raises UsageError if none."""
     services, found = long_running(stack), []
     for entry in published_entries(stack, services):
         settings = stack.services[entry.service].settings
         if settings.get("network_mode") == "host":
             ports = [entry.port] if entry.port else _named_ports(stack, entry.service)
-            found += [Entrance(entry.service, port, (port,)) for port in ports]
+            found += [ServicePort(entry.service, port, (port,)) for port in ports]
             continue
         port = entry.port or next(iter(_named_ports(stack, entry.service)), 80)
         published = published_ports(stack.services[entry.service], port)
         is_routed = entry.host != _LOCALHOST and not published
-        found.append(Entrance(entry.service, port, published, entry.host * is_routed))
+        found.append(ServicePort(entry.service, port, published, entry.host * is_routed))
     found = found or [
-        Entrance(name, port)
+        ServicePort(name, port)
         for name in services
         if not is_database(stack.services[name])
         for port in _named_ports(stack, name)
@@ -79,40 +79,43 @@ def _named_ports(stack: Stack, service: str) -> list[int]:
     return [each for each in ports if WELL_KNOWN_NAMES.get(each, "http") == "http"]
 
 
-class DoorFinder:
-    """Assigns doors to the origins of HAR files. Raises UsageError."""
+class EntryPointFinder:
+    """Assigns entry points to the origins of HAR files. Raises UsageError."""
 
     def __init__(self, stack: Stack) -> None:
-        self._stack, self._entrances = stack, entrances(stack)
-        self._doors: dict[Entrance, Door] = {}
+        self._stack, self._service_ports = stack, service_ports(stack)
+        self._entry_points: dict[ServicePort, EntryPoint] = {}
 
-    def published(self, origin: Origin) -> Door | None:
-        """Return the door of an origin that is an address of the stack itself."""
-        for each in self._entrances:
+    def published(self, origin: Origin) -> EntryPoint | None:
+        """Return the entry point of an origin that is an address of the stack itself."""
+        for each in self._service_ports:
             if origin.host == each.routed_host:
-                return self._door(each)
+                return self._entry_point(each)
             if origin.is_loopback and origin.port in each.published:
-                return self._door(each, origin.host)
+                return self._entry_point(each, origin.host)
         return None
 
-    def routed(self, seen: Captured) -> tuple[Captured, Door] | None:
-        """Return a request as a proxy that is left out would forward it, with its door."""
+    def routed(self, seen: Captured) -> tuple[Captured, EntryPoint] | None:
+        """Return a request as a proxy that is left out would forward it, with its entry point."""
         target, origin = seen.request.target, seen.origin
         is_proxy = origin.is_loopback and origin.port in (80, 443)
         routes = self._stack.routes if self._stack.proxies else []
         for route in sorted(routes, key=lambda each: (-len(each.public_path), not each.host)):
             is_host = route.host == origin.host if route.host else is_proxy
             if is_host and target.startswith(route.public_path):
-                for each in self._entrances:
+                for each in self._service_ports:
                     if each.service == route.service and route.port in (None, each.port):
                         rest = target.removeprefix(route.public_path.rstrip("/"))
                         path = "/" + (route.path.rstrip("/") + rest).removeprefix("/")
                         request = replace(seen.request, target=path)
-                        return replace(seen, request=request), self._door(each)
+                        return replace(seen, request=request), self._entry_point(each)
         return None
 
-    def assumed(self, traffic: Sequence[Captured], known: Sequence[Captured]) -> dict[Origin, Door]:
-        """Return doors for the application's origins in traffic that did not go to the stack.
+    def assumed(
+        self, traffic: Sequence[Captured], known: Sequence[Captured]
+    ) -> dict[Origin, EntryPoint]:
+        """Return entry points for the application's origins in traffic that did not go to the
+        stack.
 
         `known` is the traffic that did. Neither has assets.
         """
@@ -123,33 +126,33 @@ class DoorFinder:
         if not traffic:
             return {}
         main = _main_origin(traffic)
-        doors = {
-            origin: self._door(named)
+        entry_points = {
+            origin: self._entry_point(named)
             for origin in dict.fromkeys(each.origin for each in traffic)
             if _site(origin) == _site(main) and (named := self._named(origin))
         }
-        if main not in doors:
+        if main not in entry_points:
             is_api = not any(_is_page(each) for each in traffic if each.origin == main)
             # A front end would not answer the requests of an API.
-            best = max(self._entrances, key=lambda each: is_api and self._has_store(each))
-            doors[main] = self._door(best)
-        return doors
+            best = max(self._service_ports, key=lambda each: is_api and self._has_store(each))
+            entry_points[main] = self._entry_point(best)
+        return entry_points
 
-    def _named(self, origin: Origin) -> Entrance | None:
-        """Return the entrance that an origin names, as `api.example.com` names the service api."""
+    def _named(self, origin: Origin) -> ServicePort | None:
+        """Return the port that an origin names, as `api.example.com` names the service api."""
         label = origin.host.partition(".")[0]
-        named = [each for each in self._entrances if each.service == label]
+        named = [each for each in self._service_ports if each.service == label]
         return max(named, key=lambda each: each.port == origin.port, default=None)
 
-    def _has_store(self, entrance: Entrance) -> bool:
+    def _has_store(self, service_port: ServicePort) -> bool:
         services = self._stack.services
-        needed = services[entrance.service].dependencies
-        is_own = "build" in services[entrance.service].settings
-        has_own = any("build" in services[each.service].settings for each in self._entrances)
+        needed = services[service_port.service].dependencies
+        is_own = "build" in services[service_port.service].settings
+        has_own = any("build" in services[each.service].settings for each in self._service_ports)
         return is_own == has_own and any(is_database(services[e]) for e in needed if e in services)
 
-    def _door(self, entrance: Entrance, name: str = _LOCALHOST) -> Door:
-        return self._doors.setdefault(entrance, entrance.door(name))
+    def _entry_point(self, service_port: ServicePort, name: str = _LOCALHOST) -> EntryPoint:
+        return self._entry_points.setdefault(service_port, service_port.entry_point(name))
 
 
 def _main_origin(traffic: Sequence[Captured]) -> Origin:

@@ -14,8 +14,12 @@ from planc.optional.init.binding.nouns import ID, USER
 from planc.optional.init.binding.replay import Refusal
 from planc.optional.init.binding.shapes import is_plain, is_trivial
 from planc.optional.init.binding.steps import Credential, Fixed, MadeUp, Slot, slots_of
+from planc.optional.init.recorded_plan.replayed_recording import (
+    ReplayedRecording,
+    Request,
+    words_of,
+)
 from planc.optional.init.recording.survey.request_templates import UUID
-from planc.optional.init.story.story import Request, Story, words_of
 from planc_host.secret_variables import PASSWORD_FIELD, SECRET_FIELD
 
 Values = dict[str, list[Slot]]
@@ -28,10 +32,10 @@ def is_free_text(value: str) -> bool:
 
 
 class PrivateValues:
-    def __init__(self, story: Story, credentials: Credentials) -> None:
-        self._story, self._credentials = story, credentials
+    def __init__(self, replayed: ReplayedRecording, credentials: Credentials) -> None:
+        self._replayed, self._credentials = replayed, credentials
         self._like = MadeUpValues().like
-        slots = (slot for slot in story.script.slots if PASSWORD_FIELD.search(slot.name))
+        slots = (slot for slot in replayed.bound.slots if PASSWORD_FIELD.search(slot.name))
         texts = (slot.recorded for slot in slots if isinstance(slot.origin, Credential))
         self._passwords = list(dict.fromkeys(text for text in texts if not text.isdigit()))
         self._remaining: set[tuple[str, str]] = set()
@@ -48,7 +52,7 @@ class PrivateValues:
         """Return the values of a request that need a replay, and decide on the others."""
         step, made_up = request.step, self.made_up_in(earlier)
         typed_words = {word for value in made_up for word in words_of(value)}
-        is_login = step.index in self._story.script.logins
+        is_login = step.index in self._replayed.bound.logins
         found: Values = {}
         for slot in step.slots:
             value = str(slot.recorded)
@@ -109,25 +113,25 @@ class PrivateValues:
 
     def _may_remain(self, slot: Slot, refusal: Refusal | None) -> bool:
         """A wrong key may also get 400 or 404, so only an id or a word of the application may."""
-        value, script = str(slot.recorded), self._story.script
-        step = next(step for step in script.steps if slot in step.slots)
+        value, bound = str(slot.recorded), self._replayed.bound
+        step = next(step for step in bound.steps if slot in step.slots)
         is_in_path = slot in slots_of(step.path)
         if slot.is_choice:
             return True
         if is_in_path and is_plain(value):
-            return bool(script.account) or not (refusal and refusal.is_denial)
+            return bool(bound.account) or not (refusal and refusal.is_denial)
         is_key = SECRET_FIELD.search(slot.name) or slot.name.lower().endswith("key")
         if refusal is None or is_key or value in self._credentials.found:
             return False
         if refusal.reveals(slot):
             return True
-        if refusal.is_denial or step.index in script.account:
+        if refusal.is_denial or step.index in bound.account:
             return False
         is_id = ID.fullmatch(slot.name) and slot.name.lower().rstrip("s").endswith("id")
         if is_id and (value.isdigit() or UUID.fullmatch(value)):
             return True
         # A response repeats the member of an enumeration, but not a passphrase.
-        is_shown = any(value in (step.answer.text or "") for step in script.steps)
+        is_shown = any(value in (step.answer.text or "") for step in bound.steps)
         return is_plain(value) and (is_shown or len(value) < LONG or "/" in value)
 
     def _make_secret(self, slot: Slot) -> None:
@@ -137,17 +141,17 @@ class PrivateValues:
     def finish(self) -> None:
         """Take as secrets the values on which no replay has decided, and those that have one."""
         secrets = [each for each in self._secrets if len(each) >= LONG or not is_plain(each)]
-        for slot in (slot for request in self._story.requests for slot in request.step.slots):
+        for slot in (slot for request in self._replayed.requests for slot in request.step.slots):
             value = str(slot.recorded)
             is_public = (slot.is_choice or is_trivial(value)) and not occurs_in(value, secrets)
             if slot.origin == Fixed(slot.recorded) and not is_public:
                 self._make_secret(slot)
         self._hide_secrets_in_paths()
-        self._story.script.credentials = list(self._credentials.found.values())
+        self._replayed.bound.credentials = list(self._credentials.found.values())
 
     def _hide_secrets_in_paths(self) -> None:
         """The name of an account may be in a path. A route such as `/admin/` begins with it."""
-        steps = self._story.script.steps
+        steps = self._replayed.bound.steps
         secrets = self._secrets.difference(step.path[0] for step in steps)
         for step in steps:
             for at, part in enumerate(step.path):

@@ -11,30 +11,35 @@ from contextlib import ExitStack
 
 from planc.optional.init.binding.shapes import shape_of
 from planc.optional.init.binding.steps import Given, MadeUp, Slot, TextPart, Unique
+from planc.optional.init.recorded_plan.player import Moment, Player
+from planc.optional.init.recorded_plan.replayed_recording import (
+    Purpose,
+    ReplayedRecording,
+    Request,
+    words_of,
+)
+from planc.optional.init.recorded_plan.running_stack import Effect
 from planc.optional.init.recording.survey.request_templates import NUMBER
-from planc.optional.init.story.player import Moment, Player
-from planc.optional.init.story.running_stack import Effect
-from planc.optional.init.story.story import Purpose, Request, Story, words_of
 from planc_host.secret_variables import PASSWORD_FIELD
 
 _MAX_SINGLES = 3
 
 
 def varied_texts(
-    story: Story, player: Player, ends: Mapping[Request, Moment]
+    replayed: ReplayedRecording, player: Player, ends: Mapping[Request, Moment]
 ) -> dict[Slot, Unique]:
     """`ends` has the moment after each write. Raises NotRestored."""
     found: dict[object, Unique] = {}
     for request, end in ends.items():
         is_account = any(PASSWORD_FIELD.search(slot.name) for slot in request.step.body_slots)
         if request.purpose is Purpose.WRITE and request.effect and not is_account:
-            found |= _needed_variants(story, player, request, end)
-    made_up = (slot for slot in story.script.slots if isinstance(slot.origin, MadeUp))
+            found |= _needed_variants(replayed, player, request, end)
+    made_up = (slot for slot in replayed.bound.slots if isinstance(slot.origin, MadeUp))
     return {slot: found[slot.recorded] for slot in made_up if slot.recorded in found}
 
 
 def _needed_variants(
-    story: Story, player: Player, request: Request, end: Moment
+    replayed: ReplayedRecording, player: Player, request: Request, end: Moment
 ) -> dict[object, Unique]:
     """Return the variants with which a repetition does more than one with the same texts."""
 
@@ -44,10 +49,10 @@ def _needed_variants(
             for slot in request.step.slots:
                 if slot.recorded in variants and isinstance(slot.origin, MadeUp):
                     slot.try_out(variants[slot.recorded], undo)
-            refusal = player.send_all([*map(story.request_at, request.own_pages), request])
+            refusal = player.send_all([*map(replayed.request_at, request.own_pages), request])
         return frozenset() if refusal else request.effect & player.effect_since(end)
 
-    variants = dict(_possible_variants(story, request))
+    variants = dict(_possible_variants(replayed, request))
     if not variants or (unvaried := effect_with({})) == request.effect:
         return {}
     singles = [{text: variant} for text, variant in variants.items() if len(variants) > 1]
@@ -55,11 +60,13 @@ def _needed_variants(
     return next((choice for choice in choices if effect_with(choice) > unvaried), {})
 
 
-def _possible_variants(story: Story, request: Request) -> Iterator[tuple[object, Unique]]:
+def _possible_variants(
+    replayed: ReplayedRecording, request: Request
+) -> Iterator[tuple[object, Unique]]:
     """Yield the recorded texts that a request is the first to send, each with its template."""
-    step, steps = request.step, story.script.steps
+    step, steps = request.step, replayed.bound.steps
     earlier = {slot.recorded for other in steps[: step.index] for slot in other.slots}
-    origins = (slot.origin for slot in story.script.slots)
+    origins = (slot.origin for slot in replayed.bound.slots)
     sources = (origin.source for origin in origins if isinstance(origin, Given))
     labels = {source.label for source in sources if isinstance(source, TextPart)}
     for slot in step.slots:
@@ -69,15 +76,15 @@ def _possible_variants(story: Story, request: Request) -> Iterator[tuple[object,
         shape = shape_of(origin.value) if isinstance(origin.value, str) else None
         # A pattern that finds an id beside the text must still match.
         keeps_label = slot.recorded not in labels or shape == f"{origin.value}{NUMBER}"
-        if shape and keeps_label and not _is_referred_to(story, slot):
+        if shape and keeps_label and not _is_referred_to(replayed, slot):
             yield slot.recorded, Unique(step.index, shape)
 
 
-def _is_referred_to(story: Story, slot: Slot) -> bool:
+def _is_referred_to(replayed: ReplayedRecording, slot: Slot) -> bool:
     """Return whether a text is also sent in a path or in another form, such as its slug."""
     assert isinstance(slot.origin, MadeUp)
     words = words_of(slot.origin.value)
-    for step in story.script.steps:
+    for step in replayed.bound.steps:
         if any(words & words_of(part) for part in step.path if isinstance(part, str)):
             return True
         others = (other.recorded for other in step.slots if isinstance(other.origin, MadeUp))

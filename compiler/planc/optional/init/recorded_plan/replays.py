@@ -1,4 +1,4 @@
-"""The making of a story from a recording, by replays against a stack that is running."""
+"""The replays of a recording against a running stack, which show what each request needs."""
 
 from __future__ import annotations
 
@@ -21,78 +21,87 @@ from planc.optional.init.binding.steps import (
     as_constant,
     slots_of,
 )
+from planc.optional.init.recorded_plan.actions import in_actions
+from planc.optional.init.recorded_plan.first_draft import first_draft
+from planc.optional.init.recorded_plan.id_replay import IdReplay
+from planc.optional.init.recorded_plan.made_up_replay import MadeUpReplay
+from planc.optional.init.recorded_plan.player import Moment, Player
+from planc.optional.init.recorded_plan.private_values import PrivateValues
+from planc.optional.init.recorded_plan.reference_replay import ReferenceReplay
+from planc.optional.init.recorded_plan.replayed_recording import (
+    Purpose,
+    ReplayedRecording,
+    Request,
+    words_of,
+)
+from planc.optional.init.recorded_plan.running_stack import RunningStack
+from planc.optional.init.recorded_plan.slow_jobs import find_slow_jobs
+from planc.optional.init.recorded_plan.varied_texts import varied_texts
 from planc.optional.init.recording.exchanges import REDIRECTS, Recording
-from planc.optional.init.story.actions import in_actions
-from planc.optional.init.story.first_draft import first_draft
-from planc.optional.init.story.id_replay import IdReplay
-from planc.optional.init.story.made_up_replay import MadeUpReplay
-from planc.optional.init.story.player import Moment, Player
-from planc.optional.init.story.private_values import PrivateValues
-from planc.optional.init.story.reference_replay import ReferenceReplay
-from planc.optional.init.story.running_stack import RunningStack
-from planc.optional.init.story.slow_jobs import find_slow_jobs
-from planc.optional.init.story.story import Purpose, Request, Story, words_of
-from planc.optional.init.story.varied_texts import varied_texts
 from planc_host.secret_variables import PASSWORD_FIELD, SECRET_FIELD
 
 
-def tell(
+def replay_recording(
     recording: Recording,
     stack: RunningStack,
     first_state: int | None,
     variables: dict[str, str],
     show: Callable[[str], None],
-) -> Story:
+) -> ReplayedRecording:
     """Replay from `first_state`, or else only once, on a stack that must be unused.
 
     `variables` are the secrets of earlier recordings. Raises NotRestored.
     """
     credentials = Credentials(dict(variables))
-    story = first_draft(recording, credentials)
-    player, values = Player(story, stack), PrivateValues(story, credentials)
+    replayed = first_draft(recording, credentials)
+    player, values = Player(replayed, stack), PrivateValues(replayed, credentials)
     if recording.is_guessed:
-        _publish(story)
+        _publish(replayed)
     start = None if first_state is None else Moment(first_state, {}, {})
     if start is not None:
         player.return_to(start)
-        ReferenceReplay(story, player).run(partial(_show_progress, show, "recorded values"))
+        ReferenceReplay(replayed, player).run(partial(_show_progress, show, "recorded values"))
         player.return_to(start)
-    made_up_replay = MadeUpReplay(story, player, values, start)
+    made_up_replay = MadeUpReplay(replayed, player, values, start)
     made_up_replay.run(partial(_show_progress, show, "made-up values"))
-    for slot in story.script.slots:
+    for slot in replayed.bound.slots:
         if slot.recorded not in credentials.found:
             _spell_out_default(slot, player)
     if start is not None:
-        _check_ids(story, stack, player, start, show)
+        _check_ids(replayed, stack, player, start, show)
     values.finish()
-    private_words = story.private_words
-    for request in story.requests:
+    private_words = replayed.private_words
+    for request in replayed.requests:
         for slot in request.step.slots:
             player.bind(slot)
         request.bound_path = request.step.path
         request.step.path = [as_constant(part) for part in request.step.path]
-    story.stores = stack.stores(sorted(player.cookies))
-    _find_purposes(story, values)
+    replayed.stores = stack.stores(sorted(player.cookies))
+    _find_purposes(replayed, values)
     if start is not None:
-        story.varied = varied_texts(story, player, made_up_replay.ends)
-        if story.stores.has_workers and not recording.is_guessed:
-            find_slow_jobs(story, stack, player, start, show)
-    _rename(story, private_words)
-    for request in story.requests:
-        request.user = request.user if player.cookies or story.refused_writes else None
+        replayed.varied = varied_texts(replayed, player, made_up_replay.ends)
+        if replayed.stores.has_workers and not recording.is_guessed:
+            find_slow_jobs(replayed, stack, player, start, show)
+    _rename(replayed, private_words)
+    for request in replayed.requests:
+        request.user = request.user if player.cookies or replayed.refused_writes else None
         request.refusal = _without_private_paths(request.refusal, private_words)
-    story.actions = in_actions(
-        story, stack, start, partial(_show_progress, show, "the plan's calls")
+    replayed.actions = in_actions(
+        replayed, stack, start, partial(_show_progress, show, "the plan's calls")
     )
-    for each in filter(None, (story, story.actions)):
+    for each in filter(None, (replayed, replayed.actions)):
         each.requests = list(_without_idle_reads(each))
-    return story
+    return replayed
 
 
 def _check_ids(
-    story: Story, stack: RunningStack, player: Player, start: Moment, show: Callable[[str], None]
+    replayed: ReplayedRecording,
+    stack: RunningStack,
+    player: Player,
+    start: Moment,
+    show: Callable[[str], None],
 ) -> None:
-    end, replay = player.now(), IdReplay(story, player)
+    end, replay = player.now(), IdReplay(replayed, player)
     if replay.requests:
         player.return_to(start)
         if stack.spread_ids(start.state, end.state):
@@ -107,9 +116,9 @@ def _show_progress(show: Callable[[str], None], kind: str, request: Request) -> 
         show(f"  replaying {request.step.method} {request.step.routed(f'/{path}')} with {kind}")
 
 
-def _publish(story: Story) -> None:
+def _publish(replayed: ReplayedRecording) -> None:
     """The values of guessed requests are planc's own."""
-    for slot in story.script.slots:
+    for slot in replayed.bound.slots:
         if isinstance(slot.origin, Fixed | Credential):
             slot.choose(Fixed(slot.recorded))
             slot.is_choice = True
@@ -132,33 +141,33 @@ def _spell_out_default(slot: Slot, player: Player) -> None:
         slot.is_choice = True
 
 
-def _find_purposes(story: Story, values: PrivateValues) -> None:
-    sessions = set(story.stores.session_tables)
-    for at, request in enumerate(story.requests):
+def _find_purposes(replayed: ReplayedRecording, values: PrivateValues) -> None:
+    sessions = set(replayed.stores.session_tables)
+    for at, request in enumerate(replayed.requests):
         if request.purpose is not Purpose.WRITE:
             continue
         tables = {touch.table for touch in request.effect}
-        known = values.made_up_in(story.requests[:at])
+        known = values.made_up_in(replayed.requests[:at])
         new = [
             slots[0] for value, slots in values.made_up_in([request]).items() if value not in known
         ]
-        if _is_login(story, request, new):
+        if _is_login(replayed, request, new):
             request.purpose = Purpose.LOGIN
-        elif request.step.index in story.script.account and any(
+        elif request.step.index in replayed.bound.account and any(
             PASSWORD_FIELD.search(slot.name) for slot in new
         ):
-            story.script.sign_ups.add(request.step.index)
+            replayed.bound.sign_ups.add(request.step.index)
         elif tables and tables <= sessions:
             request.purpose = Purpose.SESSION_WRITE
     written = {
         touch.table
-        for each in story.writes
+        for each in replayed.writes
         if each.purpose is Purpose.WRITE
         for touch in each.effect
     }
-    pages = [each for each in story.requests if each.step.is_read and not _may_write(each)]
+    pages = [each for each in replayed.requests if each.step.is_read and not _may_write(each)]
     records = written - sessions - {touch.table for page in pages for touch in page.effect}
-    for request in story.requests:
+    for request in replayed.requests:
         tables = {touch.table for touch in request.effect if touch.adds_rows}
         # Only a run can tell whether the updates of a link that logs in are more than stamps.
         if tables.isdisjoint(sessions):
@@ -178,33 +187,31 @@ def _without_private_paths(reason: str, private_words: set[str]) -> str:
     return re.sub(r"/[^/\s,;]+", masked, reason)
 
 
-def _rename(story: Story, private_words: set[str]) -> None:
+def _rename(replayed: ReplayedRecording, private_words: set[str]) -> None:
     """An id is named after the part of the path before it, which may have been typed."""
     nouns = {path_noun([word]) for word in private_words} | private_words
-    for request in story.requests:
+    for request in replayed.requests:
         step = request.step
-        tables = {touch.table for touch in request.effect} - set(story.stores.session_tables)
+        tables = {touch.table for touch in request.effect} - set(replayed.stores.session_tables)
         step.table = min(sorted(tables), key=len, default="")
         for slot in slots_of(step.path):
             if words_of(slot.name) & nouns:
                 slot.name = path_noun(step.path[: step.path.index(slot)]) or "record"
 
 
-def _is_login(story: Story, request: Request, new: list[Slot]) -> bool:
+def _is_login(replayed: ReplayedRecording, request: Request, new: list[Slot]) -> bool:
     """A request that accepts a made-up user or password creates an account instead."""
-    step, script = request.step, story.script
+    step, bound = request.step, replayed.bound
     has_password = any(PASSWORD_FIELD.search(slot.name) for slot in step.slots)
     creates = any(USER.search(slot.name) or PASSWORD_FIELD.search(slot.name) for slot in new)
-    is_entry = step.index in script.account and step.index not in script.sign_ups
+    is_entry = step.index in bound.account and step.index not in bound.sign_ups
     gives_token = any(
         isinstance(slot.origin, Given)
         and slot.origin.step == step.index
         and SECRET_FIELD.search(slot.name)
-        for slot in script.slots
+        for slot in bound.slots
     )
-    opens = (
-        gives_token or step.index in script.logins or bool(request.page and request.page.cookies)
-    )
+    opens = gives_token or step.index in bound.logins or bool(request.page and request.page.cookies)
     return has_password and is_entry and opens and not creates
 
 
@@ -217,17 +224,17 @@ def _may_write(request: Request) -> bool:
     return is_receipt or (has_verb and "<" not in Page(step.answer).text)
 
 
-def _without_idle_reads(story: Story) -> Iterator[Request]:
+def _without_idle_reads(replayed: ReplayedRecording) -> Iterator[Request]:
     """Each trial sends all reads, so one that only repeats another would add nothing but time."""
-    origins = (slot.origin for request in story.requests for slot in request.step.slots)
+    origins = (slot.origin for request in replayed.requests for slot in request.step.slots)
     givers = {origin.step for origin in origins if isinstance(origin, Given)}
-    in_forms = {index for request in story.requests for index in request.own_pages}
+    in_forms = {index for request in replayed.requests for index in request.own_pages}
     seen = set()
-    for request in story.requests:
+    for request in replayed.requests:
         step, cookies = request.step, request.page.cookies if request.page else {}
         kind = (
             request.user,
-            step.door,
+            step.entry_point,
             step.label,
             *(slot.recorded for slot in step.slots),
             *cookies,

@@ -22,9 +22,13 @@ from planc.optional.init.binding.steps import (
     Slot,
     Step,
 )
-from planc.optional.init.story.player import Moment, Player
-from planc.optional.init.story.story import Request, Story, words_of
-from planc.optional.init.story.value_places import found_by_context, found_in_json
+from planc.optional.init.recorded_plan.player import Moment, Player
+from planc.optional.init.recorded_plan.replayed_recording import (
+    ReplayedRecording,
+    Request,
+    words_of,
+)
+from planc.optional.init.recorded_plan.value_places import found_by_context, found_in_json
 
 _SMALL_ID = re.compile(r"[1-9]\d{0,5}")
 _SPREAD_ID = re.compile(r"(?<![\w.])\d{4,6}(?!\w)")
@@ -34,11 +38,11 @@ _Choice = Mapping[Slot, Origin]
 
 
 class IdReplay:
-    def __init__(self, story: Story, player: Player) -> None:
-        self._story, self._player = story, player
-        self._private_words = story.private_words
+    def __init__(self, replayed: ReplayedRecording, player: Player) -> None:
+        self._replayed, self._player = replayed, player
+        self._private_words = replayed.private_words
         self._pages: dict[Step, Page] = {}
-        self.requests = [request for request in story.requests if not request.refusal]
+        self.requests = [request for request in replayed.requests if not request.refusal]
         while self.requests and not self._small_ids(self.requests[-1]):
             self.requests.pop()
 
@@ -72,7 +76,7 @@ class IdReplay:
             for slot, origin in choice.items():
                 slot.try_out(origin, undo)
             self._player.return_to(before)
-            self._player.send_all([*map(self._story.request_at, request.own_pages)])
+            self._player.send_all([*map(self._replayed.request_at, request.own_pages)])
             return self._player.send_as_before(request, before) is None
 
     def _prove_guesses(self, request: Request, before: Moment) -> None:
@@ -102,7 +106,7 @@ class IdReplay:
         """Return one origin for each other id that the slot's value has turned into."""
         value = self._ordinary_value(slot.origin)
         # A response that already gives another request its id keeps the plan short.
-        options = *slot.options, *(each.origin for each in self._story.script.slots)
+        options = *slot.options, *(each.origin for each in self._replayed.bound.slots)
         known = [option for option in options if isinstance(option, Given)]
         by_id: dict[str, Origin] = {}
         if value == str(slot.recorded):
@@ -119,7 +123,7 @@ class IdReplay:
         """Yield the places of the numbers that the responses have only in this replay."""
         seen: set[str] = set()
         for step, page in self._pages.items():
-            ordinary = self._story.request_at(step.index).page
+            ordinary = self._replayed.request_at(step.index).page
             if ordinary is None or value not in ordinary.location + ordinary.text:
                 continue
             seen.update(_numbers_in(ordinary))
@@ -134,7 +138,7 @@ class IdReplay:
         return self._private_words.isdisjoint(words_of(keys))
 
     def _ordinary_value(self, origin: Origin) -> str:
-        if isinstance(origin, Given) and (page := self._story.request_at(origin.step).page):
+        if isinstance(origin, Given) and (page := self._replayed.request_at(origin.step).page):
             return str(page.read(origin.source, {}))
         if isinstance(origin, Credential):
             return origin.recorded

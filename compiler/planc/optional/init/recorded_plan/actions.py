@@ -1,4 +1,4 @@
-"""A story in the actions of its users, each of which is one line of its plan.
+"""The grouping of a recording's requests into the users' actions, each one line of the plan.
 
 The submission of a form includes the page with that form. A page that a redirect led to is no
 action. A further replay shows whether the application accepts the requests that remain.
@@ -14,63 +14,66 @@ from urllib.parse import unquote, urljoin, urlsplit
 
 from planc.optional.init.binding.offers import Page
 from planc.optional.init.binding.steps import Given, Slot, Step
+from planc.optional.init.recorded_plan.page_places import find_places
+from planc.optional.init.recorded_plan.player import Moment, Player
+from planc.optional.init.recorded_plan.replayed_recording import Purpose, ReplayedRecording, Request
+from planc.optional.init.recorded_plan.running_stack import RunningStack, Touch
+from planc.optional.init.recorded_plan.submitted_forms import SubmittedForm, submitted_form
 from planc.optional.init.recording.exchanges import REDIRECTS
-from planc.optional.init.story.page_places import find_places
-from planc.optional.init.story.player import Moment, Player
-from planc.optional.init.story.running_stack import RunningStack, Touch
-from planc.optional.init.story.story import Purpose, Request, Story
-from planc.optional.init.story.submitted_forms import SubmittedForm, submitted_form
 
 _NUMBERED_NAME = re.compile(r"[A-Za-z_.\[\]-]+(\d{1,2}[A-Za-z_.\[\]-]+)+")
 """The name of a field in a numbered row of a form, such as `form-0-quantity`."""
 
 
 def in_actions(
-    story: Story, stack: RunningStack, start: Moment | None, on_request: Callable[[Request], None]
-) -> Story | None:
-    """Return a copy of a story, or None if it has only actions already. Raises NotRestored."""
+    replayed: ReplayedRecording,
+    stack: RunningStack,
+    start: Moment | None,
+    on_request: Callable[[Request], None],
+) -> ReplayedRecording | None:
+    """Return a copy of a recording, or None if it has only actions already. Raises NotRestored."""
     if start is not None:
-        folding = _Folding(story, is_replayed=True)
+        folding = _Folding(replayed, is_replayed=True)
         if not folding.has_changes:
             return None
-        if folding.replay(Player(folding.story, stack), start, on_request):
-            return folding.story
-    folding = _Folding(story, is_replayed=False)
-    return folding.story if folding.has_changes else None
+        if folding.replay(Player(folding.replayed, stack), start, on_request):
+            return folding.replayed
+    folding = _Folding(replayed, is_replayed=False)
+    return folding.replayed if folding.has_changes else None
 
 
 class _Folding:
     """Without a replay, the requests keep their order and their fields."""
 
-    def __init__(self, story: Story, *, is_replayed: bool) -> None:
-        self.story, self._is_replayed = deepcopy(story), is_replayed
-        requests = self.story.requests
+    def __init__(self, replayed: ReplayedRecording, *, is_replayed: bool) -> None:
+        self.replayed, self._is_replayed = deepcopy(replayed), is_replayed
+        requests = self.replayed.requests
         self._landings = {later for one, later in self._turns() if _leads_to(one.step, later.step)}
         for step in (each.step for each in requests if isinstance(each.step.body, dict)):
             step.body = {self._spelled_out(name): value for name, value in step.body.items()}
-        forms = {each: submitted_form(self.story, each) for each in self.story.writes}
+        forms = {each: submitted_form(self.replayed, each) for each in self.replayed.writes}
         for write, form in forms.items():
             if form is not None:
                 self._take_form(write, form)
-        has_places = find_places(self.story)
+        has_places = find_places(self.replayed)
         self._unlist_pages()
         self.has_changes = has_places or any(e.is_form or not e.is_listed for e in requests)
 
     def _turns(self) -> Iterator[tuple[Request, Request]]:
         """Yield each request with the next one of its user."""
-        for user in dict.fromkeys(each.user for each in self.story.requests):
-            yield from pairwise(each for each in self.story.requests if each.user == user)
+        for user in dict.fromkeys(each.user for each in self.replayed.requests):
+            yield from pairwise(each for each in self.replayed.requests if each.user == user)
 
     def _spelled_out(self, name: str | Slot) -> str | Slot:
         """The digit in the name of a field has made it look like an id."""
         if not (isinstance(name, Slot) and isinstance(given := name.origin, Given)):
             return name
-        page = self.story.request_at(given.step).page
+        page = self.replayed.request_at(given.step).page
         is_same = page is not None and page.read(given.source, {}) == name.recorded
         return name.recorded if is_same and _NUMBERED_NAME.fullmatch(name.recorded) else name
 
     def _take_form(self, write: Request, form: SubmittedForm) -> None:
-        requests, page = self.story.requests, form.page
+        requests, page = self.replayed.requests, form.page
         before = requests[: requests.index(write)]
         if not self._is_replayed and before[-1] is not page:
             return
@@ -85,7 +88,7 @@ class _Folding:
 
     def _way_to(self, page: Request, write: Request) -> Iterator[Request]:
         """Yield the redirects that led to a form's page, or that have prepared its session."""
-        requests = self.story.requests
+        requests = self.replayed.requests
         own = [each for each in requests[: requests.index(write)] if each.user == write.user]
         reads = [*takewhile(lambda each: each.purpose is Purpose.READ, reversed(own))]
         way = {each for each in reads if each.step.recorded_path == page.step.recorded_path}
@@ -97,7 +100,7 @@ class _Folding:
                 yield from () if self._lasting_effect(earlier) else [earlier]
 
     def _unlist_pages(self) -> None:
-        requests = self.story.requests
+        requests = self.replayed.requests
         in_forms = {index for each in requests if each.is_form for index in each.own_pages}
         givers = {index for each in requests for index in _givers_with_line(each)}
         known: set[Touch] = set()
@@ -116,7 +119,7 @@ class _Folding:
 
         A run takes such rows for a log, and does not compare them, unless some read queries them.
         """
-        listed = {each.step.label for each in self.story.requests if each.is_listed}
+        listed = {each.step.label for each in self.replayed.requests if each.is_listed}
         for write, page in self._turns():
             effect = self._lasting_effect(write)
             tables = {touch.table for touch in effect}
@@ -128,7 +131,7 @@ class _Folding:
                 listed.add(page.step.label)
 
     def _lasting_effect(self, request: Request) -> set[Touch]:
-        sessions = self.story.stores.session_tables
+        sessions = self.replayed.stores.session_tables
         return {touch for touch in request.effect if touch.table not in sessions}
 
     def _is_idle_landing(self, read: Request) -> bool:
@@ -137,21 +140,21 @@ class _Folding:
             return False
         if _is_step(read):
             return False
-        is_harmless = self.story.stores.has_tables and not (read.effect or read.page.cookies)
+        is_harmless = self.replayed.stores.has_tables and not (read.effect or read.page.cookies)
         return self._is_replayed or is_harmless
 
     def replay(self, player: Player, start: Moment, on_request: Callable[[Request], None]) -> bool:
         """Return whether each action does what its requests did."""
         player.return_to(start)
-        for request in self.story.requests:
+        for request in self.replayed.requests:
             if request.refusal or not request.is_listed:
                 continue
             on_request(request)
-            before, pages = player.now(), [*map(self.story.request_at, request.own_pages)]
+            before, pages = player.now(), [*map(self.replayed.request_at, request.own_pages)]
             works = self._send(player, request, pages)
             if request.step.hidden and not (works and self._has_same_fields(player, request)):
                 request.step.hidden = None
-                find_places(self.story)
+                find_places(self.replayed)
                 player.return_to(before)
                 works = self._send(player, request, pages)
             if not works:
@@ -174,7 +177,7 @@ class _Folding:
         if not constants or write.purpose is not Purpose.WRITE:
             return True
         sent, after = player.value_of(given), player.now()
-        player.send(self.story.request_at(given.step))
+        player.send(self.replayed.request_at(given.step))
         now = player.value_of(given)
         player.return_to(after)
         if not (isinstance(sent, dict) and isinstance(now, dict)):
@@ -183,8 +186,8 @@ class _Folding:
 
     def _has_all_values(self) -> bool:
         """A form that sends its fields one by one may need a page that is no longer listed."""
-        givers = (index for each in self.story.requests for index in _givers_with_line(each))
-        return all(self.story.request_at(index).is_listed for index in givers)
+        givers = (index for each in self.replayed.requests for index in _givers_with_line(each))
+        return all(self.replayed.request_at(index).is_listed for index in givers)
 
 
 def _is_step(read: Request) -> bool:

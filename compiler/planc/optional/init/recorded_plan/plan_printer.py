@@ -1,4 +1,4 @@
-"""Printer of the plan for a story: one scenario, whose one block has the calls and incidents."""
+"""Printer of a recorded plan: one scenario, whose one block has the calls and incidents."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from typing import NamedTuple
 from planc.optional.init.binding.credentials import LONG
 from planc.optional.init.binding.shapes import is_trivial
 from planc.optional.init.binding.steps import Fixed, MadeUp, Step
+from planc.optional.init.recorded_plan.call_printer import CallPrinter
+from planc.optional.init.recorded_plan.reach import reach_of
+from planc.optional.init.recorded_plan.replayed_recording import Purpose, ReplayedRecording, Request
 from planc.optional.init.starting.stack_facts import has_containers, long_running
 from planc.optional.init.starting.stack_names import StackNames
-from planc.optional.init.story.call_printer import CallPrinter
-from planc.optional.init.story.reach import reach_of
-from planc.optional.init.story.story import Purpose, Request, Story
 from planc.syntax.printer import comment, literal
 from planc.tools.format import NotFormatted, format_source
 from planc_formats.optional.compose.stack import Stack, plan_name
@@ -40,12 +40,12 @@ class _Exemption(NamedTuple):
         return f"allow {self.subject} by {call}{place} {literal(self.reason)}"
 
 
-class StoryPlan:
+class RecordedPlan:
     """`jobs` are meant to exit, and `exited` did. The engine lacks the capabilities `missing`."""
 
     def __init__(
         self,
-        story: Story,
+        replayed: ReplayedRecording,
         stack: Stack,
         jobs: Sequence[str],
         exited: Sequence[str],
@@ -55,40 +55,44 @@ class StoryPlan:
         in_actions: bool = True,
     ) -> None:
         """Without `in_actions`, each request has a line, as in the plans of release 0.9."""
-        self._printed = story.actions if in_actions and story.actions else story
-        self.story, self._stack, self._jobs, self._missing = story, stack, jobs, missing
+        self._printed = replayed.actions if in_actions and replayed.actions else replayed
+        self.replayed, self._stack, self._jobs, self._missing = replayed, stack, jobs, missing
         self._exited, self._is_guessed = exited, is_guessed
         self._names = StackNames(stack)
         self._printer = CallPrinter(self._printed, self._names)
         self.variables = self._printer.variables
-        self._doors = list(dict.fromkeys(plan_name(e.step.door.service) for e in story.requests))
-        judged = (*self._doors, *story.stores.sql_servers)
+        self._entry_points = list(
+            dict.fromkeys(plan_name(e.step.entry_point.service) for e in replayed.requests)
+        )
+        judged = (*self._entry_points, *replayed.stores.sql_servers)
         self._others = [
             name for name in map(plan_name, long_running(stack, jobs)) if name not in judged
         ]
-        self._reach = reach_of(self._doors, self._others, story.stores)
+        self._reach = reach_of(self._entry_points, self._others, replayed.stores)
         self.blind_spot = self._find_blind_spot()
         """Why the trials cannot judge the whole stack, so that it needs a load. It may be empty."""
         self._exemptions = self._find_exemptions()
 
     def _find_blind_spot(self) -> str:
-        stores = self.story.stores
+        stores = self.replayed.stores
         if not stores.has_tables:
             return "planc found no table to compare"
         if self._is_guessed:
             return "its requests are guessed"
         if stores.restore_obstacle:
             return stores.restore_obstacle
-        for request in self.story.writes:
+        for request in self.replayed.writes:
             if request.purpose is Purpose.WRITE and not request.effect and self._is_shown(request):
                 return f"{request.step.label} leaves its data in no table before it answers"
         return ""
 
     def _is_shown(self, write: Request) -> bool:
         """Return whether a text first appears after a write, so that it is not just a search."""
-        at = self.story.requests.index(write)
-        pages = [request.page.text if request.page else "" for request in self.story.requests]
-        known = {slot.origin for request in self.story.requests[:at] for slot in request.step.slots}
+        at = self.replayed.requests.index(write)
+        pages = [request.page.text if request.page else "" for request in self.replayed.requests]
+        known = {
+            slot.origin for request in self.replayed.requests[:at] for slot in request.step.slots
+        }
         origins = {slot.origin for slot in write.step.body_slots} - known
         texts = [str(origin.value) for origin in origins if isinstance(origin, MadeUp)]
         return any(
@@ -116,7 +120,7 @@ class StoryPlan:
                 found[call] = _Exemption(UNTESTED, "it changes no table, and is sent on elsewhere")
             elif kinds[kind] > _ALIKE and request.effect:
                 found[call] = _Exemption(SKIPPED, f"{_ALIKE} writes like it come before it")
-            elif request.effect and not self.story.stores.has_sql:
+            elif request.effect and not self.replayed.stores.has_sql:
                 reason = "without SQL, it is overlapped but cannot be held"
                 found[call] = _Exemption(UNTESTED, reason, request.step.table)
             else:
@@ -127,13 +131,17 @@ class StoryPlan:
     def can_stand_alone(self) -> bool:
         """Whether some write can meet the incidents of its database without a load."""
         has_effect = any(
-            each.purpose is Purpose.WRITE and each.effect for each in self.story.writes
+            each.purpose is Purpose.WRITE and each.effect for each in self.replayed.writes
         )
-        return has_effect and self.story.stores.has_sql and not self.story.stores.restore_obstacle
+        return (
+            has_effect
+            and self.replayed.stores.has_sql
+            and not self.replayed.stores.restore_obstacle
+        )
 
     def leave_to_load(self, checked: Sequence[Step]) -> list[str]:
         """Accept the writes that only a load can test. Return those that no plan tests."""
-        stores, untested = self.story.stores, []
+        stores, untested = self.replayed.stores, []
         for request, call in self._printer.calls.items():
             if request.purpose is not Purpose.WRITE or request.refusal:
                 continue
@@ -147,16 +155,16 @@ class StoryPlan:
         return list(dict.fromkeys(untested))
 
     def _incidents(self) -> Iterator[str]:
-        stores, group = self.story.stores, self._names.group
+        stores, group = self.replayed.stores, self._names.group
         if not stores.has_tables or stores.restore_obstacle or self._is_guessed:
             return
-        writes = sum(request.purpose is Purpose.WRITE for request in self.story.writes)
+        writes = sum(request.purpose is Purpose.WRITE for request in self.replayed.writes)
         seconds = min(max(_ALL_STALLS // max(writes, 1), _SHORTEST_STALL), _LONGEST_STALL)
-        servers = [each for each in stores.sql_servers if each not in self._doors]
+        servers = [each for each in stores.sql_servers if each not in self._entry_points]
         reach, missing = self._reach, self._missing.keys()
         can_pause = FAULTS["pause"].capability not in missing
         can_isolate = missing.isdisjoint(FAULTS[each].capability for each in ("isolate", "cut"))
-        yield from (f"crash {group(service)}" for service in self._doors)
+        yield from (f"crash {group(service)}" for service in self._entry_points)
         for worker in map(group, reach.workers):
             yield from (f"restart {worker}", f"crash {worker}")
         for service in (*reach.relays, *reach.ends, *servers):
@@ -169,7 +177,7 @@ class StoryPlan:
             elif can_isolate:
                 yield f"isolate {group(service)}"
         if has_containers(self._stack):
-            for service in map(group, servers or self._doors):
+            for service in map(group, servers or self._entry_points):
                 yield f'upgrade {service} with env PLANC_REPLACED = "1"  # It gets a new container.'
 
     def text(self, use: str) -> str:
@@ -187,7 +195,7 @@ class StoryPlan:
         return "\n".join(lines)
 
     def _scenario(self) -> Iterator[str]:
-        has_tables = self.story.stores.has_tables
+        has_tables = self.replayed.stores.has_tables
         title = (
             "requests that overlap or meet an incident do no harm"
             if has_tables
@@ -229,10 +237,11 @@ class StoryPlan:
                 tested.append(f"{title} changes {', '.join(tables)}")
             elif request.purpose is Purpose.WRITE:
                 others.append(f"{title}: it changed no table before its answer")
-            elif set(tables).difference(self.story.stores.session_tables):
+            elif set(tables).difference(self.replayed.stores.session_tables):
                 others.append(f"{title}: it changes {', '.join(tables)}, so a run may test it too")
         guesses = [
-            f"{slot.name} in {request.step.label} from {self.story.script.steps[given.step].label}"
+            f"{slot.name} in {request.step.label} "
+            f"from {self.replayed.bound.steps[given.step].label}"
             for request in self._printed.writes
             for slot, given in request.guessed_ids.items()
         ]
@@ -275,12 +284,12 @@ def _only_forwards(request: Request) -> bool:
 
 
 def _is_same_request(one: Step, other: Step) -> bool:
-    """A load has a value in a path where a story may have a made-up constant."""
+    """A load has a value in a path where a recorded plan may have a made-up constant."""
 
     def outline(step: Step) -> object:
         fields = [slot.name for slot in step.body_slots]
         selection = step.selectors, step.operation, step.action
-        return step.door, step.method, len(step.path), selection, fields
+        return step.entry_point, step.method, len(step.path), selection, fields
 
     return outline(one) == outline(other) and all(
         part == counterpart

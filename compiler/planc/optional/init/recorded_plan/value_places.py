@@ -8,8 +8,8 @@ from collections.abc import Iterator, Mapping
 from planc.optional.init.binding.offers import Page, loose_pattern
 from planc.optional.init.binding.shapes import is_trivial
 from planc.optional.init.binding.steps import Given, HeaderPart, JsonField, Step, TextPart
+from planc.optional.init.recorded_plan.replayed_recording import words_of
 from planc.optional.init.recording.survey.request_templates import leaves
-from planc.optional.init.story.story import words_of
 
 _CONTEXT = 80
 """The most characters before a value by which it is found in a response."""

@@ -1,4 +1,4 @@
-"""The sending of a story's requests, and the way back to any earlier moment of a replay."""
+"""The sending of a recording's requests, and the way back to any earlier moment of a replay."""
 
 from __future__ import annotations
 
@@ -13,14 +13,18 @@ from planc.optional.init.binding.acknowledgements import new_texts
 from planc.optional.init.binding.offers import Page
 from planc.optional.init.binding.replay import Refusal, Replayer, Visit
 from planc.optional.init.binding.steps import Fixed, Given, JarCookie, Slot, TextPart
-from planc.optional.init.recording.exchanges import Door
+from planc.optional.init.recorded_plan.replayed_recording import (
+    ReplayedRecording,
+    Request,
+    words_of,
+)
+from planc.optional.init.recorded_plan.running_stack import Effect, RunningStack
+from planc.optional.init.recording.exchanges import EntryPoint
 from planc.optional.init.recording.plan_client import new_jar
 from planc.optional.init.recording.survey.request_templates import NUMBER
-from planc.optional.init.story.running_stack import Effect, RunningStack
-from planc.optional.init.story.story import Request, Story, words_of
 from planc_runtime.clients.http_cookies import CookieJar
 
-_Jars = dict[tuple[int | None, Door], CookieJar]
+_Jars = dict[tuple[int | None, EntryPoint], CookieJar]
 
 
 class Moment(NamedTuple):
@@ -30,14 +34,14 @@ class Moment(NamedTuple):
 
 
 class Player:
-    def __init__(self, story: Story, stack: RunningStack) -> None:
-        self._story, self._stack = story, stack
-        self.replayer = Replayer(story.script, stack.send)
+    def __init__(self, replayed: ReplayedRecording, stack: RunningStack) -> None:
+        self._replayed, self._stack = replayed, stack
+        self.replayer = Replayer(replayed.bound, stack.send)
         self._jars: _Jars = defaultdict(new_jar)
         self._pages: dict[int, Page] = {}
         self.cookies: set[str] = set()
         """The values of all cookies so far."""
-        parts = (part for step in story.script.steps for part in step.path)
+        parts = (part for step in replayed.bound.steps for part in step.path)
         self._route_words = {part for part in parts if isinstance(part, str) and part.isalpha()}
 
     def now(self) -> Moment:
@@ -67,13 +71,13 @@ class Player:
             self._stack.await_late_work()
         for slot in step.slots:
             self.bind(slot)
-        jar = new_jar() if request.user is None else self._jars[request.user, step.door]
+        jar = new_jar() if request.user is None else self._jars[request.user, step.entry_point]
         visit = self.replayer.session = Visit(jar, self._pages)
         refusal = self.replayer.run(visit, [step.index])
         self.cookies.update(jar.values())
         differs = self._lacks_record if step.is_read else self._says_something_else
         if refusal is None and differs(request):
-            return Refusal(step, self.page_of(request), script=self._story.script)
+            return Refusal(step, self.page_of(request), bound=self._replayed.bound)
         return refusal
 
     def send_as_before(self, request: Request, before: Moment) -> Refusal | None:
@@ -84,7 +88,7 @@ class Player:
         is_alike = (page.status, _outline(page.json)) == (earlier.status, _outline(earlier.json))
         if is_alike and (request.step.is_read or self._has_its_effect(request, before)):
             return None
-        return Refusal(request.step, page, script=self._story.script)
+        return Refusal(request.step, page, bound=self._replayed.bound)
 
     def _has_its_effect(self, request: Request, before: Moment) -> bool:
         return not request.effect or self._stack.await_effect(before.state, request.effect)
@@ -92,7 +96,7 @@ class Player:
     def token_pages(self, request: Request) -> list[Request]:
         """Return the reads since the last write of its user that give a write its values."""
         givers, pages = {given.step for given in request.step.givens}, list[Request]()
-        for earlier in self._story.requests[: self._story.requests.index(request)]:
+        for earlier in self._replayed.requests[: self._replayed.requests.index(request)]:
             if earlier.user == request.user and not earlier.step.is_read:
                 pages.clear()
             elif earlier.user == request.user and earlier.step.index in givers:
@@ -114,16 +118,16 @@ class Player:
 
     def _labelled(self, given: Given) -> Given:
         """A pattern may find an id beside a typed text, which must be the text that was sent."""
-        template = self._story.templates.get(given, given)
+        template = self._replayed.templates.get(given, given)
         source = template.source
         if not isinstance(source, TextPart) or source.anchor is None:
             return given
-        slots = self._story.script.steps[source.anchor].slots
+        slots = self._replayed.bound.steps[source.anchor].slots
         origin = next((slot.origin for slot in slots if slot.recorded == source.label), None)
         label = str(origin.value) if isinstance(origin, Fixed) else ""
         pattern = source.pattern.replace(NUMBER, re.escape(label).replace("\\ ", " "))
         labelled = replace(template, source=replace(source, pattern=pattern, anchor=None))
-        self._story.templates[labelled] = template
+        self._replayed.templates[labelled] = template
         return labelled
 
     def _lacks_record(self, read: Request) -> bool:
@@ -131,7 +135,7 @@ class Player:
         recorded, found = Page(read.step.answer).json, self.page_of(read).json
         if not (isinstance(recorded, dict) and isinstance(found, dict) and found):
             return False
-        sent = {slot.name for step in self._story.script.steps for slot in step.body_slots}
+        sent = {slot.name for step in self._replayed.bound.steps for slot in step.body_slots}
         return not sent.isdisjoint(recorded) and found.keys().isdisjoint(recorded)
 
     def _says_something_else(self, request: Request) -> bool:
@@ -146,10 +150,10 @@ class Player:
             return is_elsewhere and not request.leads_back
         if recorded.status != 200 or recorded.json is not None:
             return False
-        typed = {word for slot in self._story.script.slots for word in words_of(slot.recorded)}
+        typed = {word for slot in self._replayed.bound.slots for word in words_of(slot.recorded)}
         phrases = [
             text
-            for text in new_texts(self._story.script, recorded)
+            for text in new_texts(self._replayed.bound, recorded)
             if " " in text and not re.search(r"\d", text) and typed.isdisjoint(words_of(text))
         ]
         return bool(phrases) and not any(phrase in page.text for phrase in phrases)

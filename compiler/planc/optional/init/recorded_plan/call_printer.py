@@ -1,4 +1,4 @@
-"""Printer of a story's clients, and of the calls that tell it."""
+"""Printer of the clients and the calls of a recorded plan."""
 
 from __future__ import annotations
 
@@ -22,9 +22,14 @@ from planc.optional.init.printing.operation_names import (
     value_name,
 )
 from planc.optional.init.printing.request_printer import RequestPrinter, doubt
-from planc.optional.init.recording.exchanges import Door
+from planc.optional.init.recorded_plan.replayed_recording import (
+    Purpose,
+    ReplayedRecording,
+    Request,
+    words_of,
+)
+from planc.optional.init.recording.exchanges import EntryPoint
 from planc.optional.init.starting.stack_names import StackNames
-from planc.optional.init.story.story import Purpose, Request, Story, words_of
 from planc.syntax.printer import comment, literal, printed
 from planc.syntax.printer.generated_nodes import binary, name, value_node
 from planc_formats.optional.compose.stack import plan_name
@@ -41,9 +46,9 @@ class _Call(NamedTuple):
 
 
 class CallPrinter:
-    def __init__(self, story: Story, names: StackNames) -> None:
-        self._story, self._names = story, names
-        self.clients: dict[tuple[int | None, Door], Client] = {}
+    def __init__(self, replayed: ReplayedRecording, names: StackNames) -> None:
+        self._replayed, self._names = replayed, names
+        self.clients: dict[tuple[int | None, EntryPoint], Client] = {}
         self.calls: dict[Request, str] = {}
         """The name of each request's call, such as `web_client.create_note`."""
         self.variables: dict[str, str] = {}
@@ -51,21 +56,21 @@ class CallPrinter:
         self._proposals: dict[Given, str] = {}
         self._in_block: dict[Given, str] = {}
         self._operations: dict[Request, str] = {}
-        self._listed = [request for request in story.requests if request.is_listed]
+        self._listed = [request for request in replayed.requests if request.is_listed]
         # A redirect may have the slug of a text, which differs for each of its variants.
-        varied_words = (words_of(variant.shape) for variant in story.varied.values())
-        self._private_words = story.private_words.union(*varied_words)
-        for request in story.requests:
+        varied_words = (words_of(variant.shape) for variant in replayed.varied.values())
+        self._private_words = replayed.private_words.union(*varied_words)
+        for request in replayed.requests:
             for slot in request.step.slots:
                 if isinstance(given := slot.origin, Given) and given in request.step.givens:
-                    giver, is_in_path = story.script.steps[given.step], slot in request.step.path
+                    giver, is_in_path = replayed.bound.steps[given.step], slot in request.step.path
                     self._proposals.setdefault(
                         given, value_name(slot, giver, is_in_path=is_in_path)
                     )
         self._numbers: dict[int, str] = {}
         """What the block passes as the unique number of each step."""
         with ExitStack() as undo:
-            for slot, variant in story.varied.items():
+            for slot, variant in replayed.varied.items():
                 slot.try_out(variant, undo)
             self.lines = [line for request in self._listed for line in self._lines(request)]
 
@@ -102,7 +107,7 @@ class CallPrinter:
 
     def _numbers_of(self, request: Request) -> dict[int, str]:
         """Return the steps whose unique numbers a call takes, each with its parameter."""
-        requests = [request, *map(self._story.request_at, request.own_pages)]
+        requests = [request, *map(self._replayed.request_at, request.own_pages)]
         origins = (slot.origin for each in requests for slot in each.step.slots)
         steps = dict.fromkeys(origin.step for origin in origins if isinstance(origin, Unique))
         return dict(zip(steps, _numbered("n"), strict=False))
@@ -135,7 +140,7 @@ class CallPrinter:
 
     def _givens(self, request: Request) -> list[Given]:
         """Return the values that a request and its own pages take from responses."""
-        requests = [*map(self._story.request_at, request.own_pages), request]
+        requests = [*map(self._replayed.request_at, request.own_pages), request]
         return list(dict.fromkeys(given for each in requests for given in each.step.givens))
 
     def _arguments(self, request: Request) -> list[Given]:
@@ -147,28 +152,32 @@ class CallPrinter:
         return RequestPrinter(numbers.get, lambda given: name(parameters[given]), self.variables)
 
     def _of_same_client(self, request: Request) -> list[Request]:
-        owner = request.user, request.step.door
-        return [other for other in self._story.requests if (other.user, other.step.door) == owner]
+        owner = request.user, request.step.entry_point
+        return [
+            other
+            for other in self._replayed.requests
+            if (other.user, other.step.entry_point) == owner
+        ]
 
     def _client(self, request: Request) -> Client:
-        user, door = request.user, request.step.door
-        if (user, door) not in self.clients:
-            client = Client.at(door, self._client_name(request), self._names)
+        user, entry_point = request.user, request.step.entry_point
+        if (user, entry_point) not in self.clients:
+            client = Client.at(entry_point, self._client_name(request), self._names)
             for header, value in self._shared_headers(request).items():
                 client.settings.append(f"header {literal(header.title())} {value}")
             if user is not None:
                 client.settings.append("cookies")
             statuses = {other.step.answer.status for other in self._of_same_client(request)}
             client.accept_redirects(statuses)
-            self.clients[user, door] = client
-        return self.clients[user, door]
+            self.clients[user, entry_point] = client
+        return self.clients[user, entry_point]
 
     def _client_name(self, request: Request) -> str:
-        user, users = request.user, {other.user for other in self._story.requests}
+        user, users = request.user, {other.user for other in self._replayed.requests}
         if user is None and len(users) > 1:
             return "visitor"
         if user is None or users <= {0, None}:
-            return f"{plan_name(request.step.door.service)}_client"
+            return f"{plan_name(request.step.entry_point.service)}_client"
         return f"{_ORDINALS[user]}_user" if user < len(_ORDINALS) else f"user_{user + 1}"
 
     def _shared_headers(self, request: Request) -> dict[str, str]:
@@ -190,14 +199,14 @@ class CallPrinter:
         }
 
     def _declare(self, request: Request, results: Mapping[Given, str], proposal: str = "") -> str:
-        step, script = request.step, self._story.script
+        step, bound = request.step, self._replayed.bound
         parameters = self._named(step.givens)
         numbers = self._numbers_of(request)
         printer = self._printer(parameters, numbers)
         fields = {field: printer.extraction(step, given.source) for given, field in results.items()}
         qualifiers = []
         if not proposal:
-            proposal = operation_name(script, step).removesuffix("_another")
+            proposal = operation_name(bound, step).removesuffix("_another")
             rivals = [other.step for other, taken in self._operations.items() if taken == proposal]
             qualifiers = [e for e in differences(step, rivals) if e not in proposal.split("_")]
         words, unknown = [*parameters.values(), *numbers.values()], None
@@ -217,18 +226,18 @@ class CallPrinter:
         )
 
     def _declare_token_flow(self, request: Request) -> str:
-        requests = [*map(self._story.request_at, request.own_pages), request]
+        requests = [*map(self._replayed.request_at, request.own_pages), request]
         calls = [_Call(e, self._operations[e], self._results(e)) for e in requests]
         return self._declare_flow(f"{self._operations[request]}_from_page", calls)
 
     def _declare_form(self, request: Request) -> str:
         """Declare the flow that fetches the page of a form and submits it."""
-        script, givens = self._story.script, self._givens(request)
+        bound, givens = self._replayed.bound, self._givens(request)
         proposal = self._form_name(request)
         calls = []
-        for page in map(self._story.request_at, request.own_pages):
+        for page in map(self._replayed.request_at, request.own_pages):
             results = self._named([given for given in givens if given.step == page.step.index])
-            page_name = f"{proposal}_form" if results else operation_name(script, page.step)
+            page_name = f"{proposal}_form" if results else operation_name(bound, page.step)
             calls.append(_Call(page, self._declare(page, results, page_name), results))
         results = self._results(request)
         calls.append(_Call(request, self._declare(request, results, f"post_{proposal}"), results))
@@ -236,12 +245,12 @@ class CallPrinter:
 
     def _form_name(self, request: Request) -> str:
         """Two forms with one button, such as "Save changes", differ by their routes."""
-        step, script = request.step, self._story.script
-        by_route = operation_name(script, step).removesuffix("_another")
-        by_button = button_name(script, step, request.button)
+        step, bound = request.step, self._replayed.bound
+        by_route = operation_name(bound, step).removesuffix("_another")
+        by_button = button_name(bound, step, request.button)
         alike = (e for e in self._of_same_client(request) if e.button == request.button)
         rivals = (e.step for e in alike if e.step.label != step.label)
-        is_shared = any(button_name(script, each, request.button) == by_button for each in rivals)
+        is_shared = any(button_name(bound, each, request.button) == by_button for each in rivals)
         return by_route if is_shared or not by_button else by_button
 
     def _declare_flow(self, proposal: str, calls: Sequence[_Call]) -> str:
@@ -263,7 +272,7 @@ class CallPrinter:
     def _acknowledgement(self, request: Request) -> Acknowledgement:
         """Return what tells a refusal with the status 200 or a redirect from a success."""
         step, recorded = request.step, Page(request.step.answer)
-        found = acknowledgement_of(self._story.script, step, [request.page or recorded, recorded])
+        found = acknowledgement_of(self._replayed.bound, step, [request.page or recorded, recorded])
         if found.redirect:
             parts = found.location.split("/")
             public = list(itertools.takewhile(self._is_public, parts))

@@ -1,4 +1,4 @@
-"""The use of a running stack for a story: the recording, and then its replays."""
+"""The use of a running stack for a recorded plan: the recording, and then its replays."""
 
 from __future__ import annotations
 
@@ -6,29 +6,29 @@ from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 
+from planc.optional.init.recorded_plan.replayed_recording import ReplayedRecording
+from planc.optional.init.recorded_plan.replays import replay_recording
+from planc.optional.init.recorded_plan.running_stack import NotRestored, RunningStack
 from planc.optional.init.recording.exchanges import Recording
 from planc.optional.init.recording.kept_recording import KeptRecording
 from planc.optional.init.recording.live_recording import await_answers, record
 from planc.optional.init.recording.sources import Source
 from planc.optional.init.starting.held_stack import first_node
 from planc.optional.init.starting.stack_facts import has_containers, long_running
-from planc.optional.init.story.running_stack import NotRestored, RunningStack
-from planc.optional.init.story.story import Story
-from planc.optional.init.story.telling import tell
 from planc.optional.live.held_cluster import HeldCluster
 from planc_formats.optional.compose.stack import Stack
 from planc_host.kept_secrets import kept_secrets
 
 
-class StorySession:
+class RecordedPlanSession:
     def __init__(self, root: Path, source: Source, show: Callable[[str], None]) -> None:
         self._root, self._source, self._show = root, source, show
         self.recording: Recording | None = None
-        self.story: Story | None = None
+        self.replayed: ReplayedRecording | None = None
         self.jobs: list[str] = []
         """The services that have exited by themselves."""
         self.next_start = "with fresh data"
-        """Why the stack must be started, or an empty string once the story is complete."""
+        """Why the stack must be started, or an empty string once the replays are complete."""
         self._may_restore = True
         if source.kept:
             show(f"using the last recording; to make a new one, delete {KeptRecording(root).file}")
@@ -51,20 +51,24 @@ class StorySession:
             running.stores()  # The recording may have created a database.
             with suppress(NotRestored):
                 self._tell(self.recording, running, first_state)
-            if self.story and self.story.refused_writes:
+            if self.replayed and self.replayed.refused_writes:
                 self.next_start = "again, in case a write was refused for data outside the tables"
         elif is_unused:
             self._tell(self.recording, running, None)
-        if self.story is None:
+        if self.replayed is None:
             self.next_start = "again, because its data cannot be restored"
         if has_containers(stack):
             nodes = {service: first_node(cluster, service) for service in long_running(stack)}
             self.jobs = [service for service, node in nodes.items() if node and not node["is_up"]]
 
     def _tell(self, recording: Recording, running: RunningStack, first_state: int | None) -> None:
-        story = tell(recording, running, first_state, kept_secrets(self._root), self._show)
-        if self.story is None or len(story.refused_writes) < len(self.story.refused_writes):
-            self.story = story
+        replayed = replay_recording(
+            recording, running, first_state, kept_secrets(self._root), self._show
+        )
+        if self.replayed is None or len(replayed.refused_writes) < len(
+            self.replayed.refused_writes
+        ):
+            self.replayed = replayed
 
     def _keep(self, recording: Recording) -> None:
         if not recording.exchanges:

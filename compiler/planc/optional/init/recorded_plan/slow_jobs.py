@@ -1,4 +1,4 @@
-"""The jobs of a story that are too slow for a run to await by itself, so that a plan names them."""
+"""The jobs that are too slow for a run to await by itself, so that a plan names them."""
 
 from __future__ import annotations
 
@@ -6,9 +6,9 @@ import time
 from collections.abc import Callable
 from math import ceil
 
-from planc.optional.init.story.player import Moment, Player
-from planc.optional.init.story.running_stack import RunningStack
-from planc.optional.init.story.story import Purpose, Story
+from planc.optional.init.recorded_plan.player import Moment, Player
+from planc.optional.init.recorded_plan.replayed_recording import Purpose, ReplayedRecording
+from planc.optional.init.recorded_plan.running_stack import RunningStack
 from planc_vocabulary.overlaps import JOB_WINDOW
 
 _ROUNDING = 10
@@ -16,11 +16,15 @@ _ROUNDING = 10
 
 
 def find_slow_jobs(
-    story: Story, stack: RunningStack, player: Player, start: Moment, show: Callable[[str], None]
+    replayed: ReplayedRecording,
+    stack: RunningStack,
+    player: Player,
+    start: Moment,
+    show: Callable[[str], None],
 ) -> None:
-    """Replay the story and watch the idle stack. Then follow each write until the job comes."""
+    """Replay the recording and watch the idle stack. Then follow each write until the job comes."""
     end = player.now()
-    requests = [each for each in story.requests if not each.refusal]
+    requests = [each for each in replayed.requests if not each.refusal]
     show("  watching for slow jobs")
     player.return_to(start)
     began = time.monotonic()

@@ -8,15 +8,15 @@ from enum import Enum, auto
 
 from planc.optional.init.binding.offers import Page
 from planc.optional.init.binding.steps import (
+    BoundRequests,
     Credential,
     Given,
     MadeUp,
-    Script,
     Slot,
     Step,
     Unique,
 )
-from planc.optional.init.story.running_stack import Effect, Stores
+from planc.optional.init.recorded_plan.running_stack import Effect, Stores
 
 
 class Purpose(Enum):
@@ -66,8 +66,8 @@ class Request:
 
 
 @dataclass
-class Story:
-    script: Script
+class ReplayedRecording:
+    bound: BoundRequests
     requests: list[Request]
     notes: list[str]
     stores: Stores = field(default_factory=Stores)
@@ -76,7 +76,7 @@ class Story:
 
     varied: dict[Slot, Unique] = field(default_factory=dict)
     """The made-up texts to which its plan adds a unique number."""
-    actions: Story | None = None
+    actions: ReplayedRecording | None = None
     """A copy with one listed request for each action of a user, unless that is no different."""
 
     @property
@@ -90,13 +90,13 @@ class Story:
     @property
     def secrets(self) -> dict[str, str]:
         """The recorded secrets by their variables, including those that no request needs."""
-        return {secret.variable: secret.recorded for secret in self.script.credentials}
+        return {secret.variable: secret.recorded for secret in self.bound.credentials}
 
     @property
     def private_words(self) -> set[str]:
         """The words of the values that a plan must not have, except those of its routes."""
-        slots = (e for e in self.script.slots if isinstance(e.origin, MadeUp | Credential))
-        parts = (part for step in self.script.steps for part in step.path if isinstance(part, str))
+        slots = (e for e in self.bound.slots if isinstance(e.origin, MadeUp | Credential))
+        parts = (part for step in self.bound.steps for part in step.path if isinstance(part, str))
         return {word for slot in slots for word in words_of(slot.recorded)}.difference(parts)
 
     def request_at(self, index: int) -> Request:

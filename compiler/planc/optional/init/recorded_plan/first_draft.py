@@ -1,4 +1,4 @@
-"""A story before any replay. Each value is as recorded, unless the server has made it."""
+"""The requests before any replay. Each value is as recorded, unless the server has made it."""
 
 from __future__ import annotations
 
@@ -9,41 +9,46 @@ from datetime import datetime
 from itertools import islice
 from urllib.parse import unquote, urlsplit
 
-from planc.optional.init.binding.binder import unfolded_script
+from planc.optional.init.binding.binder import unfolded_requests
 from planc.optional.init.binding.credentials import LONG, Credentials
 from planc.optional.init.binding.nouns import path_noun
 from planc.optional.init.binding.offers import Page
 from planc.optional.init.binding.shapes import is_plain, is_trivial
 from planc.optional.init.binding.steps import (
+    BoundRequests,
     Credential,
     Fixed,
     FormField,
     Given,
-    Script,
     Slot,
     Step,
     slots_of,
 )
+from planc.optional.init.recorded_plan.dates import relative_date
+from planc.optional.init.recorded_plan.replayed_recording import (
+    Purpose,
+    ReplayedRecording,
+    Request,
+    words_of,
+)
+from planc.optional.init.recorded_plan.users import users_of
+from planc.optional.init.recorded_plan.value_places import found_by_context
 from planc.optional.init.recording.exchanges import Recording, header
-from planc.optional.init.story.dates import relative_date
-from planc.optional.init.story.story import Purpose, Request, Story, words_of
-from planc.optional.init.story.users import users_of
-from planc.optional.init.story.value_places import found_by_context
 
 _LOGOUT = re.compile(r"(?i)(?<![a-z])(log|sign)[_-]?out(?![a-z])")
 _TOKEN = re.compile(r"[\w.~+=:-]{5,}")
 _FORGERY = re.compile(r"(?i)(?!x-).*([cx]srf|authenticity)")
 
 
-def first_draft(recording: Recording, credentials: Credentials) -> Story:
+def first_draft(recording: Recording, credentials: Credentials) -> ReplayedRecording:
     notes = list(recording.notes)
     originals = {id(exchange.answer): exchange for exchange in recording.exchanges}
-    script = unfolded_script(recording.exchanges, notes, credentials)
-    _open_paths(script)
+    bound = unfolded_requests(recording.exchanges, notes, credentials)
+    _open_paths(bound)
     requests, typed = [], set[str]()
-    for step, user in zip(script.steps, users_of(script.steps), strict=True):
+    for step, user in zip(bound.steps, users_of(bound.steps), strict=True):
         for slot in step.slots:
-            _choose_origin(slot, script.steps[: step.index], typed, recording.made_at)
+            _choose_origin(slot, bound.steps[: step.index], typed, recording.made_at)
         sent = originals[id(step.answer)].request
         purpose = Purpose.READ if step.is_read else Purpose.WRITE
         referer, location = header(sent.headers, "referer"), Page(step.answer).location
@@ -51,7 +56,7 @@ def first_draft(recording: Recording, credentials: Credentials) -> Story:
         requests.append(
             Request(step, user, Purpose.LOGIN if _is_logout(step) else purpose, leads_back)
         )
-    return Story(script, list(_before_last_logouts(requests, notes)), notes)
+    return ReplayedRecording(bound, list(_before_last_logouts(requests, notes)), notes)
 
 
 def _is_logout(step: Step) -> bool:
@@ -74,11 +79,11 @@ def _before_last_logouts(requests: Sequence[Request], notes: list[str]) -> Itera
             yield request
 
 
-def _open_paths(script: Script) -> None:
+def _open_paths(bound: BoundRequests) -> None:
     """Turn into values the parts of paths that are no words, or that repeat a typed text."""
     typed, routes, opened = set[str](), set[str](), set[str]()
-    is_open = not any(isinstance(slot.origin, Credential) for slot in script.slots)
-    for step in script.steps:
+    is_open = not any(isinstance(slot.origin, Credential) for slot in bound.slots)
+    for step in bound.steps:
         for at, part in enumerate(step.path):
             if isinstance(part, Slot):
                 opened.add(part.spelling)
@@ -105,8 +110,8 @@ def _open_paths(script: Script) -> None:
             if not (slot.is_choice or step.is_read or isinstance(slot.origin, Given)):
                 typed |= words_of(slot.recorded)
     opened.discard("")
-    script.loosen_patterns(opened)
-    for slot in script.slots:
+    bound.loosen_patterns(opened)
+    for slot in bound.slots:
         for at, option in enumerate(slot.options):
             if isinstance(option, Given) and isinstance(source := option.source, FormField):
                 parts = re.split("""([/"'])""", source.form)

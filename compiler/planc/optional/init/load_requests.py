@@ -1,7 +1,7 @@
-"""The script from which a load is learned: that of a story, or that of guessed requests.
+"""The requests from which a load is learned: those of a recorded plan, or guessed ones.
 
-A story has decided which recorded values a plan may have. Its load gets no others, so no replay of
-the learner can bring a private value back.
+The recorded plan has decided which recorded values a plan may have. Its load gets no others, so no
+replay of the learner can bring a private value back.
 """
 
 from __future__ import annotations
@@ -10,70 +10,72 @@ from copy import deepcopy
 from dataclasses import replace
 
 from planc.optional.init.binding.accounts import share_account
-from planc.optional.init.binding.binder import unfolded_script
+from planc.optional.init.binding.binder import unfolded_requests
 from planc.optional.init.binding.credentials import Credentials
 from planc.optional.init.binding.made_up_values import MadeUpValues
 from planc.optional.init.binding.repetitions import fold_repetitions
 from planc.optional.init.binding.shapes import shape_of
 from planc.optional.init.binding.steps import (
+    BoundRequests,
     Credential,
     Fixed,
     Given,
     MadeUp,
     Repeat,
-    Script,
     Slot,
     Unique,
 )
+from planc.optional.init.recorded_plan.replayed_recording import ReplayedRecording
 from planc.optional.init.recording.exchanges import Recording
 from planc.optional.init.recording.survey.request_templates import INTEGER
-from planc.optional.init.story.story import Story
 
 
-def script_of_guesses(guesses: Recording) -> Script:
+def guessed_requests(guesses: Recording) -> BoundRequests:
     """All values are planc's own, so not even a password is a secret."""
-    script = unfolded_script(guesses.exchanges, guesses.notes, Credentials({}))
-    for slot in script.slots:
+    bound = unfolded_requests(guesses.exchanges, guesses.notes, Credentials({}))
+    for slot in bound.slots:
         for option in slot.options:
             if isinstance(option, Credential):
                 slot.options[slot.options.index(option)] = Fixed(slot.recorded)
-    share_account(script)
-    fold_repetitions(script)
-    return script
+    share_account(bound)
+    fold_repetitions(bound)
+    return bound
 
 
-def script_of_story(story: Story) -> Script:
-    story = deepcopy(replace(story, actions=None))
-    script, steps = story.script, [request.step for request in story.requests]
-    script.is_recorded = True
-    script.omitted = {step.index for step in script.steps if step not in steps}
+def recorded_requests(replayed: ReplayedRecording) -> BoundRequests:
+    replayed = deepcopy(replace(replayed, actions=None))
+    bound, steps = replayed.bound, [request.step for request in replayed.requests]
+    bound.is_recorded = True
+    bound.omitted = {step.index for step in bound.steps if step not in steps}
     made_up = MadeUpValues()
-    for request in story.requests:
+    for request in replayed.requests:
         step = request.step
         step.path = request.bound_path
-        # Without restores, a story keeps all texts of a write if it needs several of them.
+        # Without restores, a recorded plan keeps all texts of a write if it needs several of them.
         has_free_text = any(
             isinstance(slot.origin, MadeUp) and isinstance(slot.proposed, Unique)
             for slot in step.slots
         )
         for slot in step.slots:
-            _keep_own_options(slot, story)
+            _keep_own_options(slot, replayed)
             is_kept = slot.is_choice or isinstance(slot.origin, Credential)
             if not (is_kept and isinstance(slot.proposed, Unique)):
                 _vary(slot)
             elif slot in step.path or not has_free_text:
                 slot.choose(replace(slot.proposed, shape=made_up.like(slot.proposed.shape)))
-    share_account(script)
-    fold_repetitions(script)
-    return script
+    share_account(bound)
+    fold_repetitions(bound)
+    return bound
 
 
-def _keep_own_options(slot: Slot, story: Story) -> None:
-    """Keep the story's origin, and the earlier text that the slot mentions if that now varies."""
+def _keep_own_options(slot: Slot, replayed: ReplayedRecording) -> None:
+    """Keep the recorded plan's origin, and the earlier text that the slot mentions if that now
+    varies.
+    """
     own = slot.origin
     mentions = (option for option in slot.options if isinstance(option, Repeat))
     slot.options = [
-        story.templates.get(own, own) if isinstance(own, Given) else own,
+        replayed.templates.get(own, own) if isinstance(own, Given) else own,
         *(mention for mention in mentions if isinstance(mention.slot.origin, Unique)),
     ]
 

@@ -1,4 +1,6 @@
-"""Choice of the files for a story, and for a load beside it, among those that a project has."""
+"""Choice of the files for a recorded plan, and for a load beside it, among those that a project
+has.
+"""
 
 from __future__ import annotations
 
@@ -14,13 +16,13 @@ from planc.optional.init.printing.merging.plan_items import Item, NotMerged
 from planc.optional.init.printing.merging.topics import checksums_of
 from planc.optional.init.printing.plan_files import PlanFiles
 from planc.optional.init.project_files import StackProject, errors_in
+from planc.optional.init.recorded_plan.plan_printer import RecordedPlan
 from planc.optional.init.recording_again import SECOND_PLAN, SavedPlan
 from planc.optional.init.starting.stack_session import NotObserved
-from planc.optional.init.story.story_plan import StoryPlan
 
 
-class StoryFiles:
-    """`may_take_main` says whether a new story may have the project's main path."""
+class RecordedPlanFiles:
+    """`may_take_main` says whether a new recorded plan may have the project's main path."""
 
     def __init__(
         self, root: Path, project: StackProject, text: str, *, may_take_main: bool
@@ -46,9 +48,9 @@ class StoryFiles:
     def _choices(
         self, main: str, *, may_take_main: bool
     ) -> Iterator[tuple[str, Callable[[str], dict[str, str]]]]:
-        for path in _story_paths(main):
+        for path in _recorded_plan_paths(main):
             files = PlanFiles(self._root, path)
-            if _has_story(files):
+            if _has_recorded_plan(files):
                 yield path, partial(self._updated, SavedPlan(self._root, self._project, path))
             elif may_take_main if path == main else not os.path.lexists(self._root / path):
                 yield path, partial(files.with_sums, is_split=files.may_write_requests())
@@ -59,26 +61,28 @@ class StoryFiles:
         return texts
 
 
-def fitting_plan(root: Path, main: str, use: str, plan_of: Callable[..., StoryPlan]) -> StoryPlan:
+def fitting_plan(
+    root: Path, main: str, use: str, plan_of: Callable[..., RecordedPlan]
+) -> RecordedPlan:
     """Return a plan with a line for each action, unless an edited one has a line for each request.
 
     Release 0.9 wrote such plans. An edit fits only the lines in which it was made.
     """
     plan = plan_of()
-    saved = (PlanFiles(root, path) for path in itertools.islice(_story_paths(main), 2))
-    files = next(filter(_has_story, saved), None)
-    if files is None or plan.story.actions is None or not _is_edited(files):
+    saved = (PlanFiles(root, path) for path in itertools.islice(_recorded_plan_paths(main), 2))
+    files = next(filter(_has_recorded_plan, saved), None)
+    if files is None or plan.replayed.actions is None or not _is_edited(files):
         return plan
     in_requests, offered = plan_of(in_actions=False), files.checksums().offered
 
-    def shared_lines(candidate: StoryPlan) -> int:
+    def shared_lines(candidate: RecordedPlan) -> int:
         with suppress(NotMerged):
             return len(checksums_of(PlanIndex({main: candidate.text(use)})).offered & offered)
         return 0
 
     if shared_lines(in_requests) <= shared_lines(plan):
         return plan
-    plan.story.notes.append(
+    plan.replayed.notes.append(
         f"{files.plan} keeps a line for each request, because it has your edits; "
         "for a line for each action, delete the plan and record again"
     )
@@ -95,18 +99,18 @@ def _has_own_mark(line: Item) -> bool:
     return bool(line.mark) and bool(calls_of(line.node) or line.name)
 
 
-def _story_paths(main: str) -> Iterator[str]:
+def _recorded_plan_paths(main: str) -> Iterator[str]:
     stem = main.removesuffix(".plan")
     yield from (main, f"{stem}_recording.plan")
     yield from (f"{stem}_recording_{number}.plan" for number in itertools.count(2))
 
 
 def load_path(root: Path, main: str) -> str:
-    has_story = _has_story(PlanFiles(root, main))
-    return f"{main.removesuffix('.plan')}_load.plan" if has_story else main
+    has_recorded_plan = _has_recorded_plan(PlanFiles(root, main))
+    return f"{main.removesuffix('.plan')}_load.plan" if has_recorded_plan else main
 
 
-def _has_story(files: PlanFiles) -> bool:
+def _has_recorded_plan(files: PlanFiles) -> bool:
     with suppress(NotMerged):
-        return PlanIndex(files.existing()).is_story
+        return PlanIndex(files.existing()).is_recorded
     return False

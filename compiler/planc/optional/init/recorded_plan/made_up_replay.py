@@ -11,11 +11,11 @@ from functools import partial
 
 from planc.optional.init.binding.replay import Refusal
 from planc.optional.init.binding.shapes import is_plain
-from planc.optional.init.story.player import Moment, Player
-from planc.optional.init.story.private_values import PrivateValues, Values, is_free_text
-from planc.optional.init.story.reference_replay import missing_giver
-from planc.optional.init.story.repairs import repair
-from planc.optional.init.story.story import Request, Story
+from planc.optional.init.recorded_plan.player import Moment, Player
+from planc.optional.init.recorded_plan.private_values import PrivateValues, Values, is_free_text
+from planc.optional.init.recorded_plan.reference_replay import missing_giver
+from planc.optional.init.recorded_plan.repairs import repair
+from planc.optional.init.recorded_plan.replayed_recording import ReplayedRecording, Request
 
 _MAX_SINGLES = 8
 _Attempt = Callable[[Collection[str]], Refusal | None]
@@ -26,9 +26,13 @@ class MadeUpReplay:
     """Without `start`, nothing is restored, so the first success of each request is final."""
 
     def __init__(
-        self, story: Story, player: Player, values: PrivateValues, start: Moment | None
+        self,
+        replayed: ReplayedRecording,
+        player: Player,
+        values: PrivateValues,
+        start: Moment | None,
     ) -> None:
-        self._story, self._player, self._values, self._start = story, player, values, start
+        self._replayed, self._player, self._values, self._start = replayed, player, values, start
         self._done: list[Request] = []
         self._before = player.now()
         self._is_repetition = False
@@ -37,12 +41,12 @@ class MadeUpReplay:
 
     def run(self, on_request: Callable[[Request], None]) -> None:
         """Raises NotRestored."""
-        for request in self._story.requests:
+        for request in self._replayed.requests:
             on_request(request)
             values = self._values.to_try(request, self._done)
             made_up = self._values.made_up_in(self._done)
             new = [value for value in values if value not in made_up]
-            request.refusal = request.refusal or missing_giver(self._story, request)
+            request.refusal = request.refusal or missing_giver(self._replayed, request)
             if not request.refusal and (refusal := self._replay(request, values, new)):
                 request.refusal = str(refusal)
             if request.refusal:
@@ -69,7 +73,7 @@ class MadeUpReplay:
             refusal = latest if len(kept) == len(new) else refusal
         if self._start is None:
             for kept in dict.fromkeys([(), tuple(new)]):
-                if repair(self._story, self._player, request, partial(attempt, kept)):
+                if repair(self._replayed, self._player, request, partial(attempt, kept)):
                     return None
             return refusal
         if self._keep_earlier_values(request, values, refusal):

@@ -1,4 +1,4 @@
-"""What the replays of a recording have shown."""
+"""A learned load: the writes that a load can repeat, and the reads and rows that show each one."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from enum import StrEnum
 from urllib.parse import unquote
 
 from planc.optional.init.binding.acknowledgements import Acknowledgement, State
-from planc.optional.init.binding.steps import Script, Step
+from planc.optional.init.binding.steps import BoundRequests, Step
 from planc.optional.init.learning.stores.footprints import Footprint
 from planc.optional.init.recording.survey.request_templates import Place
 
@@ -122,10 +122,10 @@ def _public(states: Sequence[State], is_private: Callable[[str], bool]) -> tuple
 
 
 @dataclass
-class Lesson:
+class LearnedLoad:
     """The result for the requests of one session."""
 
-    script: Script = field(default_factory=Script)
+    bound: BoundRequests = field(default_factory=BoundRequests)
     writes: list[Write] = field(default_factory=list)
     """Those whose effect can be checked."""
     reads: dict[int, frozenset[str]] = field(default_factory=dict)

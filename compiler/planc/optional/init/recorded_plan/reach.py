@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from planc.optional.init.story.running_stack import Stores
+from planc.optional.init.recorded_plan.running_stack import Stores
 
 
 class Reach(NamedTuple):
@@ -17,19 +17,23 @@ class Reach(NamedTuple):
     unreached: list[str]
 
 
-def reach_of(doors: Sequence[str], others: Sequence[str], stores: Stores) -> Reach:
-    """Sort `others`, which are the services besides the doors and the SQL databases."""
+def reach_of(entry_points: Sequence[str], others: Sequence[str], stores: Stores) -> Reach:
+    """Sort `others`, which are the services besides the entry points and the SQL databases."""
     served = {server for _, server in stores.links}
     clients = {client for client, _ in stores.links}
     # A worker without any connection may take its jobs from SQLite.
-    reached = {*doors, *stores.sql_servers, *(e for e in others if e not in stores.listeners)}
+    reached = {
+        *entry_points,
+        *stores.sql_servers,
+        *(e for e in others if e not in stores.listeners),
+    }
     # No chain of services is longer than the list of links.
     for _ in stores.links:
         for client, server in stores.links:
             if client in reached:
                 reached.add(server)
-            # A further proxy in front of a door does no work for a write.
-            elif server in reached and server not in doors and client not in served:
+            # A further proxy in front of an entry point does no work for a write.
+            elif server in reached and server not in entry_points and client not in served:
                 reached.add(client)
     servers = [each for each in others if each in reached and each in served]
     return Reach(

@@ -35,7 +35,7 @@ def responding(entries: Sequence[Entry], networks: NodeNetworks, seconds: float)
     ]
     for entry in found:
         address, home = networks.addresses[entry.service], SentRequest("GET", f"{entry.prefix}/")
-        while (status := send_to(address, entry.door, home).status) in STARTING:
+        while (status := send_to(address, entry.entry_point, home).status) in STARTING:
             if time.monotonic() > deadline:
                 break
             time.sleep(_POLL_SECONDS)
