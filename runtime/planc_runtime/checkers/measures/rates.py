@@ -134,7 +134,10 @@ def _answered_in(intervals: Intervals, successful: Sequence[Operation]) -> list[
     # A few slow responses must not draw in the backlog that was served when an outage ended.
     length = max(end - start for start, end in intervals.spans)
     most = len(seen) * (_SLOW_WINDOW if length / 2 < typical < length else 1)
-    return [o for done, o in shifted if intervals.contains(done)] + later[:most]
+    counted = [o for done, o in shifted if intervals.contains(done)] + later[:most]
+    # The shift alone would lose a load's first request whenever that is quicker than the median.
+    inside = [o for done, o in answered if all(map(intervals.contains, (o.intended, done)))]
+    return max(counted, inside, key=len)
 
 
 @per_window("share of requests")

@@ -61,6 +61,11 @@ def test_latency_counts_from_the_intended_start() -> None:
     assert measured("latency", operations, stat="max").value == 4
 
 
+def test_throughput_counts_a_first_request_that_is_quicker_than_the_others() -> None:
+    operations = [op(0, "read", "x", at=(0, 0.001)), *steady(0.1, 10)]
+    assert measured("throughput", operations).value == 10
+
+
 def test_an_abandoned_operation_is_as_slow_as_the_wait_for_it() -> None:
     operations = [*steady(0, 10), unknown(1, "read", "x", at=3, until=8)]
     assert measured("latency", operations, stat="max").value == 5
