@@ -1,4 +1,4 @@
-"""The option `--lf` of `planc run`, which reruns the scenarios that did not pass."""
+"""The option `--lf` of `planc run`, which continues the last run with what it has left undone."""
 
 from __future__ import annotations
 
@@ -6,50 +6,39 @@ import argparse
 import shlex
 from collections import defaultdict
 from dataclasses import dataclass
-from pathlib import Path
+from typing import TYPE_CHECKING
 
 from planc.cli.run_options import run_parser
-from planc.errors import UsageError
-from planc.execution.runner.selection import MARK, Selection
-from planc_runtime.results.json_record import find_record
+from planc.errors import UsageError, flag_of
+from planc.execution.gates.evaluation import has_measurements
+from planc.execution.runner.selection import Selection
+from planc_runtime.report import Rerun, is_stale
 from planc_runtime.results.progress_messages import OK_VERDICTS, ScenarioResult
-from planc_runtime.results.run_summary import RunSummary, ScenarioEntry
-from planc_runtime.results.summary import FILE_NAME
-from planc_vocabulary.format_versions import RUN
+from planc_runtime.results.summary import ScenarioSummary
+
+if TYPE_CHECKING:
+    from planc.config.schema import Gates
 
 _CONDITIONS = ("on", "seed", "plant", "control", "stretch")
 """The options without which a failure may not recur. Hosts are never allowed implicitly."""
+_OF_GATES = ("profile", "fail_on_unavailable", "coverage")
+"""The options without which a gate would not be evaluated again."""
+_Function = tuple[str, str]
+"""The key of a plan, and the name of a scenario's test without its case."""
 
 
 @dataclass(frozen=True)
 class LastFailed:
-    runs: dict[str, list[ScenarioEntry]]
-    """All repetitions of each test that did not pass, by `PLAN::TEST[CASE]`."""
-
-    @classmethod
-    def read(cls, reports: Path) -> LastFailed:
-        summary = find_record(reports / FILE_NAME, RunSummary, RUN)
-        runs = defaultdict(list)
-        if summary:
-            for plan in (*summary.plans, *summary.earlier):
-                for row in plan.scenarios:
-                    runs[f"{plan.source}{MARK}{ScenarioResult(row.test).case}"].append(row)
-        return cls(
-            {
-                test: rows
-                for test, rows in runs.items()
-                if any(row.verdict.value not in OK_VERDICTS for row in rows)
-            }
-        )
+    rerun: Rerun
 
     def restore_conditions(self, options: argparse.Namespace) -> None:
         """Set the options that are not given to the values that all failures had."""
-        parser = run_parser()
-        firsts = [min(rows, key=lambda row: row.seed) for rows in self.runs.values()]
+        parser, failures = run_parser(), self._failures()
+        firsts = [min(runs, key=lambda run: run.seed) for runs in failures]
         try:
-            replays = [parser.read(shlex.split(row.replay)[2:]) for row in firsts]
+            replays = [parser.read(shlex.split(e.replay)[2:]) for e in firsts if e.replay]
         except UsageError:
-            return  # The backend or the control of that run is no longer installed.
+            replays = []  # The backend or the control of that run is no longer installed.
         restored = []
         for name in _CONDITIONS:
             values = {getattr(each, name) for each in replays}
@@ -58,20 +47,62 @@ class LastFailed:
             elif len(values) == 1 and None not in values and getattr(options, name) is None:
                 setattr(options, name, values.pop())
                 restored.append(f"--{name} {getattr(options, name)}")
-        repeat = max(map(len, self.runs.values()), default=1)
+        repeat = max(map(len, failures), default=1)
+        # After `-x`, the repetitions that did not begin are known only by their folders.
+        repeat = max([repeat, *(len(row.folders) for row in self.rerun.last_run.not_reached())])
         if repeat > 1 and options.repeat is None:
             options.repeat = repeat
             restored.append(f"--repeat {repeat}")
+        if (job := self.rerun.last_run.job) is not None and failures:
+            for name in _OF_GATES:
+                if (value := job.conditions.get(name)) and not getattr(options, name):
+                    setattr(options, name, value)
+                    restored.append(flag_of(name) if value is True else f"{flag_of(name)} {value}")
         if restored:
             print(f"as in the failed run: {' '.join(restored)}")
 
-    def narrow(self, selection: Selection) -> Selection:
-        """Keep the scenarios that failed, or all of them if none did: no run passes untested."""
-        functions = {test.partition("[")[0] for test in self.runs}
-        failed = selection.narrowed(
-            lambda plan, each: f"{plan.source}{MARK}{each.test}" in functions
-        )
-        if not failed.compiled.plans:
+    def narrow(self, selection: Selection, gates: Gates) -> Selection:
+        """Keep the scenarios that failed or have no result that counts.
+
+        If none failed and all were reached, all of them stay, so that no run passes untested.
+        """
+        last_run = self.rerun.last_run
+        if last_run.job is not None and last_run.job.test_errors:
+            print("a test that is not a scenario has failed, so everything runs again")
+            return selection
+        undone = {_function(runs[0].plan, runs[0].test) for runs in self._failures()}
+        undone |= {_function(row.plan, row.test) for row in last_run.not_reached()}
+        if undone.isdisjoint((plan.key, each.test) for plan, each in selection.scenarios()):
             print("no selected scenario has a recorded failure, so all of them run")
             return selection
-        return failed
+        settled = self._settled(gates)
+        return selection.narrowed(
+            lambda plan, each: (
+                (plan.key, each.test) in undone
+                or (plan.key in last_run.plans and (plan.key, each.test) not in settled)
+            )
+        )
+
+    def _failures(self) -> list[list[ScenarioSummary]]:
+        """Return all repetitions of each test that did not pass."""
+        tests = defaultdict(list)
+        for result in self.rerun.earlier.values():
+            tests[result.plan, ScenarioResult(result.summary.test).case].append(result.summary)
+        return [runs for runs in tests.values() if any(e.verdict not in OK_VERDICTS for e in runs)]
+
+    def _settled(self, gates: Gates) -> set[_Function]:
+        """Return the scenarios that the last run did not select, or whose results can stay."""
+        settled = {_function(row.plan, row.test) for row in self.rerun.last_run.did_not_run}
+        again = set()
+        for result in self.rerun.earlier.values():
+            function = _function(result.plan, result.summary.test)
+            settled.add(function)
+            # A gate on measurements needs those of every scenario, and of the present sources.
+            is_needed = result.changed is None or has_measurements(gates)
+            if result.summary.skip == "unavailable" or (is_stale(result) and is_needed):
+                again.add(function)
+        return settled - again
+
+
+def _function(plan: str, test: str) -> _Function:
+    return plan, ScenarioResult(test).function

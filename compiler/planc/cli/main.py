@@ -10,6 +10,7 @@ import sys
 from planc.exit_status import CANNOT_RUN, CLEAN
 from planc_host import startup_tuning
 from planc_host.ci_commands import DisarmedOutput
+from planc_host.closed_output import GuardedOutput, write_error
 
 _GROUPS = {
     "write plans": {
@@ -41,6 +42,8 @@ _GROUPS = {
     },
 }
 VERBS = {verb: text for verbs in _GROUPS.values() for verb, text in verbs.items()}
+_RUNNING_VERBS = {*_GROUPS["run plans"], "init", "kubernetes"}
+"""The verbs that start programs, and for which a closed output is an interrupt."""
 _EPILOG = """
 
 options:
@@ -65,8 +68,9 @@ def main(arguments: list[str] | None = None) -> int:
     if is_process:
         _replace_closed_input()
     arguments = sys.argv[1:] if arguments is None else arguments
-    with DisarmedOutput():
-        return _status_of(arguments, is_process=is_process)
+    with GuardedOutput(), DisarmedOutput():
+        status = _status_of(arguments, is_process=is_process)
+        return CANNOT_RUN if _output_is_lost(arguments) and status == CLEAN else status
 
 
 def _status_of(arguments: list[str], *, is_process: bool) -> int:
@@ -88,8 +92,6 @@ def _status_of(arguments: list[str], *, is_process: bool) -> int:
     except KeyboardInterrupt:
         print("interrupted", file=sys.stderr)
         return 130
-    except BrokenPipeError:
-        return _pipe_closed()
     except Exception as error:
         return _unexpected(error, arguments)
 
@@ -148,7 +150,6 @@ def _dispatch(arguments: list[str]) -> int:
     name = module_of(verb)
     __import__(name)
     status = sys.modules[name].main(arguments[1:])
-    sys.stdout.flush()
     return int(status)
 
 
@@ -181,13 +182,17 @@ def _unknown(verb: str) -> Exception:
     )
 
 
-def _pipe_closed() -> int:
-    """Exit quietly after the reader has closed the pipe, as in `planc list | head`."""
-    import os
-
-    # Python flushes at exit and would report the broken pipe again.
-    os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
-    return CLEAN
+def _output_is_lost(arguments: list[str]) -> bool:
+    """Return whether a write has failed. After `planc list | head`, that is no loss."""
+    if sys.stdout is not None:
+        sys.stdout.flush()
+    if (error := write_error()) is None:
+        return False
+    if not isinstance(error, BrokenPipeError):
+        print(f"error: cannot write the output: {error.strerror}", file=sys.stderr)
+        return True
+    is_help = not {"--help", "-h"}.isdisjoint(arguments)
+    return not is_help and not _RUNNING_VERBS.isdisjoint(arguments[:1])
 
 
 def _unexpected(error: Exception, arguments: list[str]) -> int:

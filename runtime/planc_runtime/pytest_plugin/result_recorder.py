@@ -71,8 +71,13 @@ class ResultRecorder:
         return once_each(results, notable_remarks)
 
     @property
+    def unfinished(self) -> list[str]:
+        """The node ids of the selected scenarios that have no result."""
+        return [each.test.node_id for each in self._entries.values() if not each.result]
+
+    @property
     def is_complete(self) -> bool:
-        return all(each.result for each in self._entries.values())
+        return not self.unfinished
 
     @property
     def is_ok(self) -> bool:

@@ -7,10 +7,9 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from planc_host.source_snapshot import SourceSnapshot
-from planc_runtime.atomic_files import write_whole
 from planc_runtime.pytest_plugin.report_folders import PlanInProject, settings_of
-from planc_runtime.results.manifest import SOURCES
-from planc_runtime.results.write_errors import explain_write_errors
+from planc_runtime.results.manifest import discard_earlier_results, record_sources
+from planc_runtime.results.progress_messages import OK_VERDICTS
 
 
 class RunHistory:
@@ -21,17 +20,26 @@ class RunHistory:
         self._root = Path(os.path.commonpath([plan.root for plan in plans]))
         self._sources = self._snapshot()
         self._rerun = None
+        self.is_undone = False
+        """Whether a rerun has left a scenario of the earlier run failed or not reached."""
         if is_rerun:
             from planc_runtime.report import Rerun
 
-            self._rerun = Rerun.begin(reports, self._sources)
+            self._rerun = Rerun.read(reports, self._root, self._sources)
+        if self._rerun is not None:
+            self._rerun.begin()
 
     def finish(self) -> list[str]:
         """Record the run, and return a line for each flaky test. Raises CannotRun."""
         self._sources.note_writes(self._snapshot())
-        with explain_write_errors(self._reports):
-            write_whole(self._reports / SOURCES, self._sources.encode())
-        flaky = self._rerun.finish(self._reports) if self._rerun else []
+        record_sources(self._reports, self._sources.encode())
+        if self._rerun is None:
+            discard_earlier_results(self._reports)
+            return []
+        from planc_runtime.report import read_run
+
+        flaky = self._rerun.finish().flaky
+        self.is_undone = read_run(self._reports).verdict not in OK_VERDICTS
         return [f"flaky: {each.line} `{each.title}` passed only when repeated" for each in flaky]
 
     def _snapshot(self) -> SourceSnapshot:

@@ -49,6 +49,7 @@ _COLLECTED = "planc_collected"
 _SHARED = "planc_shared"
 _FIXTURE_PLUGIN = "planc.fixture.plugin"
 _HAS_CLUSTER = "planc_has_cluster"
+_LAST_FAILED = "cache/lastfailed"
 _SHOWN_SKIPS = 5
 _NOT_REACHED = "the run ended before it began"
 _Key = tuple[str, PlanInProject]
@@ -450,9 +451,19 @@ class Session:
                     # Coverage reports name files relative to the working directory.
                     with chdir(os.path.commonpath([plan.root for plan in plans])):
                         self._render_reports(reports)
+        if self._histories:
+            self._leave_to_rerun(self._recorder.unfinished)
+        if status == pytest.ExitCode.OK and any(e.is_undone for e in self._histories.values()):
+            self._correction = "`--lf` did not run a scenario that had failed or was not reached"
+            status = session.exitstatus = pytest.ExitCode.TESTS_FAILED
         self._emit(progress_messages.SessionFinished(int(status)))
         if self._progress_file is not None:
             self._progress_file.close()
+
+    def _leave_to_rerun(self, node_ids: list[str]) -> None:
+        """Add tests to pytest's list for `--lf`, which has only those that ran and failed."""
+        if node_ids and (cache := getattr(self._config, "cache", None)) is not None:
+            cache.set(_LAST_FAILED, cache.get(_LAST_FAILED, {}) | dict.fromkeys(node_ids, True))
 
     def _status_of(self, recorder: ResultRecorder, status: int) -> int:
         """Return the exit status, which is 0 only if the recorded results allow it."""
@@ -481,7 +492,7 @@ class Session:
             if self.reports_of(test.plan) == reports:
                 row = rows.setdefault(
                     (test.case, self._choices[key].is_in_run),
-                    OmittedScenario.model_validate(test.fields),
+                    OmittedScenario.model_validate(test.fields | {"test": test.name}),
                 )
                 row.folders.append(self._folder_of(test, request).relative_to(reports).as_posix())
                 if self._choices[key].is_in_run:

@@ -68,7 +68,10 @@ def analyze(reports: Path) -> Analysis:
         run = read_run(reports)
         coverage = collect_coverage(run)
         new_baseline = bool(run.extent and run.extent.new_baseline)
-        history = trend_store.record_runs(reports, run.plans, new_baseline=new_baseline)
+        continued = {each.plan for each in read_carried(reports)}
+        history = trend_store.record_runs(
+            reports, run.plans, new_baseline=new_baseline, continued=continued
+        )
         summary = summary_json.run_summary(
             run, measure_trends(run, history), trend_store.store_error(history)
         )
@@ -133,7 +136,8 @@ def _write_junit(run: RunReport) -> None:
     # The file of a deleted plan is gone, and must not return.
     others = (e for e in run.earlier if e.key in carried and (e.folder / JUNIT).is_file())
     for plan in (*run.current, *run.not_begun, *(replace(e, scenarios=()) for e in others)):
-        scenarios = tuple(sorted((*plan.scenarios, *carried[plan.key]), key=plan_order))
+        by_name = {each.name: each for each in (*plan.scenarios, *carried[plan.key])}
+        scenarios = tuple(sorted(by_name.values(), key=plan_order))
         write_whole(plan.folder / JUNIT, junit.render(replace(plan, scenarios=scenarios)))
 
 

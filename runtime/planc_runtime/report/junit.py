@@ -14,7 +14,7 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain, count
 from pathlib import Path
-from xml.etree.ElementTree import Element
+from xml.etree.ElementTree import Element, SubElement
 
 from junit_xml import TestCase, TestSuite
 
@@ -40,12 +40,18 @@ def render(plan: PlanReport) -> str:
         if summary.skip != "declared" and (skipped := case.find("skipped")) is not None:
             skipped.set("type", summary.skip or summary.verdict.value)
         if summary.verdict is ScenarioVerdict.PASSED:
-            # This is how Surefire marks a test that passed only when it was repeated.
-            case[:0] = [
-                Element("flakyFailure", type="flaky", message=failure)
-                for failure in summary.earlier_attempts
-            ]
+            case[:0] = map(_flaky_mark, summary.earlier_attempts)
     return junit_document([element])
+
+
+def _flaky_mark(failure: str) -> Element:
+    """Return Surefire's mark for a test that passed only when it was repeated.
+
+    Its schema requires `stackTrace`. A reader that does not know the mark sees a pass.
+    """
+    mark = Element("flakyFailure", type="flaky", message=failure)
+    SubElement(mark, "stackTrace").text = failure
+    return mark
 
 
 def write_gates(reports: Path, gates: GateResults | None) -> None:

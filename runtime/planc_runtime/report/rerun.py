@@ -1,42 +1,62 @@
-"""The link between a run with `--lf` and the results that it replaces.
+"""The link between a run with `--lf` and the run that it continues.
 
-A run removes the earlier results of its plans, so they are read before it begins. They never
-count for its verdict, its gates or its trends.
+A run removes the earlier results of its plans, so they are set aside before it begins. Afterwards,
+those that it has not replaced return to their folders. The verdict, the gates and the reports then
+see one run. A pass from before a change of the sources is stale, and only JUnit still lists it.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
 from planc_host.source_changes import changed_files, listed
 from planc_host.source_snapshot import SourceSnapshot
-from planc_runtime.report.model import GREEN, RunReport, ScenarioReport
+from planc_runtime.report.model import RunReport, ScenarioReport
 from planc_runtime.report.plain_text import in_short
 from planc_runtime.report.results_reader import SCENARIOS, read_run
+from planc_runtime.results import manifest
 from planc_runtime.results.carried_results import CarriedResult, CarriedResults, read_carried
 from planc_runtime.results.json_record import write_record
-from planc_runtime.results.manifest import CARRIED, DID_NOT_RUN, SOURCES
+from planc_runtime.results.manifest import CARRIED, EARLIER, SOURCES, OmittedScenario, RunManifest
+from planc_runtime.results.progress_messages import ScenarioResult
 from planc_runtime.results.summary import ScenarioSummary, ScenarioVerdict
 from planc_runtime.results.verdict_rule import AS_EXPECTED, Ending, set_verdict
 from planc_runtime.results.write_errors import explain_write_errors
 
 _FAILURES = (ScenarioVerdict.FAILED, ScenarioVerdict.ERROR, ScenarioVerdict.INCONCLUSIVE)
 _FLAKY = "flaky: it passed only when `--lf` repeated it"
-_IDENTITY = {"plan", "plan_title", "source", "title", "line", "severity"}
+
+
+@dataclass(frozen=True)
+class Merged:
+    flaky: list[ScenarioSummary]
+    kept: dict[str, CarriedResult]
+    """The earlier results that the rerun has not replaced, by their folders."""
 
 
 @dataclass(frozen=True)
 class Rerun:
+    reports: Path
+    root: Path
+    """The folder of the project."""
+    last_run: RunManifest
+    changed: list[str] | None
+    """The files that have changed since the last run, or None if that is unknown."""
     earlier: dict[str, CarriedResult]
-    """The results before the run, by their folders in the report directory."""
+    """The results before the rerun, by their folders in the report directory."""
 
     @classmethod
-    def begin(cls, reports: Path, sources: SourceSnapshot) -> Rerun:
-        """Read the results that are there. `sources` are those that the new run will test."""
+    def read(cls, reports: Path, root: Path, sources: SourceSnapshot) -> Rerun | None:
+        """Read the last run, or return None if there is no complete account of it.
+
+        `sources` are those that the rerun will test.
+        """
         run, changed = read_run(reports), _changes_since_last_run(reports, sources)
-        results = list(_not_reached(run))
+        if run.extent is None or run.never_began or (reports / EARLIER).exists():
+            return None
+        results: list[CarriedResult] = []
         for plan in run.plans:
             # Only the sources of the last run are recorded.
             since = changed if plan in run.current else None
@@ -48,21 +68,97 @@ class Rerun:
             if each.changed is not None:
                 each.changed = None if changed is None else sorted({*each.changed, *changed})
             results.append(each)
-        return cls({f"{each.plan}/{SCENARIOS}/{each.name}": each for each in results})
+        earlier = {f"{each.plan}/{SCENARIOS}/{each.name}": each for each in results}
+        return cls(reports, root, run.extent, changed, earlier)
 
-    def finish(self, reports: Path) -> list[ScenarioSummary]:
-        """Store what the run did not repeat, and return its flaky tests. Raises CannotRun."""
-        run, left, flaky = read_run(reports), dict(self.earlier), []
-        with explain_write_errors(reports):
-            for each in run.scenarios:
-                before = left.pop(each.folder.relative_to(reports).as_posix(), None)
-                if before is not None and _is_flaky(before, each.summary):
-                    each.summary.earlier_attempts.insert(0, in_short(before.summary))
-                    each.summary.remarks.append(_FLAKY)
-                    each.summary.write(each.folder)
-                    flaky.append(each.summary)
-            write_record(reports / CARRIED, CarriedResults(results=list(_kept(left, run))))
-        return flaky
+    def begin(self) -> None:
+        """Move the earlier results out of the rerun's way. Raises CannotRun."""
+        aside = self.reports / EARLIER
+        with explain_write_errors(self.reports):
+            aside.mkdir(exist_ok=True)
+            # With a manifest of its own, the folder is not taken for that of a plan.
+            manifest.write_manifest(aside, self.last_run)
+            for folder in self.earlier:
+                _move(folder, self.reports, aside)
+
+    def finish(self) -> Merged:
+        """Merge the two runs. Raises CannotRun."""
+        run = read_run(self.reports)
+        with explain_write_errors(self.reports):
+            flaky = list(self._mark_flaky(run))
+            kept = dict(self._not_replaced(run))
+            unreached = list(self._still_not_reached(run))
+            plans = {*(run.extent.plans if run.extent else ()), *(row.plan for row in unreached)}
+            plans |= {e.plan for e in kept.values() if not is_stale(e)} & {*self.last_run.plans}
+            for folder, result in kept.items():
+                if not (result.plan in plans and is_stale(result)):
+                    _move(folder, self.reports / EARLIER, self.reports)
+            write_record(self.reports / CARRIED, CarriedResults(results=list(kept.values())))
+            self._merge_manifests(run, plans, unreached)
+        manifest.discard_earlier_results(self.reports)
+        return Merged(flaky, kept)
+
+    def _mark_flaky(self, run: RunReport) -> Iterator[ScenarioSummary]:
+        for each in run.scenarios:
+            before = self.earlier.get(each.folder.relative_to(self.reports).as_posix())
+            if before is not None and _is_flaky(before, each.summary):
+                each.summary.earlier_attempts.insert(0, in_short(before.summary))
+                each.summary.remarks.append(_FLAKY)
+                each.summary.write(each.folder)
+                yield each.summary
+
+    def _not_replaced(self, run: RunReport) -> Iterator[tuple[str, CarriedResult]]:
+        """Yield the earlier results of the tests that still exist and did not run again.
+
+        pytest does not report all tests that `--lf` leaves out, so a removed pass stays, as stale.
+        """
+        repeated = {(e.summary.plan, _case(e.summary.test)) for e in run.scenarios}
+        pending = {(row.plan, _case(row.test)) for row in run.not_reached}
+        for folder, result in self.earlier.items():
+            test = result.plan, _case(result.summary.test)
+            if test in repeated or (self.reports / folder).exists():
+                continue
+            if result.summary.verdict in AS_EXPECTED:
+                is_kept = test not in pending or not is_stale(result)
+            else:
+                is_kept = not self._is_removed(test, result.summary.source, run)
+            if is_kept:
+                yield folder, result
+
+    def _still_not_reached(self, run: RunReport) -> Iterator[OmittedScenario]:
+        selected = {(e.summary.plan, _case(e.summary.test)) for e in run.scenarios}
+        selected |= {(row.plan, _case(row.test)) for row in run.not_reached}
+        for row in self.last_run.not_reached():
+            test = row.plan, _case(row.test)
+            if test not in selected and not self._is_removed(test, row.source, run):
+                yield row
+
+    def _is_removed(self, test: tuple[str, str], source: str, run: RunReport) -> bool:
+        """Return whether a test that did not run again has been deleted or renamed."""
+        if source.endswith(".plan") and not (self.root / source).exists():
+            return True
+        is_collected = run.extent is not None and test[0] in run.extent.plans
+        omitted = {(row.plan, _case(row.test)) for row in run.did_not_run}
+        # Releases before 0.11.0 did not store the name of a test that they omitted.
+        return is_collected and test not in omitted and (self.changed != [] or not test[1])
+
+    def _merge_manifests(
+        self, run: RunReport, plans: Collection[str], unreached: list[OmittedScenario]
+    ) -> None:
+        merged = run.extent or RunManifest()
+        # A plan that the rerun did not collect keeps the list of what the last run left out.
+        others = [row for row in self.last_run.did_not_run if not row.because]
+        others = [row for row in others if row.plan not in merged.plans]
+        rows = (*others, *merged.did_not_run, *unreached)
+        unique = {(row.plan, _case(row.test) or row.line): row for row in rows}
+        merged.plans = sorted(plans)
+        merged.keep_omitted(unique.values(), self.reports)
+        manifest.write_manifest(self.reports, merged)
+
+
+def is_stale(result: CarriedResult) -> bool:
+    """Return whether this is a pass of other sources. A failure or a skip never expires."""
+    return result.changed != [] and result.summary.verdict in AS_EXPECTED
 
 
 def as_scenario(result: CarriedResult, plan_folder: Path) -> ScenarioReport:
@@ -74,11 +170,23 @@ def as_scenario(result: CarriedResult, plan_folder: Path) -> ScenarioReport:
     elif result.changed:
         note = f"stale: {note}, from before a change of {listed(result.changed)}"
     summary.carried = note
-    if result.changed != [] and summary.verdict in AS_EXPECTED:
+    if is_stale(result):
         for part in summary.parts:
             part.line = ""  # Such a part did not run.
         set_verdict(summary, Ending.REFUSED, note)
     return ScenarioReport(summary, plan_folder / SCENARIOS / result.name)
+
+
+def _case(test: str) -> str:
+    """Return the name that all repetitions of a test share."""
+    return ScenarioResult(test).case
+
+
+def _move(folder: str, source: Path, target: Path) -> None:
+    """Move the folder of a scenario. A result that was stale before has none."""
+    if (source / folder).is_dir():
+        (target / folder).parent.mkdir(parents=True, exist_ok=True)
+        (source / folder).rename(target / folder)
 
 
 def _changes_since_last_run(reports: Path, now: SourceSnapshot) -> list[str] | None:
@@ -87,15 +195,6 @@ def _changes_since_last_run(reports: Path, now: SourceSnapshot) -> list[str] | N
     except (OSError, ValueError, KeyError, TypeError):
         return None
     return changed_files(before, now)
-
-
-def _not_reached(run: RunReport) -> Iterator[CarriedResult]:
-    """Yield the tests that a run left out, as after `-x`, because `--lf` does not run them."""
-    for row in run.not_reached:
-        for name in (Path(each).name for each in row.folders):
-            summary = ScenarioSummary(**row.model_dump(include=_IDENTITY), test=name)
-            set_verdict(summary, Ending.REFUSED, f"{DID_NOT_RUN}: {row.because}")
-            yield CarriedResult(plan=row.plan, name=name, summary=summary)
 
 
 def _is_flaky(before: CarriedResult, now: ScenarioSummary) -> bool:
@@ -107,18 +206,3 @@ def _is_flaky(before: CarriedResult, now: ScenarioSummary) -> bool:
         and not before.changed
         and (old.backend, old.planted, old.control) == (now.backend, now.planted, now.control)
     )
-
-
-def _kept(left: dict[str, CarriedResult], run: RunReport) -> Iterator[CarriedResult]:
-    """Leave out the tests that the run lists itself, and the failures that an edit has removed.
-
-    pytest does not report all tests that `--lf` leaves out, so a removed pass stays, as stale.
-    """
-    omitted = {folder: row for row in run.did_not_run for folder in row.folders}
-    collected = {plan.key for plan in run.current}
-    for folder, result in left.items():
-        if folder in omitted:
-            if not omitted[folder].because:
-                yield result
-        elif result.summary.verdict in GREEN or result.plan not in collected or not result.changed:
-            yield result

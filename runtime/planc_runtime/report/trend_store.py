@@ -12,7 +12,7 @@ import hashlib
 import json
 import re
 import sqlite3
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from itertools import islice
@@ -110,18 +110,23 @@ class Trend:
 
 
 def record_runs(
-    reports: Path, plans: Sequence[PlanReport], *, new_baseline: bool = False
+    reports: Path,
+    plans: Sequence[PlanReport],
+    *,
+    new_baseline: bool = False,
+    continued: Collection[str] = (),
 ) -> dict[str, Trend]:
     """Add the runs to the store, and return the trend of each plan by its key.
 
     A baseline reset makes these runs the new baseline, now and for later runs. A problem with the
-    file never raises an exception: the trends carry the error message instead.
+    file never raises an exception: the trends carry the error message instead. `continued` has the
+    keys of the plans in which `--lf` has kept results.
     """
     # A run under a control is neither stored nor compared, because it measures a deliberate defect.
     real = [plan for plan in plans if not any(each.summary.control for each in plan.scenarios)]
     try:
         with contextlib.closing(sqlite3.connect(reports / FILE, timeout=LOCK_TIMEOUT)) as db:
-            _add(db, real, new_baseline)
+            _add(db, real, new_baseline, continued)
             known = {plan.key: _trend(db, plan) for plan in real}
             return {plan.key: known.get(plan.key, Trend()) for plan in plans}
     except (sqlite3.Error, OSError, ValueError) as error:
@@ -143,7 +148,12 @@ def _error_message(error: Exception) -> str:
     return f"{FILE} cannot be used ({error}): {remedy}"
 
 
-def _add(db: sqlite3.Connection, plans: Sequence[PlanReport], new_baseline: bool) -> None:
+def _add(
+    db: sqlite3.Connection,
+    plans: Sequence[PlanReport],
+    new_baseline: bool,
+    continued: Collection[str],
+) -> None:
     if (version := db.execute("PRAGMA user_version").fetchone()[0]) > TRENDS:
         raise UnsupportedVersion(FILE, version, TRENDS)
     db.executescript(SCHEMA)
@@ -165,6 +175,8 @@ def _add(db: sqlite3.Connection, plans: Sequence[PlanReport], new_baseline: bool
             json.dumps(_seeds(plan)),
         )
         with db:
+            if plan.key in continued:
+                _remove_kept_values(db, plan)
             db.execute(
                 "INSERT INTO runs VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
                 (*row, len(plan.scenarios), wall),
@@ -177,6 +189,15 @@ def _add(db: sqlite3.Connection, plans: Sequence[PlanReport], new_baseline: bool
                     for each in measured_values(plan)
                 ),
             )
+
+
+def _remove_kept_values(db: sqlite3.Connection, plan: PlanReport) -> None:
+    """Take from the plan's last run what a rerun has kept, so that no measurement counts twice."""
+    db.executemany(
+        "DELETE FROM numbers WHERE scenario = ? AND text = ? AND value = ? "
+        "AND run = (SELECT id FROM runs WHERE plan = ? ORDER BY at DESC LIMIT 1)",
+        ((each.scenario, each.text, each.value, plan.key) for each in measured_values(plan)),
+    )
 
 
 def _digest(plan: PlanReport) -> str:

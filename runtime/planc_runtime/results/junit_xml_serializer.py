@@ -23,7 +23,9 @@ def suite_element(suite: TestSuite) -> ET.Element:
     element: ET.Element = suite.build_xml_doc()
     # The library writes this attribute, but Jenkins' schema does not allow it.
     element.attrib.pop("disabled", None)
-    element.set("time", f"{float(element.get('time', 0)):.3f}")
+    # Surefire's schema requires the time of each case, with at most three decimals.
+    for timed in (element, *element.iter("testcase")):
+        timed.set("time", f"{max(0.0, float(timed.get('time', 0))):.3f}")
     return element
 
 

@@ -27,6 +27,8 @@ SOURCES = "sources.json"
 """The versions of the files that the run tested."""
 CARRIED = "carried.json"
 """The earlier results of the tests that `--lf` did not run."""
+EARLIER = "_earlier"
+"""The folder of the earlier results during `--lf`. It outlasts only a rerun that was cut off."""
 DID_NOT_RUN = "did not run"
 GATES_JUNIT = "_gates/junit.xml"
 """The gates as test cases. The top of the folder is left to a project's own `--junitxml`."""
@@ -52,8 +54,10 @@ _RUN_OUTPUTS = (
     CARRIED,
     "summary.json",
     "summary.md",
+    "index.html",
+    "trends.html",
 )
-"""The results of a whole run that programs read. A killed run must not leave the earlier ones."""
+"""The results of a whole run. A run that is cut off must not leave the earlier ones."""
 
 
 class OmittedScenario(Record):
@@ -61,6 +65,8 @@ class OmittedScenario(Record):
 
     plan: str
     title: str
+    test: str = ""
+    """The name of its test, with the case. Releases before 0.11.0 did not store it."""
     line: str = ""
     plan_title: str = ""
     source: str = ""
@@ -242,11 +248,15 @@ def record_phases(reports: Path, phases: Iterable[PhaseSummary], stop_reason: st
     write_manifest(reports, manifest)
 
 
+def record_sources(reports: Path, sources: str) -> None:
+    with explain_write_errors(reports):
+        write_whole(reports / SOURCES, sources)
+
+
 def record_job(reports: Path, job: Job, sources: str) -> None:
     """Mark the last run as finished, and so as fit for a merge."""
     if (manifest := read_manifest(reports)) is not None:
-        with explain_write_errors(reports):
-            write_whole(reports / SOURCES, sources)
+        record_sources(reports, sources)
         manifest.job = job.model_copy(update={"sources": _digest(sources)})
         write_manifest(reports, manifest)
 
@@ -268,6 +278,12 @@ def record_not_started(reports: Path, plans: Iterable[str], reason: str) -> None
     """Record that a run of these plans did not start, and remove their earlier results."""
     begin_run(reports, plans)
     write_manifest(reports, RunManifest(because=reason))
+
+
+def discard_earlier_results(reports: Path) -> None:
+    """Remove what a run with `--lf` has set aside."""
+    with explain_write_errors(reports):
+        remove_tree(reports / EARLIER)
 
 
 def clear_plan(reports: Path, key: str) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import xml.etree.ElementTree as ET
 from pathlib import Path
@@ -76,7 +77,45 @@ def test_a_failure_that_is_not_repeated_stays_until_its_test_is_removed(run):
     assert "wrong" not in outcomes()
 
 
-def test_a_test_that_neither_run_reached_is_still_listed(run):
+def test_a_rerun_runs_what_was_not_reached(run):
     run("-x", mood="bad")
-    run("--lf")
-    assert "did not run" in cases()["wrong"][0].get("message")
+    assert run("--lf").returncode == 1
+    assert outcomes() == dict.fromkeys(STEADY, "pass") | {
+        "moody": "flakyFailure",
+        "wrong": "failure",
+    }
+
+
+@pytest.mark.parametrize("first", [["-x"], []])
+def test_a_narrow_rerun_does_not_clear_the_rest(run, first):
+    run(*first, mood="bad")
+    assert run("--lf", "-k", "moody").returncode != 0
+    assert json.loads(Path("reports/summary.json").read_text())["verdict"] != "passed"
+    assert outcomes()["wrong"] == ("skipped" if first else "failure")
+
+
+def test_a_renamed_failure_runs_under_its_new_name(project, planc, monkeypatch):
+    Path("plans/weather.plan").write_text(PLAN)
+    monkeypatch.setenv("MOOD", "bad")
+    planc("run")
+    Path("plans/weather.plan").write_text(PLAN.replace('"wrong"', '"still wrong"'))
+    monkeypatch.setenv("MOOD", "ok")
+    assert planc("run", "--lf").status == 1
+    assert outcomes()["still wrong"] == "failure"
+
+
+@pytest.mark.parametrize("is_edited", [False, True])
+def test_the_gates_of_the_first_run_see_all_results(project, planc, monkeypatch, is_edited):
+    plan = PLAN.partition('scenario "wrong"')[0]
+    plan = plan.replace('"steady" {', '"steady" {\n  covers R1')
+    Path("plans/weather.plan").write_text(plan.replace('"moody" {', '"moody" {\n  covers R2'))
+    with open("planc.yaml", "a") as config:
+        config.write("profiles:\n  ci:\n    gates:\n      plan-coverage: 100%\n")
+    monkeypatch.setenv("MOOD", "bad")
+    assert planc("run", "--profile", "ci").status == 1
+    if is_edited:
+        Path("service.py").write_text("VERSION = 2\n")
+    monkeypatch.setenv("MOOD", "ok")
+    again = planc("run", "--lf")
+    assert (again.status, "3 of 3 rows" in again.out) == (0, True)
+    assert ("`--lf` keeps 3 results" in again.out) != is_edited

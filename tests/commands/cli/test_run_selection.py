@@ -10,8 +10,8 @@ from typing import Any
 
 import pytest
 
-from planc.execution.runner.filter_expressions import matches_any
-from planc.execution.runner.selection import Selection, UnaffectedScenario, at_least
+from planc.execution.runner.filter_expressions import may_select
+from planc.execution.runner.selection import Selection, at_least
 from planc.project.project import Compiled, CompiledPlan, CompiledScenario
 
 pytestmark = pytest.mark.process
@@ -156,4 +156,4 @@ def test_filters_that_match_only_unaffected_scenarios(
 ) -> None:
     scenario = CompiledScenario("", "test_a_leader_crashes", 1, tags=("quick",))
     plan = CompiledPlan("a", "a", "a.plan", Path("test_a.py"), (), (scenario,))
-    assert matches_any([UnaffectedScenario(plan, scenario, "")], names, tags) is meant
+    assert may_select(plan, scenario, names, tags) is meant

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable
 from pathlib import Path
 
@@ -41,6 +42,29 @@ def test_every_verdict_is_valid_and_only_passes_skips_and_known_bugs_succeed(
     root = parse(junit.render(plan_of(one(verdict))))
     bad = int(root.get("failures", "")) + int(root.get("errors", ""))
     assert bad == (verdict not in {"passed", "skipped", "xfailed"})
+
+
+def flaky_report() -> str:
+    flaky = one(ScenarioVerdict.PASSED, wall=0.25, earlier_attempts=["a < b", "again"])
+    return junit.render(plan_of(flaky))
+
+
+def test_a_reader_without_the_flaky_mark_sees_a_pass() -> None:
+    root = parse(flaky_report())
+    assert [each.text for each in root.iterfind(".//flakyFailure/stackTrace")] == ["a < b", "again"]
+    assert (root.get("failures"), root.get("errors")) == ("0", "0")
+    assert not root.xpath("//failure | //error | //skipped")
+
+
+@pytest.mark.skipif("SUREFIRE_XSD" not in os.environ, reason="needs surefire-test-report.xsd")
+def test_the_flaky_mark_passes_the_schema_of_surefire(monkeypatch) -> None:
+    """That schema has one suite as its root, and no attribute for its package or its file."""
+    for name in ("GITHUB_ACTIONS", "GITLAB_CI", "CIRCLECI"):
+        monkeypatch.delenv(name, raising=False)
+    [suite] = etree.fromstring(flaky_report().encode())
+    for name in ("package", "file"):
+        del suite.attrib[name]
+    etree.XMLSchema(etree.parse(os.environ["SUREFIRE_XSD"])).assertValid(suite)
 
 
 def test_inconclusive_is_a_failure_of_its_own_type() -> None:

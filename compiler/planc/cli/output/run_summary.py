@@ -51,6 +51,8 @@ def show_run(
         return
     reports, omitted = run.folder, omission_totals(run.summary.did_not_run if run.summary else ())
     console = transcript.console
+    if kept := sum(each.folder in run.kept for each in outcomes):
+        print(f"`--lf` keeps {kept} result{'s' * (kept > 1)} of the earlier run:", flush=True)
     transcript.finish(outcomes)
     verdicts.suggest_recording(console, outcomes, reports, request.root)
     if request.repeat > 1:
@@ -67,11 +69,14 @@ def show_run(
     has_stack = any(each.has_stack for plan in compiled.plans for each in plan.scenarios)
     also = f" and {request.stack_backend}" if has_stack and request.stack_backend else ""
     print(f" on {request.backend}{also}, {verdicts.seeds(outcomes)}")
+    if stale := len(run.kept.keys() - {each.folder for each in outcomes}):
+        print(f"note: `--lf` has neither repeated nor counted {stale} of the earlier results")
     verdicts.show_unavailable(console, outcomes, request.backend)
     if transcript.verbose and result.progress.time.runs:
         print(sanitize(f"time:   {describe_time(result.progress.time, result.wall)}"))
     print(f"report: {display_path(reports / 'index.html')}")
-    files = [path for plan in compiled.plans if (path := reports / plan.key / "junit.xml").exists()]
+    keys = dict.fromkeys([*(plan.key for plan in compiled.plans), *(e.plan for e in outcomes)])
+    files = [path for key in keys if (path := reports / key / "junit.xml").exists()]
     if len(files) > MAX_LISTED_FILES:
         print(f"junit:  {display_path(reports)}/*/**/junit.xml ({len(files)} files)")
     else:

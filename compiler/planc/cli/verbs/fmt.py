@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from itertools import zip_longest
 from typing import TextIO
 
@@ -103,7 +104,8 @@ class _Formatting:
         self._show(sys.stderr if self.human_readable else sys.stdout)
         if not (self.check or self.diff or self.found):
             sys.stdout.flush()
-            sys.stdout.buffer.write(before if text is None else text.encode())
+            with suppress(BrokenPipeError):
+                sys.stdout.buffer.write(before if text is None else text.encode())
         return self._status
 
     def _formatted(

@@ -40,7 +40,7 @@ from planc.execution.gates.evaluation import evaluate, exit_status
 from planc.execution.gates.input_collection import GateInputs, collect_inputs
 from planc.execution.runner.debugger_job_control import Terminal
 from planc.execution.runner.executor import Executor, RunsJobs
-from planc.execution.runner.filter_expressions import matches_any
+from planc.execution.runner.filter_expressions import may_select
 from planc.execution.runner.phased_execution import check_phases, run_phases
 from planc.execution.runner.purposes import TEST
 from planc.execution.runner.pytest_node_id_parser import chosen_tests, without_tests
@@ -68,6 +68,7 @@ from planc_runtime.session_request import stack_backend_for
 if TYPE_CHECKING:
     import argparse
 
+    from planc.cli.last_failed import LastFailed
     from planc.config.schema import Gates
     from planc.execution.impact.line_coverage_store import RunConditions
     from planc.pipeline import Result
@@ -93,12 +94,8 @@ def _run(options: argparse.Namespace, own: list[str], extra: list[str]) -> int:
         return _merge(options)
     paths = without_tests(options.paths)
     project = Project.of(paths)
+    options.last_failed = _last_failed(options, project) if options.lf else None
     profile = choose(project.config, options.profile)
-    if options.lf:
-        from planc.cli.last_failed import LastFailed
-
-        options.last_failed = LastFailed.read(project.reports(options.reports))
-        options.last_failed.restore_conditions(options)
     options.backend_chosen = bool(options.on or (profile and profile.backend))
     complete(options, project.config, profile)
     reject_conflicts(options)
@@ -133,8 +130,7 @@ def _run(options: argparse.Namespace, own: list[str], extra: list[str]) -> int:
         run = _Run(options, extra, project, compiled, selection, directory, _sources(project))
         if not selection.compiled.plans:
             return run.report_unaffected(gates)
-        if options.lf:
-            run.reports.keep_earlier_results(run.sources)
+        run.begin()
         with run.reporting_no_start():
             pod = kubernetes_options.runner_pod_for(
                 options, target, project, selection.compiled, selection.only
@@ -144,6 +140,20 @@ def _run(options: argparse.Namespace, own: list[str], extra: list[str]) -> int:
         if options.check_determinism:
             return run.check_determinism(gates)
         return run.once(gates, catalogue, f"planc run {shlex.join(own)}")
+
+
+def _last_failed(options: argparse.Namespace, project: Project) -> LastFailed | None:
+    """Read the run that `--lf` continues, and take over its options."""
+    from planc.cli.last_failed import LastFailed
+    from planc_runtime.report import Rerun
+
+    rerun = Rerun.read(project.reports(options.reports), project.root, _sources(project))
+    if rerun is None:
+        print("there is no earlier run to continue, so all selected scenarios run")
+        return None
+    last_failed = LastFailed(rerun)
+    last_failed.restore_conditions(options)
+    return last_failed
 
 
 def _gates(options: argparse.Namespace, project: Project) -> Gates:
@@ -245,6 +255,19 @@ class _Run:
             pytest_args=[*pytest_options(options), *self.extra],
         )
 
+    def begin(self) -> None:
+        """Withdraw the reports that this run replaces. Raises UsageError."""
+        options = self.options
+        rerun = options.last_failed.rerun if options.last_failed else None
+        if rerun is not None and self.directory.aside:
+            raise UsageError(
+                "`--lf` cannot continue a run that is still going on", "wait until it ends"
+            )
+        # What pytest's own arguments select is unknown, and the other plans keep their results.
+        scenarios = [] if self.extra else self.selection.scenarios()
+        plans = {plan.key for plan, e in scenarios if may_select(plan, e, options.k, options.m)}
+        self.reports.begin(sorted(plans), rerun)
+
     @contextlib.contextmanager
     def reporting_no_start(self) -> Iterator[None]:
         """Replace earlier reports with the reason if the block raises UsageError."""
@@ -260,8 +283,10 @@ class _Run:
         with self._record_coverage() as measured:
             result = self._execute(self.request())
             measured += result.outcomes
-            only_unaffected = result.status == NO_TESTS and matches_any(
-                self.selection.unaffected, options.k, options.m
+            # A match among the unaffected scenarios rules out a typo.
+            only_unaffected = result.status == NO_TESTS and any(
+                may_select(each.plan, each.scenario, options.k, options.m)
+                for each in self.selection.unaffected
             )
             if not only_unaffected:
                 self.analyze(result)
@@ -281,6 +306,10 @@ class _Run:
         """Evaluate the gates of an analyzed run, report it and return its exit status."""
         options = self.options
         gates, inputs = self._check_gates_and_render(result, config, catalogue)
+        if result.started and not result.completed:
+            # `--lf` can then keep the results that there are.
+            with record_errors(result):
+                self.reports.record_sources(self._tested_sources())
         status = self.show(result)
         self._record_job(result)
         cores = os.cpu_count() or 1
@@ -303,6 +332,8 @@ class _Run:
             status = FINDINGS
         final = self._status_with_stacks(result, config, status)
         further = ["the Compose scenarios did not run"] if final != status else []
+        if inputs.not_reached and result.status == 0:
+            further.append("`--lf` did not select all that the earlier run had not reached")
         return show_exit_reason(final, self.reports.folder, gates, result, further)
 
     def _record_job(self, result: RunResult | None) -> None:
@@ -314,12 +345,15 @@ class _Run:
             self.selection,
             result,
         )
-        self.sources.note_writes(_sources(self.project))
-        self.reports.record_job(job, self.sources.encode())
+        self.reports.record_job(job, self._tested_sources())
         if job.shard:
             number, count = job.shard
             state = "is a part of the run" if job.scenarios else "has no scenario"
             print(f"shard {number}/{count} {state}; `planc run --merge` evaluates the gates")
+
+    def _tested_sources(self) -> str:
+        self.sources.note_writes(_sources(self.project))
+        return self.sources.encode()
 
     def _status_with_stacks(self, result: RunResult, config: Gates, status: int) -> int:
         """Return the exit status of a run in which a Compose stack may not have been tested."""
@@ -512,8 +546,8 @@ def _select(options: argparse.Namespace, project: Project, compiled: Compiled) -
         for bug in options.plant.split(","):
             compiled.require_plant(bug)
     selection = Selection(compiled, tuple(named))
-    if options.lf:
-        selection = options.last_failed.narrow(selection)
+    if options.last_failed:
+        selection = options.last_failed.narrow(selection, _gates(options, project))
     if options.severity:
         selection = selection.narrowed(at_least(options.severity))
         if not selection.compiled.plans:

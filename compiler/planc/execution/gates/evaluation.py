@@ -68,6 +68,9 @@ def exit_status(config: Gates, gates: Sequence[Gate], inputs: GateInputs, ungate
     outcomes = inputs.outcomes
     if GateVerdict.FAILED in verdicts or any(each.fails_any_run for each in outcomes):
         return FINDINGS
+    if ungated == CLEAN and inputs.not_reached:
+        # Only `--lf` with a narrower selection ends well and still leaves such scenarios.
+        return INCONCLUSIVE
     if ungated == CLEAN and {each.verdict for each in outcomes} == {"skipped"}:
         return SKIPPED
     if ungated != CLEAN and (inputs.not_reached or all(each.ok for each in outcomes)):
@@ -84,6 +87,12 @@ def exit_status(config: Gates, gates: Sequence[Gate], inputs: GateInputs, ungate
         }
         status = FINDINGS if remaining - {"inconclusive"} else INCONCLUSIVE if remaining else CLEAN
     return INCONCLUSIVE if status == CLEAN and GateVerdict.INCONCLUSIVE in verdicts else status
+
+
+def has_measurements(config: Gates) -> bool:
+    """Return whether a gate needs more of a scenario than its verdict."""
+    shares = (config.code_coverage, config.plan_coverage, config.power, config.trend)
+    return any(share is not None for share in shares)
 
 
 def _measurements(config: Gates, inputs: GateInputs) -> list[Gate]:

@@ -5,27 +5,26 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Sequence
 
-from planc.execution.runner.selection import UnaffectedScenario
+from planc.project.project import CompiledPlan, CompiledScenario
 
 
-def matches_any(
-    scenarios: Sequence[UnaffectedScenario], names: str | None, tags: str | None
+def may_select(
+    plan: CompiledPlan, scenario: CompiledScenario, names: str | None, tags: str | None
 ) -> bool:
-    """Return whether `-k` and `-m` select one of these scenarios, which rules out a typo."""
+    """Return whether `-k` and `-m` select a scenario, or one of its rows."""
 
-    def matches(each: UnaffectedScenario, of_row: Sequence[str]) -> bool:
-        marks = {*each.plan.tags, *each.scenario.tags, *of_row}
-        identifiers = (each.scenario.title, each.scenario.test, each.plan.module.name)
-        words = " ".join((*identifiers, *marks)).lower()
+    def matches(of_row: Sequence[str]) -> bool:
+        marks = {*plan.tags, *scenario.tags, *of_row}
+        words = " ".join((scenario.title, scenario.test, plan.module.name, *marks)).lower()
         return _evaluate(tags, marks.__contains__) and _evaluate(
             names, lambda w: w.lower() in words
         )
 
-    return any(matches(each, row) for each in scenarios for row in each.scenario.row_tags or [()])
+    return any(map(matches, scenario.row_tags or [()]))
 
 
 def _evaluate(expression: str | None, matches_term: Callable[[str], bool]) -> bool:
-    """Evaluate an expression that pytest has already accepted."""
+    """Evaluate an expression. One that is malformed has some value, and pytest refuses it."""
     words = re.findall(r"[()]|[^\s()]+", expression or "")[::-1]
 
     def joined(word: str, part: Callable[[], bool]) -> list[bool]:

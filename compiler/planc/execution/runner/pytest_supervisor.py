@@ -19,6 +19,7 @@ from planc.execution.runner.request import RunRequest
 from planc.execution.runner.result import INTERRUPTED, RunProgress, RunResult
 from planc.execution.runner.session_launchers import SessionProcess as Process
 from planc.execution.runner.session_launchers import launcher_for
+from planc_host import closed_output
 from planc_host.system_calls.processes import (
     FORKS_ANY_WORK,
     KILL,
@@ -38,6 +39,8 @@ SAME_STOP_WITHIN = 0.1
 """Seconds in which signals are one stop request. A person takes longer to press Ctrl-C again."""
 WORKER_GRACE = 10.0
 """Seconds in which the workers of a dead session may heal their faults and stop their nodes."""
+CLEAN_UP_GRACE = 60.0
+"""Seconds in which a session may clean up after an exception in the runner."""
 PYTEST = (sys.executable, "-m", "planc.execution.runner.pytest_main")
 
 
@@ -180,20 +183,32 @@ class PytestSession:
 
 @contextlib.contextmanager
 def on_stop_signal(stop: Callable[[], None]) -> Iterator[None]:
-    """Call `stop` on SIGINT, SIGTERM and SIGHUP instead of exiting, once for each request."""
-    last_request = float("-inf")
+    """Call `stop` on SIGINT, SIGTERM and SIGHUP instead of exiting, once for each request.
 
-    def handle(_number: int, _frame: object) -> None:
+    A closed output is a request too. Like a closed terminal, it never adds to an earlier one,
+    because Ctrl-C on `planc run | tee log` causes both, and a second stop would cut the teardown.
+    """
+    last_request: float | None = None
+
+    def request(*, may_repeat: bool = False) -> None:
         nonlocal last_request
-        # `timeout` signals its child and then its group. A second stop would cut the teardown.
-        if (now := time.monotonic()) - last_request >= SAME_STOP_WITHIN:
+        now = time.monotonic()
+        # `timeout` signals its child and then its group, which is one request.
+        if last_request is None or (may_repeat and now - last_request >= SAME_STOP_WITHIN):
             last_request = now
             stop()
 
+    def handle(number: int, _frame: object) -> None:
+        request(may_repeat=number in (signal.SIGINT, signal.SIGTERM))
+
     previous_handlers = {number: signal.signal(number, handle) for number in STOP_SIGNALS}
+    closed_output.LISTENERS.append(request)
     try:
+        if closed_output.write_error() is not None:
+            request()
         yield
     finally:
+        closed_output.LISTENERS.remove(request)
         for number, handler in previous_handlers.items():
             signal.signal(number, handler)
 
@@ -257,11 +272,12 @@ def _read_progress(
 
 
 def _ensure_exit(process: Process) -> None:
-    """Terminate the process if an exception in the runner would otherwise leave it running."""
+    """Stop the process if an exception in the runner would otherwise leave it running."""
     if process.poll() is None:
-        process.terminate()
+        # SIGTERM would end it without its clean-ups.
+        process.send_signal(signal.SIGINT)
         try:
-            process.wait(10)
+            process.wait(CLEAN_UP_GRACE)
         except subprocess.TimeoutExpired:
             process.kill()
             process.wait()

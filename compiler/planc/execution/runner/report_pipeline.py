@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import posixpath
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import chdir, contextmanager, suppress
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -22,8 +22,10 @@ from planc_runtime.results.summary import ScenarioSummary
 from planc_runtime.results.write_errors import explain_write_errors
 
 if TYPE_CHECKING:
-    from planc_host.source_snapshot import SourceSnapshot
     from planc_runtime.report import Analysis, Rerun, RunCoverage
+    from planc_runtime.results.carried_results import CarriedResult
+
+_CUT_OFF = "it was cut off before the first scenario"
 
 
 def preload() -> None:
@@ -52,6 +54,8 @@ class RunReports:
         self._root = root
         self._analysis: Analysis | None = None
         self._rerun: Rerun | None = None
+        self.kept: Mapping[str, CarriedResult] = {}
+        """The results of the earlier run that `--lf` has not replaced, by their folders."""
 
     @property
     def folder(self) -> Path:
@@ -67,11 +71,20 @@ class RunReports:
         """The code coverage of this run, if it was measured."""
         return None if self._analysis is None else self._analysis.coverage
 
-    def keep_earlier_results(self, sources: SourceSnapshot) -> None:
-        """Read the results that a run with `--lf` is about to replace."""
-        from planc_runtime.report import Rerun
+    def begin(self, plans: Sequence[str], rerun: Rerun | None = None) -> None:
+        """Withdraw the earlier reports of the plans with these keys. Raises UsageError.
 
-        self._rerun = Rerun.begin(self.folder, sources)
+        If this process is killed from now on, no report has the verdict of an earlier run.
+        """
+        self._rerun = rerun
+        if not self._has_reports():
+            return
+        with self._in_project():
+            if rerun is not None:
+                rerun.begin()
+            manifest.record_not_started(self.folder, plans, _CUT_OFF)
+            if rerun is None:
+                manifest.discard_earlier_results(self.folder)
 
     def analyze(
         self, result: RunResult, plans: Sequence[str], unaffected: Sequence[UnaffectedScenario] = ()
@@ -91,8 +104,10 @@ class RunReports:
             if result.ended_abruptly and not result.progress.error:
                 _record_abrupt_end(self.folder, result.status)
             if self._rerun is not None:
-                self._rerun.finish(self.folder)
+                self.kept = self._rerun.finish().kept
             self._analysis = _analyze(self.folder)
+            if self._rerun is not None:
+                plans = [plan.key for plan in self._analysis.run.current]
             result.progress.outcomes = stored_results(self._analysis, plans, result.outcomes)
 
     def analyze_unaffected(self, unaffected: Sequence[UnaffectedScenario], reason: str) -> None:
@@ -108,6 +123,11 @@ class RunReports:
             manifest.record_not_started(self.folder, plans, "this shard has no scenario")
             self._analysis = _analyze(self.folder)
         self.render()
+
+    def record_sources(self, sources: str) -> None:
+        """Raises UsageError."""
+        with self._in_project():
+            manifest.record_sources(self.folder, sources)
 
     def record_job(self, job: manifest.Job, sources: str) -> None:
         """Raises UsageError."""
@@ -133,9 +153,12 @@ class RunReports:
 
     def _analyze_not_started(self, plans: Sequence[str], reason: str) -> None:
         # Earlier reports would be mistaken for this run's. Without any, there is nothing to fix.
-        if (self.folder / "index.html").is_file():
+        if self._has_reports():
             manifest.record_not_started(self.folder, plans, reason)
             self._analysis = _analyze(self.folder)
+
+    def _has_reports(self) -> bool:
+        return any((self.folder / name).is_file() for name in ("index.html", manifest.FILE_NAME))
 
     @contextmanager
     def _in_project(self) -> Iterator[None]:
@@ -164,6 +187,7 @@ def _omitted(each: UnaffectedScenario) -> manifest.OmittedScenario:
     return manifest.OmittedScenario(
         plan=each.plan.key,
         title=each.scenario.title,
+        test=each.scenario.test,
         line=f"{posixpath.basename(each.plan.source)}:{each.scenario.line}",
         source=each.plan.source,
         severity=each.scenario.severity,

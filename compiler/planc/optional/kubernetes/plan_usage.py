@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from planc import model as m
-from planc.execution.runner.filter_expressions import matches_any
-from planc.execution.runner.selection import Selection, UnaffectedScenario
+from planc.execution.runner.filter_expressions import may_select
+from planc.execution.runner.selection import Selection
 from planc.optional.kubernetes.target import BACKEND
 from planc.pipeline.scenario_index import builtin_faults
 from planc.project.project import Project
@@ -70,8 +70,7 @@ def plan_usage(
             each.title
             for own, each in chosen
             # `-k` can also match the values of a case.
-            if own is plan
-            and matches_any([UnaffectedScenario(plan, each, "")], None if each.cases else k, tags)
+            if own is plan and may_select(plan, each, None if each.cases else k, tags)
         }
         found += _usage(models[plan.source], selected, adopt)
     return PlanUsage(tuple(found), str(project.root.absolute()))

@@ -56,10 +56,13 @@ class Runner:
     def open(self) -> None:
         """Start the runner, and wait until it is ready. Raises UsageError."""
         self._thread.start()
-        with as_usage_error(), on_stop_signal(_interrupt):
+        stopped = threading.Event()
+        with as_usage_error(), on_stop_signal(stopped.set):
             # On Windows, Ctrl-C does not interrupt a wait without a timeout.
-            while not self._opened.done():
+            while not (self._opened.done() or stopped.is_set()):
                 wait([self._opened], TICK)
+            if stopped.is_set():
+                raise KeyboardInterrupt
             self._opened.result()
 
     def launch(self, request: RunRequest, progress: int) -> RemoteSession:
@@ -74,10 +77,6 @@ class Runner:
         with suppress(RuntimeError):  # The loop has closed after an error.
             self._loop.call_soon_threadsafe(self._main.cancel)
         self._thread.join()
-
-
-def _interrupt() -> None:
-    raise KeyboardInterrupt
 
 
 @contextmanager
