@@ -10,6 +10,8 @@ from __future__ import annotations
 import os
 import sys
 
+from planc_host.ci_commands import DisarmedStream
+
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Callable
@@ -54,18 +56,9 @@ class _GuardedStream:
         return getattr(self._stream, name)
 
 
-class GuardedOutput:
-    """A context in which no write to standard output or standard error raises an error."""
-
-    def __enter__(self) -> None:
-        self._streams = {name: getattr(sys, name) for name in ("stdout", "stderr")}
-        for name, stream in self._streams.items():
-            if stream is not None:
-                setattr(sys, name, _GuardedStream(stream))
-
-    def __exit__(self, *_: object) -> None:
-        for name, stream in self._streams.items():
-            if stream is not None:
-                getattr(sys, name).flush()
-            setattr(sys, name, stream)
-        _errors.clear()
+def guard_output() -> None:
+    """Let no write to a standard stream raise an error, until `DisarmedOutput` ends."""
+    _errors.clear()
+    for stream in (sys.stdout, sys.stderr):
+        if isinstance(stream, DisarmedStream):
+            stream.stream = _GuardedStream(stream.stream)  # type: ignore[assignment]

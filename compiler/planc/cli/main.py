@@ -10,7 +10,6 @@ import sys
 from planc.exit_status import CANNOT_RUN, CLEAN
 from planc_host import startup_tuning
 from planc_host.ci_commands import DisarmedOutput
-from planc_host.closed_output import GuardedOutput, write_error
 
 _GROUPS = {
     "write plans": {
@@ -68,7 +67,7 @@ def main(arguments: list[str] | None = None) -> int:
     if is_process:
         _replace_closed_input()
     arguments = sys.argv[1:] if arguments is None else arguments
-    with GuardedOutput(), DisarmedOutput():
+    with DisarmedOutput():
         status = _status_of(arguments, is_process=is_process)
         return CANNOT_RUN if _output_is_lost(arguments) and status == CLEAN else status
 
@@ -133,7 +132,9 @@ def _dispatch_with_early_session(arguments: list[str]) -> int:
 
 def _dispatch(arguments: list[str]) -> int:
     from planc.cli.console import prepare
+    from planc_host.closed_output import guard_output
 
+    guard_output()
     prepare()
     verb = arguments[0] if arguments else "--help"
     if verb in ("--help", "-h", "help"):
@@ -184,6 +185,8 @@ def _unknown(verb: str) -> Exception:
 
 def _output_is_lost(arguments: list[str]) -> bool:
     """Return whether a write has failed. After `planc list | head`, that is no loss."""
+    from planc_host.closed_output import write_error
+
     if sys.stdout is not None:
         sys.stdout.flush()
     if (error := write_error()) is None:
