@@ -10,7 +10,8 @@ test checks those imports.
 """
 
 from planc.pipeline.compiler import check, compile, models
-from planc.pipeline.generated_module_writer import Drift, OutputError, diff, drift, write
+from planc.pipeline.generated_module_writer import OutputError, write
+from planc.pipeline.module_drift import Drift, diff, drift
 from planc.pipeline.result import PlanResult, Result
 
 __all__ = [

@@ -13,7 +13,7 @@ from planc.config import CONFIGS, Config
 from planc.diagnostics import Diagnostic, Severity
 from planc.model import Library, Plan
 from planc.pipeline.cache_codec import row_of
-from planc.pipeline.generated_module_writer import output_path
+from planc.pipeline.module_paths import output_path
 from planc.source import MAX_BYTES, SourceFile, load
 from planc.source.load import decode
 from planc.syntax import parse

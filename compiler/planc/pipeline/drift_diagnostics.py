@@ -9,11 +9,12 @@ from collections.abc import Iterable
 from shlex import quote
 
 from planc.diagnostics import Diagnostic
-from planc.pipeline.generated_module_writer import Drift, generated_from
+from planc.pipeline.module_drift import Drift
 from planc.pipeline.project_diagnostics import code_of, not_generated, whole_file
 from planc.pipeline.result import Result
 from planc_host.bundled_libraries import is_bundled
 from planc_host.system_calls.paths import relative_path
+from planc_vocabulary.module_header import generated_from
 
 
 def drift_diagnostics(result: Result, drifts: Iterable[Drift]) -> list[Diagnostic]:

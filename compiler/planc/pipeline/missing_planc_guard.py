@@ -10,7 +10,7 @@ import os
 from importlib import resources
 from typing import TYPE_CHECKING
 
-from planc.pipeline.generated_module_writer import Drift
+from planc.pipeline.module_drift import Drift
 from planc_vocabulary.module_header import read_module, with_skip
 
 if TYPE_CHECKING:

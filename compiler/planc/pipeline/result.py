@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from planc.pipeline.generated_module_writer import output_path
+from planc.pipeline.module_paths import output_path
 from planc_host.bundled_libraries import is_bundled
 
 TYPE_CHECKING = False

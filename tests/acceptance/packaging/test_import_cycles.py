@@ -4,6 +4,7 @@ from collections import defaultdict
 from graphlib import TopologicalSorter
 
 import grimp
+import pytest
 from scipy.sparse import dok_array
 from scipy.sparse.csgraph import connected_components
 
@@ -27,9 +28,13 @@ def test_every_import_cycle_is_inside_one_package():
     assert [sorted(each) for each in packages.values() if len(each) > 1] == []
 
 
-def test_only_type_annotations_form_cycles_in_the_simulator():
-    graph = grimp.build_graph("planc_runtime", exclude_type_checking_imports=True, cache_dir=None)
-    modules = graph.find_descendants("planc_runtime.backends.sim")
+@pytest.mark.parametrize(
+    "package", ["planc_runtime.backends.sim", "planc.pipeline", "planc.tools.diff"]
+)
+def test_only_type_annotations_form_cycles(package):
+    root = package.partition(".")[0]
+    graph = grimp.build_graph(root, exclude_type_checking_imports=True, cache_dir=None)
+    modules = graph.find_descendants(package)
 
     layers = TopologicalSorter(
         {each: graph.find_modules_directly_imported_by(each) for each in modules}

@@ -12,7 +12,6 @@ from itertools import islice
 from planc import model as m
 from planc.tools.diff import (
     condition_comparison,
-    fault_comparison,
     stricter_edit_caveats,
     strictness,
 )
@@ -28,7 +27,7 @@ from planc.tools.diff.expanded_form import expand_alike
 from planc.tools.diff.local_names import Body, NamedBlock, match_locals
 from planc.tools.diff.moved_checks import Swap, report_moved_checks, swaps_in_time
 from planc.tools.diff.revision_snapshot import Revision
-from planc.tools.diff.side_effects import is_floating, may_write
+from planc.tools.diff.side_effects import expanded_parts, injects_fault, is_floating, may_write
 from planc.tools.diff.statement_pairing import find_inversions, pair
 from planc_vocabulary.faults import HEALING_FAULTS
 from planc_vocabulary.measures import MEASURES
@@ -49,10 +48,6 @@ def compare_blocks(
     is_together: bool = False,
 ) -> None:
     """Compare two blocks."""
-    from planc.tools.diff.statement_comparison import (
-        compare_statements,  # Statements contain blocks.
-    )
-
     names = match_locals(differ, old, new, scope)
     one = NamedBlock(differ.old_canon, old, scope.old, names[0], is_together=is_together)
     other = NamedBlock(differ.new_canon, new, scope.new, names[1], is_together=is_together)
@@ -86,7 +81,7 @@ def compare_blocks(
         elif _are_assignments(before[i], after[j]) and one.targets[i] != other.targets[j]:
             differ.add(DIFFERENT, "step", "the step", before[i], after[j], scope_at(i, j))
         elif not are_alike([i], [j]):
-            compare_statements(differ, before[i], after[j], scope_at(i, j))
+            differ.compare_statements(before[i], after[j], scope_at(i, j))
     removed = _by_gap(pairs.removed, (i for i, _ in (*pairs.same, *pairs.changed)))
     added = _by_gap(pairs.added, (j for _, j in (*pairs.same, *pairs.changed)))
     for gap in sorted({*removed, *added}):
@@ -184,7 +179,7 @@ def _checks_history(statement: m.Statement) -> bool:
 
 def _has_load_or_fault(statement: m.Statement) -> bool:
     """Return whether a statement runs a load or injects a fault."""
-    return fault_comparison.injects_fault(statement) or any(
+    return injects_fault(statement) or any(
         isinstance(each, m.Run | m.Explore | m.ExploreTogether | m.Play)
         for each in m.walk(statement)
     )
@@ -280,7 +275,7 @@ def report_added(differ: Differ, statement: m.Statement, *, grace: bool) -> None
 
 def _prepares_later_checks(side: Revision, statement: m.Statement) -> bool:
     """Return whether a check also writes, waits or heals, which can repair the system."""
-    parts = list(fault_comparison.expanded_parts(side, statement))
+    parts = list(expanded_parts(side, statement))
     if any(map(_is_fault, parts)):
         return False
     helpers = (m.Wait, m.Heal, m.FaultInjection, *stricter_edit_caveats.WAITING)
@@ -288,7 +283,7 @@ def _prepares_later_checks(side: Revision, statement: m.Statement) -> bool:
 
 
 def _caveat_of_steps(side: Revision, use: m.FaultUse) -> stricter_edit_caveats.Caveat:
-    parts = list(fault_comparison.expanded_parts(side, use))
+    parts = list(expanded_parts(side, use))
     runs = tuple(each for each in parts if isinstance(each, m.Run))
     if runs or any(isinstance(each, _CHECKS) or _is_fault(each) for each in parts):
         return stricter_edit_caveats.of_statements(runs)
@@ -305,7 +300,7 @@ def removal_effect(statement: m.Statement) -> tuple[str, Verdict]:
         return ("load", WEAKER)
     if isinstance(statement, _CHECKS):
         return ("expectation", WEAKER)
-    if fault_comparison.injects_fault(statement):
+    if injects_fault(statement):
         return ("fault", WEAKER)
     if any(isinstance(each, _CHECKS) for each in m.walk(statement)):
         return ("expectation", WEAKER)

@@ -7,7 +7,7 @@ a `let` in it differs, `Differ.add` attributes the change to that `let`.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from itertools import count
 from typing import Any
@@ -47,9 +47,16 @@ class PendingChange:
 class Differ:
     """Collects the changes between two parts of a model."""
 
-    def __init__(self, old: Revision, new: Revision, numbers: Iterator[int] | None = None) -> None:
+    def __init__(
+        self,
+        old: Revision,
+        new: Revision,
+        compare_statements: Callable[[Differ, m.Statement, m.Statement, Scope], None],
+        numbers: Iterator[int] | None = None,
+    ) -> None:
         self.old = old
         self.new = new
+        self._compare_statements = compare_statements
         self._numbers = numbers or count()
         self.old_canon, self.new_canon = Canonicalizer(old), Canonicalizer(new)
         self._old_opaque, self._new_opaque = (
@@ -67,9 +74,17 @@ class Differ:
 
     def part(self) -> Differ:
         """Return a nested differ whose changes are evaluated but not reported."""
-        trial = Differ(self.old, self.new, self._numbers)
+        trial = Differ(self.old, self.new, self._compare_statements, self._numbers)
         trial.columns, trial.lengths, trial.depth = self.columns, self.lengths, self.depth + 1
         return trial
+
+    def compare_statements(self, old: m.Statement, new: m.Statement, scope: Scope) -> None:
+        """Compare two paired statements of a block.
+
+        Statements contain blocks, so their comparison imports that of blocks. This method is the
+        way back.
+        """
+        self._compare_statements(self, old, new, scope)
 
     @property
     def verdict(self) -> Verdict:

@@ -48,6 +48,7 @@ from planc.tools.diff.scenario_comparison import (
     text_of_seed,
 )
 from planc.tools.diff.scenario_comparison import compare_scenario as compare_scenarios
+from planc.tools.diff.statement_comparison import compare_statements
 from planc.tools.diff.tag_comparison import compare_tags
 
 
@@ -205,7 +206,7 @@ class _Comparator:
     # --- plans ----------------------------------------------------------------------------------
 
     def header(self, old: m.Plan, new: m.Plan) -> None:
-        differ = Differ(self.old, self.new)
+        differ = Differ(self.old, self.new, compare_statements)
         lines = (_line(old.path, old.line), _line(new.path, new.line))
         compare_tags(differ, old.tags, new.tags, (None, None))
         compare_severities(differ, old.severity, new.severity, (None, None))
@@ -227,7 +228,7 @@ class _Comparator:
 
     def scenario_ref(self, old: LocatedScenario | None, new: LocatedScenario | None) -> None:
         if old and new:
-            differ = Differ(self.old, self.new)
+            differ = Differ(self.old, self.new, compare_statements)
             severities = (old.plan.severity, new.plan.severity)
             compare_scenarios(differ, old.scenario, new.scenario, severities)
             stress = (old.plan.stress_of(old.scenario), new.plan.stress_of(new.scenario))
@@ -257,7 +258,7 @@ class _Comparator:
     # --- shared declarations ---
 
     def declaration(self, old: m.AnyDeclaration, new: m.AnyDeclaration) -> None:
-        differ = Differ(self.old, self.new)
+        differ = Differ(self.old, self.new, compare_statements)
         compare_declarations(differ, old, new)
         if not differ.found:
             return
@@ -287,7 +288,7 @@ class _Comparator:
             self.let(verdict, old, new, f" ({subjects})", caveat)
         for old, new in self.matches.declarations:
             if isinstance(old, m.Let) and isinstance(new, m.Let) and new.key not in reported:
-                differ = Differ(self.old, self.new)
+                differ = Differ(self.old, self.new, compare_statements)
                 reached = self.reached(old.key, new.key)
                 if not reached and differ.old_canon.of(old.value, {}) != differ.new_canon.of(
                     new.value, {}

@@ -2,15 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from math import inf
 
 from planc import model as m
 from planc.tools.diff import stricter_edit_caveats, strictness
+from planc.tools.diff.block_comparison import compare_blocks
 from planc.tools.diff.canonical_form import Canonicalizer, Env, Form
 from planc.tools.diff.change import DIFFERENT, NEUTRAL, STRONGER, WEAKER, Verdict, by_size
 from planc.tools.diff.change_collector import Differ, Scope
 from planc.tools.diff.revision_snapshot import Revision
+from planc.tools.diff.side_effects import expanded_parts
 from planc.vocabulary import FAULTS
 from planc_vocabulary.faults import CRASHES, HEALING_FAULTS, SELF_HEALING
 
@@ -318,24 +319,10 @@ def _is_harder(kinds: set[str], others: set[str]) -> bool:
     return any(others < kinds or any((a, b) in _MILDER for b in others) for a in unmatched)
 
 
-def expanded_parts(side: Revision, statement: m.Statement) -> Iterator[m.Part]:
-    """Yield the parts of a statement and of the declared faults that it uses, also indirectly."""
-    seen: set[str] = set()
-    pending: list[object] = [statement]
-    while pending:
-        for each in m.walk(pending.pop()):
-            yield each
-            if isinstance(each, m.FaultUse) and each.key not in seen:
-                seen.add(each.key)
-                pending.append(side.declarations.get(each.key))
-
-
 def _compare_expanded(
     differ: Differ, old: m.FaultUse, new: m.FaultUse, given: tuple[Form, Form]
 ) -> Differ:
     """Compare the statements of two declared faults after substituting their arguments."""
-    from planc.tools.diff.block_comparison import compare_blocks  # Blocks contain faults.
-
     trial = differ.part()
     one, other = differ.old.declarations.get(old.key), differ.new.declarations.get(new.key)
     if (
@@ -355,12 +342,3 @@ _MAX_EXPANSION_DEPTH = 4
 
 def _verdict_of(trial: Differ) -> Verdict:
     return DIFFERENT if trial.verdict is NEUTRAL else trial.verdict
-
-
-def injects_fault(part: object) -> bool:
-    """Return whether a part of a plan injects a fault."""
-    return any(
-        isinstance(each, m.FaultUse)
-        or (isinstance(each, m.FaultInjection) and each.name not in HEALING_FAULTS)
-        for each in m.walk(part)
-    )

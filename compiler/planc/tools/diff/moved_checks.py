@@ -10,8 +10,8 @@ from planc import model as m
 from planc.tools.diff import stricter_edit_caveats, strictness
 from planc.tools.diff.change import STRONGER, WEAKER, Verdict
 from planc.tools.diff.change_collector import Differ, Scope
-from planc.tools.diff.fault_comparison import expanded_parts
 from planc.tools.diff.revision_snapshot import Revision
+from planc.tools.diff.side_effects import expanded_parts
 from planc_vocabulary.faults import HEALING_FAULTS
 
 Versions = tuple[m.Statement, m.Statement]

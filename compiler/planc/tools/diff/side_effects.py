@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from planc import model as m
 from planc.tools.diff.revision_snapshot import Revision
+from planc_vocabulary.faults import HEALING_FAULTS
 
 _SAFE_METHODS = ("GET", "HEAD", "OPTIONS")
 
@@ -29,3 +32,24 @@ def may_write(side: Revision, part: m.Part) -> bool:
                 return False
             return not isinstance(operation.action, m.HttpCall) or may_write(side, operation.action)
     return isinstance(part, m.HttpCall | m.ExecCall)
+
+
+def injects_fault(part: object) -> bool:
+    """Return whether a part of a plan injects a fault."""
+    return any(
+        isinstance(each, m.FaultUse)
+        or (isinstance(each, m.FaultInjection) and each.name not in HEALING_FAULTS)
+        for each in m.walk(part)
+    )
+
+
+def expanded_parts(side: Revision, statement: m.Statement) -> Iterator[m.Part]:
+    """Yield the parts of a statement and of the declared faults that it uses, also indirectly."""
+    seen: set[str] = set()
+    pending: list[object] = [statement]
+    while pending:
+        for each in m.walk(pending.pop()):
+            yield each
+            if isinstance(each, m.FaultUse) and each.key not in seen:
+                seen.add(each.key)
+                pending.append(side.declarations.get(each.key))

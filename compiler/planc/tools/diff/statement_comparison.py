@@ -11,6 +11,7 @@ from planc import model as m
 from planc.tools.diff import (
     call_comparison,
     control_flow_comparison,
+    declaration_comparison,
     expectation_comparison,
     fault_comparison,
     stricter_edit_caveats,
@@ -32,6 +33,7 @@ from planc.tools.diff.change_collector import Differ, Scope
 from planc.tools.diff.known_bug_comparison import compare_known_bugs
 from planc.tools.diff.overlap_comparison import compare_overlaps
 from planc.tools.diff.revision_snapshot import Revision
+from planc.tools.diff.side_effects import injects_fault
 from planc.tools.diff.statement_pairing import pair
 
 
@@ -41,7 +43,7 @@ def compare_statements(differ: Differ, old: m.Statement, new: m.Statement, scope
     compare = _COMPARATORS.get(type(new))
     if compare is not None and compare is _COMPARATORS.get(type(old)):
         compare(differ, old, new, scope)
-    elif fault_comparison.injects_fault(old):
+    elif injects_fault(old):
         fault_comparison.compare_injected_kinds(differ, old, new, scope)
     declared = [getattr(each, "invariant", False) for each in (old, new)]
     if declared[0] != declared[1]:
@@ -118,11 +120,9 @@ def compare_run_rates(differ: Differ, old: m.Run, new: m.Run, scope: Scope) -> N
             stricter_edit_caveats.heavier_load,
         )
         return
-    from planc.tools.diff.declaration_comparison import compare_rates
-
     rates = [_rates(side, part) for side, part in ((differ.old, old), (differ.new, new))]
     paired = [(a, b) for a, b in zip(*rates, strict=False)]
-    steps = [compare_rates(differ, a, b, scope) for a, b in paired]
+    steps = [declaration_comparison.compare_rates(differ, a, b, scope) for a, b in paired]
     texts = [", ".join(dict.fromkeys(side.text(each.span).removeprefix("rate ").strip() if each
                                      else "closed loop" for each in side_rates))
              for side, side_rates in ((differ.old, rates[0]), (differ.new, rates[1]))]  # fmt: skip
@@ -151,13 +151,11 @@ def compare_replacement(
     differ: Differ, old: m.Reference, new: m.Reference
 ) -> tuple[Verdict, stricter_edit_caveats.Caveat]:
     """Return the verdict and the caveat of replacing one declaration with another."""
-    from planc.tools.diff.declaration_comparison import compare
-
     one, other = differ.old.declarations.get(old.key), differ.new.declarations.get(new.key)
     if one is None or other is None:
         return DIFFERENT, stricter_edit_caveats.either()
     nested_diff = differ.part()
-    compare(nested_diff, one, other)
+    declaration_comparison.compare(nested_diff, one, other)
     return nested_diff.verdict, nested_diff.caveat
 
 
@@ -293,9 +291,7 @@ def _report_choice(
     """Report a removed or added choice. Removing an empty choice makes the others more likely."""
     choice = old or new
     is_empty = choice is not None and not choice.body
-    verdict = (
-        WEAKER if fault_comparison.injects_fault(choice) else STRONGER if is_empty else DIFFERENT
-    )
+    verdict = WEAKER if injects_fault(choice) else STRONGER if is_empty else DIFFERENT
     caveat = (
         stricter_edit_caveats.more_faults
         if is_empty

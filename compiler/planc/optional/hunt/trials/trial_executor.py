@@ -36,9 +36,9 @@ from planc.optional.hunt.trials.trial_result import (
     read_trial_result,
 )
 from planc.pipeline.build import Build
-from planc.pipeline.generated_module_writer import output_path
 from planc.pipeline.lint_driver import EditedInputs
 from planc.pipeline.missing_planc_guard import is_guard
+from planc.pipeline.module_paths import output_path
 from planc.project.project import Project
 from planc.source.load import from_text
 from planc.syntax import nodes as n

@@ -11,10 +11,10 @@ from planc import model as m
 from planc.cache import Inputs
 from planc.execution.runner.request import RunRequest
 from planc.pipeline.diff_snapshots import snapshot
-from planc.pipeline.generated_module_writer import generated_from
 from planc.project.project import Compiled
 from planc.tools.diff.referenced_code_discovery import SUFFIX, code_references, files_of
 from planc_runtime.results.scenario_coverage import read_executed_lines
+from planc_vocabulary.module_header import generated_from
 
 CoveredLines = Mapping[str, Mapping[str, set[int]]]
 """The executed lines by plan key and file path."""
