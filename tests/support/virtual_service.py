@@ -13,6 +13,7 @@ from planc_runtime.optional.overlaps.ledger import Ledger
 from planc_runtime.optional.overlaps.observer import Observer
 from planc_runtime.optional.overlaps.relevance import Relevance
 from planc_runtime.optional.overlaps.stages import Entry, Stage
+from planc_vocabulary.sql_errors import Dialect
 
 FIRST_TABLES = {
     "orders": [],
@@ -107,6 +108,7 @@ class Service:
 
 
 def statement(sql, **fields):
+    fields |= {"undoes": 0, "dialect": Dialect.OTHER}
     return Mock(sql=sql, label="", changes=not sql.startswith("SELECT"), commits=True, **fields)
 
 

@@ -37,6 +37,7 @@ from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.interfaces.sql_row import Row
 from planc_runtime.plan.nodeset import Records
 from planc_vocabulary.operation_verbs import STEPS
+from planc_vocabulary.sql_errors import dialect_of
 
 DRIVER = f"{Driver.__module__}:{Driver.__name__}"
 _CALLS = {
@@ -250,7 +251,7 @@ class SqlTransport:
                 error = f"no query can be made: {missing}"
                 return Reply(Outcome.FAIL, error=error, error_class=class_of_unreadable(missing))
             text = "?".join(statement.pieces)
-            shape = analyze_query(text)
+            shape = analyze_query(text, dialect_of(self._spec.driver or ""))
             # A timeout is a certain failure only while closing the connection undoes everything.
             self.sent |= shape.ends or self._atomicity is None or not self._atomicity.undoes(text)
             result = await self._call(endpoint, "run", statement.pieces, statement.values)

@@ -148,7 +148,7 @@ class Driver:
                 if cursor is not None:
                     cursor.close()
             return self._failed(error, query, executed, wrote=self._total_changes() != before)
-        shape = analyze_query(query)
+        shape = analyze_query(query, self._dialect)
         if not shape.transactional:
             self._atomicity = None
         if self._transaction is not None and (self._transaction or not shape.begins):
@@ -224,7 +224,7 @@ class Driver:
         earlier, self._transaction = self._transaction, None
         found = _to_sql_error(error, lost=not self._roll_back() or self._is_cut_off(error))
         is_programming_error = isinstance(error, self._module.ProgrammingError)
-        shape = analyze_query(query)
+        shape = analyze_query(query, self._dialect)
         unsent = (
             not (found.code or found.lost or executed)
             and (is_programming_error or isinstance(error, UnicodeEncodeError))

@@ -11,12 +11,12 @@ from collections.abc import Callable, Sequence
 from functools import lru_cache
 from typing import Any, NamedTuple
 
+from planc_runtime.interfaces.sql_tokens import TokenKind, tokens
 from planc_vocabulary.sql_errors import Dialect
 
 Fetch = Callable[[str], Sequence[Sequence[Any]]]
 """Runs a query and returns its rows."""
 
-_QUOTED = re.compile(r"""'[^']*'|"[^"]*"|`[^`]*`|--[^\n]*|/\*(?!M?!).*?\*/""", re.S)
 _ENDS = re.compile(
     r"(?:^|;)\s*(?:commit|abort|prepare\s+transaction|rollback(?!(?:\s+\w+)?\s+to\b)"
     r"|end(?=(?:\s+(?:work|transaction))?\s*(?:;|$|and\b)))\b"
@@ -83,9 +83,12 @@ class QueryInfo(NamedTuple):
 
 
 @lru_cache(maxsize=1024)
-def analyze_query(query: str) -> QueryInfo:
-    # Databases disagree on whether a backslash escapes a quote, so such a text is taken whole.
-    text = (query if "\\'" in query else _QUOTED.sub(" ", query)).lower().rstrip("; \t\r\n")
+def analyze_query(query: str, dialect: Dialect = Dialect.OTHER) -> QueryInfo:
+    text = "".join(e.text if e.kind is TokenKind.CODE else " " for e in tokens(query, dialect))
+    # A mode of the server decides whether a backslash escapes a quote, so the text is taken whole.
+    if "\\'" in query and dialect in (Dialect.MYSQL, Dialect.OTHER):
+        text = query
+    text = text.lower().rstrip("; \t\r\n")
     words, end = _WORD.findall(text), _ENDS.search(text)
     return QueryInfo(
         first=words[0] if words else "",
@@ -113,7 +116,7 @@ class Atomicity(NamedTuple):
         """Return whether ROLLBACK undoes a query that was sent after BEGIN."""
         if self.dialect in (Dialect.POSTGRES, Dialect.SQLITE):
             return True
-        shape = analyze_query(query)
+        shape = analyze_query(query, self.dialect)
         if self.tables is None or not shape.transactional:
             return False
         names = self.routines if shape.first in _READS else (*self.tables, *self.routines)
@@ -139,7 +142,7 @@ def read_atomicity(dialect: Dialect, fetch: Fetch) -> Atomicity:
 
 def is_atomic_in_postgres(query: str, fetch: Fetch) -> bool:
     """Return whether PostgreSQL runs a query as one transaction when it is sent without BEGIN."""
-    shape = analyze_query(query)
+    shape = analyze_query(query, Dialect.POSTGRES)
     if shape.first in _POSTGRES_MAINTENANCE or "concurrently" in shape.words:
         return False
     if shape.first not in ("call", "do"):

@@ -19,10 +19,16 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass
 from typing import Protocol, runtime_checkable
 
+from planc_vocabulary.sql_errors import Dialect
+
 
 @dataclass(frozen=True, slots=True)
 class SqlStatement:
-    """One round trip that executes SQL. Logins, pings and mere preparations are none."""
+    """One round trip that executes SQL. Logins, pings and mere preparations are none.
+
+    A transaction that ends without a statement, as at the end of a pipeline, appears as a `COMMIT`
+    or a `ROLLBACK`.
+    """
 
     sender: str
     """The node that sent it."""
@@ -40,6 +46,9 @@ class SqlStatement:
     """Whether it makes changes durable, as a `COMMIT` after a change or with autocommit."""
     is_embedded: bool = False
     """True for SQLite, whose answers cannot be lost."""
+    undoes: int = 0
+    """The number of its connection's latest uncommitted writes that it rolls back."""
+    dialect: Dialect = Dialect.OTHER
 
 
 class AnswerHold(Protocol):

@@ -8,7 +8,7 @@ from planc_runtime.backend_support.io_steps.sql_labels import Label
 from planc_runtime.interfaces.io_steps import TLS_DATA, UNKNOWN_DATA
 from planc_vocabulary.io_steps import Verb
 
-_TRANSACTION_ENDS = frozenset({"COMMIT", "END", "ROLLBACK", "EXEC"})
+_TRANSACTION_ENDS = frozenset({"COMMIT", "END", "ROLLBACK", "ABORT", "EXEC"})
 _MAX_NAMES = 16
 """The number of different requests that name one step."""
 _PREAMBLE = 3

@@ -13,6 +13,7 @@ import struct
 from planc_runtime.backend_support.io_steps import sql_labels
 from planc_runtime.backend_support.io_steps.attempt import MAX_NAME
 from planc_runtime.interfaces.io_steps import TLS_DATA, UNKNOWN_DATA
+from planc_vocabulary.sql_errors import Dialect
 
 _MAX_PREPARED = 4096
 _HTTP = re.compile(rb"([A-Z]+) (?:https?://[^/ ]*+)?([^ ?\r\n]*+)\S*+ HTTP/1\.[01]\r?\n")
@@ -111,9 +112,9 @@ class _Postgres(_Database):
             first, second, *_ = (*data[place + 5 : end].split(b"\0", 2), b"")
             match data[place : place + 1]:
                 case b"Q":
-                    names += _statements(first, sql_labels.POSTGRES)
+                    names += _statements(first, Dialect.POSTGRES)
                 case b"P":
-                    self._prepare(first, _statements(second, sql_labels.POSTGRES))
+                    self._prepare(first, _statements(second, Dialect.POSTGRES))
                     prepares = True
                 case b"B":
                     names += self._prepared.get(second, ["EXECUTE"])
@@ -133,9 +134,9 @@ class _MySql(_Database):
             end = place + 4 + int.from_bytes(data[place : place + 3], "little")
             command, body = data[place + 4], data[place + 5 : end]
             if command == 3:
-                names += _statements(body, sql_labels.MYSQL)
+                names += _statements(body, Dialect.MYSQL)
             elif command == 22:
-                self._prepare(LAST_PREPARED, _statements(body, sql_labels.MYSQL))
+                self._prepare(LAST_PREPARED, _statements(body, Dialect.MYSQL))
                 self.awaits_reply = True
                 names.append("PREPARE")
             elif command == 23:
@@ -151,7 +152,7 @@ class _MySql(_Database):
         self.awaits_reply = False
 
 
-def _statements(sql: bytes, dialect: re.Pattern[str]) -> list[str]:
+def _statements(sql: bytes, dialect: Dialect) -> list[str]:
     return sql_labels.labels(_text(sql), dialect) or ["PING"]
 
 

@@ -3,22 +3,12 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 
 from planc_runtime.backend_support.io_steps.attempt import MAX_NAME
+from planc_runtime.interfaces.sql_tokens import Token, TokenKind, statements
+from planc_vocabulary.sql_errors import Dialect
 
-_BLOCK_COMMENT = r"/\*.*?(?:\*/|\Z)"
-_ESCAPED_STRING = r"'(?:[^'\\]++|\\.|'')*+'?"
-POSTGRES = re.compile(
-    rf"""(?P<name>"[^"]*+") | --[^\n]* | {_BLOCK_COMMENT} | \b[eE]{_ESCAPED_STRING} | '[^']*'?
-    | (?<![\w$])(?P<tag>\$(?:[^\W\d]\w*+)?\$).*?(?:(?P=tag)|\Z)""",
-    re.DOTALL | re.VERBOSE,
-)
-"""A dialect is the pattern of its quoted names, comments and strings."""
-MYSQL = re.compile(
-    rf"""(?P<name>`[^`]*+`|"(?:[^"\\]++|\\.)*+"?) | (?:--(?!\S)|\#)[^\n]* | {_BLOCK_COMMENT}
-    | {_ESCAPED_STRING}""",
-    re.DOTALL | re.VERBOSE,
-)
 _VERB = re.compile(r"[A-Za-z]+")
 _WORD = re.compile(r"\w+")
 _TABLE = re.compile(
@@ -38,19 +28,24 @@ class Label(str):
     former: str
 
 
-def labels(sql: str, dialect: re.Pattern[str]) -> list[str]:
-    found: list[str] = []
-    for statement in dialect.sub(_placeholder, sql).split(";"):
-        text = _label(_FROM_OF_EXPRESSION.sub(" ", statement))
-        if text and (verb := _VERB.search(statement)):
-            label, word = Label(text[:MAX_NAME]), _WORD_AFTER_KEYWORD.search(statement)
-            label.former = (verb[0].upper() + (f" {word[1]}" if word else ""))[:MAX_NAME]
-            found.append(label)
-    return found
+def labels(sql: str, dialect: Dialect) -> list[str]:
+    return [label for each in statements(sql, dialect) if (label := label_of(each))]
 
 
-def _placeholder(quoted: re.Match[str]) -> str:
-    word = _WORD.search(quoted["name"] or "")
+def label_of(statement: Sequence[Token]) -> Label | None:
+    code = "".join(map(_placeholder, statement))
+    text = _label(_FROM_OF_EXPRESSION.sub(" ", code))
+    if not (text and (verb := _VERB.search(code))):
+        return None
+    label, word = Label(text[:MAX_NAME]), _WORD_AFTER_KEYWORD.search(code)
+    label.former = (verb[0].upper() + (f" {word[1]}" if word else ""))[:MAX_NAME]
+    return label
+
+
+def _placeholder(token: Token) -> str:
+    if token.kind is TokenKind.CODE:
+        return token.text
+    word = _WORD.search(token.text) if token.kind is TokenKind.NAME else None
     return f'"{word[0]}"' if word else " "
 
 

@@ -11,12 +11,17 @@ from collections import deque
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from functools import lru_cache
+from itertools import islice
+from typing import NamedTuple
 
-from planc_runtime.backend_support.io_steps import sql_labels
 from planc_runtime.backend_support.io_steps.attempt import MAX_CONTENT
 from planc_runtime.backend_support.io_steps.requests import LAST_PREPARED, MYSQL_LOGIN
+from planc_runtime.backend_support.io_steps.sql_labels import label_of
+from planc_runtime.backend_support.io_steps.sql_transactions import Answered, Transaction, words_of
 from planc_runtime.backend_support.io_steps.stable_labels import stable_label
 from planc_runtime.interfaces.io_steps import TLS_DATA
+from planc_runtime.interfaces.sql_tokens import statements
+from planc_vocabulary.sql_errors import Dialect
 
 LONGEST_OPENING = 36
 """The bytes of a client within which its protocol shows."""
@@ -28,18 +33,9 @@ _TLS_HANDSHAKE = re.compile(rb"[\x14-\x16]\x03")
 _STATUS_LENGTH = 32
 """The bytes of a server's message that contain its tag or status."""
 _WRITES = frozenset({"INSERT", "UPDATE", "DELETE", "MERGE", "REPLACE", "TRUNCATE", "CALL", "LOAD"})
+_TRANSACTION_VERBS = frozenset({"SAVEPOINT", "RELEASE", "ROLLBACK", "COMMIT", "XA"})
 _PREPARATIONS = frozenset({"PREPARE", "DEALLOCATE"})
 _PING = re.compile(r"\s*+(?:/\*[^*]*+\*/\s*+)?(?:select|do)\s++1[\s;]*+", re.IGNORECASE)
-
-
-@dataclass(slots=True)
-class Answered:
-    """The part of a `SqlStatement` that an interceptor knows."""
-
-    label: str
-    sql: str = ""
-    changes: bool = False
-    commits: bool = False
 
 
 class Session:
@@ -105,52 +101,66 @@ class _Messages:
         self.rest, self.skip = data[place:], max(0, place - len(data))
 
 
+class _Command(NamedTuple):
+    """One of the statements in a text."""
+
+    verb: str = ""
+    words: tuple[str, ...] = ()
+    """Its words, if it controls a transaction."""
+
+
 class _Readable(Session):
     """A session whose transactions are followed."""
 
-    def __init__(self, dialect: re.Pattern[str], answers: _Messages) -> None:
+    def __init__(self, dialect: Dialect, answers: _Messages) -> None:
         self._dialect = dialect
         self._answers = answers
         self._prepared: dict[bytes, bytes] = {}
         self._found: list[Answered] = []
-        self._in_transaction = self._has_changes = False
+        self._current = Answered("")
+        self._transaction = Transaction(self._reported)
+        self._in_transaction = False
 
     def answer(self, data: bytes) -> list[Answered]:
         self._found = []
         for header, body in self._answers.split(data):
             self._read_answer(header, body)
-        # The status comes only at the end of a long result, so autocommit is anticipated.
-        if not self._in_transaction:
-            self._commit()
         return self._found
 
     def _read_answer(self, header: bytes, body: bytes) -> None:
         raise NotImplementedError
 
-    def _begin_result(self, text: bytes, *, has_failed: bool) -> list[str]:
-        """Report a statement, and return its verbs. A text can have several."""
+    def _begin_result(self, text: bytes) -> tuple[_Command, ...]:
+        """Report a statement, and return its commands."""
         sql = text.decode(errors="replace")
-        label, verbs = _describe(sql, self._dialect)
+        label, commands = _describe(sql, self._dialect)
         if label:
-            changes = not (has_failed or _WRITES.isdisjoint(verbs))
-            self._found.append(Answered(label, sql, changes))
-        return verbs
+            self._current = Answered(label, sql, dialect=self._dialect)
+            self._found.append(self._current)
+        return commands
 
-    def _commit(self) -> None:
-        if self._has_changes and self._found:
-            self._found[-1].commits = True
-        self._has_changes = False
+    def _reported(self, verb: str) -> Answered:
+        """A transaction can end without a statement, as at the Sync of a pipeline."""
+        if not self._found:
+            self._found.append(Answered(verb, verb, dialect=self._dialect))
+        return self._found[-1]
 
 
 @lru_cache(maxsize=512)
-def _describe(sql: str, dialect: re.Pattern[str]) -> tuple[str, list[str]]:
-    """Return the label of the most telling statement of a text, and the verbs of all."""
-    labels = [] if _PING.fullmatch(sql) else sql_labels.labels(sql, dialect)
-    labels = [each for each in labels if _verb(each) not in _PREPARATIONS]
+def _describe(sql: str, dialect: Dialect) -> tuple[str, tuple[_Command, ...]]:
+    """Return the label of the most telling statement of a text, and the commands of all."""
+    if _PING.fullmatch(sql):
+        return "", ()
+    labels, commands = [], []
+    for statement in statements(sql, dialect):
+        verb = _verb(label := label_of(statement) or "")
+        words = words_of(statement, dialect) if verb in _TRANSACTION_VERBS else ()
+        commands.append(_Command(verb, words))
+        if verb not in _PREPARATIONS:
+            labels.append(label)
     label = max(labels, key=lambda each: (_verb(each) in _WRITES, " " in each), default="")
     # What a cursor is called differs from run to run.
-    label = stable_label(label) if _verb(label) in ("FETCH", "MOVE") else label
-    return label, [_verb(each) for each in labels]
+    return stable_label(label) if _verb(label) in ("FETCH", "MOVE") else label, tuple(commands)
 
 
 def _verb(label: str) -> str:
@@ -159,12 +169,16 @@ def _verb(label: str) -> str:
 
 class _Postgres(_Readable):
     def __init__(self, login_length: int) -> None:
-        super().__init__(sql_labels.POSTGRES, _Messages(5, self._length, _STATUS_LENGTH))
+        super().__init__(Dialect.POSTGRES, _Messages(5, self._length, _STATUS_LENGTH))
         self._requests = _Messages(5, self._length, MAX_CONTENT, skip=login_length)
         self._portals: dict[bytes, bytes] = {}
         self._waiting: deque[tuple[bytes, bytes]] = deque([(b"S", b"")])
         """The kinds and texts of the open requests. The login ends in the same way as a Sync."""
-        self._has_begun = self._is_undone = self._is_copying = False
+        self._commands: deque[_Command] = deque()
+        """Those of the current result whose tags are still to come."""
+        self._has_begun = self._has_failed = self._is_copying = self._is_anticipated = False
+        self._awaits_second_phase = False
+        """Whether the connection's last transaction was prepared for a two-phase commit."""
 
     @staticmethod
     def _length(header: bytes) -> int:
@@ -192,6 +206,21 @@ class _Postgres(_Readable):
                     while len(self._waiting) > 1 and self._waiting[-1][0] == b"S":
                         self._waiting.pop()
 
+    def answer(self, data: bytes) -> list[Answered]:
+        found = super().answer(data)
+        # The status comes only at the end of a long result, so autocommit is anticipated.
+        if found and self._is_last_before_status() and not self._in_transaction:
+            self._end_transaction()
+            self._is_anticipated = True
+        return found
+
+    def _is_last_before_status(self) -> bool:
+        """The results of a pipeline are committed only by its Sync."""
+        kinds = b"".join(kind for kind, _ in islice(self._waiting, 2))
+        if self._has_begun:
+            return kinds.startswith((b"Q", b"ES")) and len(self._commands) <= 1
+        return kinds.startswith(b"S")
+
     def _read_answer(self, header: bytes, body: bytes) -> None:
         kind = header[:1]
         if kind == b"Z":
@@ -204,31 +233,47 @@ class _Postgres(_Readable):
     def _result(self, kind: bytes, body: bytes) -> None:
         request, text = self._waiting[0]
         if not self._has_begun:
-            self._has_begun = True
-            verbs = self._begin_result(text, has_failed=kind == b"E")
-            self._has_changes |= not _WRITES.isdisjoint(verbs)
+            self._has_begun, self._commands = True, deque(self._begin_result(text))
+        command = self._commands[0] if self._commands else _Command()
+        if self._awaits_second_phase and command.verb:
+            self._awaits_second_phase = False
+            if command.words[:2] != ("commit", "prepared"):
+                self._transaction.roll_back()  # Only another connection can commit them now.
+        if kind == b"E":
+            self._has_failed = True
+        elif command.verb in _WRITES:
+            self._write()
         if kind == b"C":
-            self._completed(_verb(body.rstrip(b"\0").decode(errors="replace")))
-        elif kind == b"E":
-            self._is_undone = True
+            self._completed(body.rstrip(b"\0").decode(errors="replace"), command.words)
         if request == b"E" and kind in b"CIs":
             self._waiting.popleft()
             self._has_begun = False
 
-    def _completed(self, tag: str) -> None:
-        # The text of `EXECUTE name` and of a COPY does not tell this.
-        if tag in _WRITES or self._is_copying:
-            self._has_changes = True
-            if self._found:
-                self._found[-1].changes = True
-        elif tag in ("BEGIN", "START"):
-            self._has_changes &= not self._is_undone
+    def _completed(self, tag: str, words: tuple[str, ...]) -> None:
+        """The tag is the same for each spelling, and is ROLLBACK for a COMMIT after an error."""
+        # The text of `EXECUTE name` and of a COPY does not tell this. A `DO` is like a `CALL`.
+        if _verb(tag) in _WRITES or tag == "DO" or self._is_copying:
+            self._write()
+        elif tag in ("BEGIN", "START TRANSACTION"):
             self._in_transaction = True
-        # Only the status tells a whole rollback from one to a savepoint.
-        self._is_undone, self._is_copying = tag == "ROLLBACK", False
-        if tag == "COMMIT":
-            self._in_transaction = False
-            self._commit()
+        elif tag == "COMMIT":
+            self._transaction.commit()
+        elif tag == "ROLLBACK":
+            self._transaction.roll_back(words)
+        elif tag == "PREPARE TRANSACTION":
+            self._awaits_second_phase = True
+        elif tag == "COMMIT PREPARED":
+            self._reported("COMMIT").commits = True
+            self._transaction.commit()
+        else:
+            self._transaction.follow_savepoints(words)
+        self._is_copying = False
+        if self._commands:
+            self._commands.popleft()
+
+    def _write(self) -> None:
+        if not (self._is_anticipated and self._current.commits):
+            self._transaction.write(self._current)
 
     def _ready(self, status: bytes) -> None:
         # After an error, the server has skipped everything up to the Sync.
@@ -236,12 +281,14 @@ class _Postgres(_Readable):
             pass
         self._in_transaction = status != b"I"
         if not self._in_transaction:
-            self._commit()
-        self._has_begun = self._is_undone = self._is_copying = False
+            self._end_transaction()
+        self._has_begun = self._has_failed = self._is_copying = self._is_anticipated = False
 
-    def _commit(self) -> None:
-        self._has_changes &= not self._is_undone
-        super()._commit()
+    def _end_transaction(self) -> None:
+        if self._has_failed:
+            self._transaction.roll_back()
+        elif not self._awaits_second_phase:
+            self._transaction.commit()
 
 
 class _MySql(_Readable):
@@ -250,10 +297,12 @@ class _MySql(_Readable):
     _OK, _END, _ERROR = b"\0", b"\xfe", b"\xff"
     _DEADLOCK = (1213).to_bytes(2, "little")
     _IN_TRANSACTION, _AUTOCOMMIT, _MORE_RESULTS = 1, 2, 8
+    _RUNS_STATEMENTS = ("EXECUTE", "BEGIN", "SET")
+    """The verbs that can hide a write, as in `BEGIN NOT ATOMIC` and `SET STATEMENT`."""
     _NO_ATTRIBUTES = b"\0\x01"
 
     def __init__(self) -> None:
-        super().__init__(sql_labels.MYSQL, _Messages(4, self._length, _STATUS_LENGTH))
+        super().__init__(Dialect.MYSQL, _Messages(4, self._length, _STATUS_LENGTH))
         self._requests = _Messages(4, self._length, MAX_CONTENT)
         self._waiting: deque[tuple[int, bytes]] = deque()
         """The open commands, each with the sequence number of its last packet."""
@@ -279,7 +328,7 @@ class _MySql(_Readable):
         if self._waiting and number == self._waiting[0][0] + 1 and number != self._continuation:
             self._first_packet(self._waiting.popleft()[1], body)
         elif body[:1] == self._ERROR:
-            self._has_changes &= self._in_transaction and body[1:3] != self._DEADLOCK
+            self._failed(body)
         self._continuation = 1 if not number and body[:1] not in (self._END, self._ERROR) else None
 
     def _first_packet(self, request: bytes, answer: bytes) -> None:
@@ -294,27 +343,42 @@ class _MySql(_Readable):
             text = argument.removeprefix(self._NO_ATTRIBUTES)
         elif command in (self._EXECUTE, self._BULK_EXECUTE):
             text = self._prepared.get(argument[:4], b"EXECUTE")
-        verbs = self._begin_result(text, has_failed=kind == self._ERROR)
+        commands = self._begin_result(text)
         if kind == self._ERROR:
-            self._has_changes &= answer[1:3] != self._DEADLOCK
+            self._failed(answer)
             return
-        for verb in verbs:
-            self._executed(verb)
+        for each in commands:
+            self._executed(each)
+        has_affected_rows = kind == self._OK and answer[1:2] != b"\0"
+        if has_affected_rows and commands and commands[0].verb in self._RUNS_STATEMENTS:
+            self._transaction.write(self._current)
         if kind == self._OK and not (status := _status(answer)) & self._MORE_RESULTS:
             self._autocommits = bool(status & self._AUTOCOMMIT)
             self._in_transaction = bool(status & self._IN_TRANSACTION)
-        if not self._in_transaction:
+        if commands and not self._in_transaction:
+            self._transaction.commit()
+        elif not self._in_transaction:
             # A command without SQL ends a transaction only by resetting the connection.
-            self._has_changes &= bool(verbs) and verbs[-1] != "ROLLBACK"
-            self._commit()
+            self._transaction.roll_back()
 
-    def _executed(self, verb: str) -> None:
-        if verb in _WRITES:
-            self._has_changes = True
+    def _failed(self, error: bytes) -> None:
+        """An error has no status, and undoes only its own statement, unless it is a deadlock."""
+        if error[1:3] == self._DEADLOCK:
+            self._transaction.roll_back()
+            self._in_transaction = False
+
+    def _executed(self, command: _Command) -> None:
+        """The status shows that a transaction has ended, but not whether it was committed."""
+        if command.verb in _WRITES:
+            self._transaction.write(self._current)
             self._in_transaction |= not self._autocommits
-        elif verb in ("BEGIN", "START", "COMMIT"):
-            self._commit()
-            self._in_transaction = verb != "COMMIT"
+        elif command.verb in ("BEGIN", "START", "COMMIT"):
+            self._transaction.commit()
+            self._in_transaction = command.verb != "COMMIT"
+        elif command.verb == "ROLLBACK" or command.words[:2] == ("xa", "rollback"):
+            self._transaction.roll_back(command.words)
+        else:
+            self._transaction.follow_savepoints(command.words)
 
 
 def _status(packet: bytes) -> int:

@@ -19,6 +19,7 @@ from typing import Any
 
 from planc_runtime.backend_support.io_steps.interceptors import Interceptor, Interceptors
 from planc_runtime.interfaces.sql_statements import SqlStatement
+from planc_vocabulary.sql_errors import Dialect
 
 
 @dataclass
@@ -172,10 +173,21 @@ class StatementWatches:
         if (sender := node if is_embedded else self._nodes.get(address)) is None:
             self._cannot_see(node, f"{address}, which is no node's address", address)
             return
-        label, sql, changes, commits = message["statement"]
+        label, sql, changes, commits, undoes, dialect = message["statement"]
         at = self._now() - (time.monotonic() - message["time"])
         connection = f"{node} {message['connection']}"
-        statement = SqlStatement(sender, connection, label, sql, at, changes, commits, is_embedded)
+        statement = SqlStatement(
+            sender,
+            connection,
+            label,
+            sql,
+            at,
+            changes,
+            commits,
+            is_embedded,
+            undoes,
+            Dialect(dialect),
+        )
         for watch in self.watches:
             if is_embedded or node in watch.servers:
                 watch.statements.append(statement)

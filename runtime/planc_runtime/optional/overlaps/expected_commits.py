@@ -23,7 +23,8 @@ from planc_runtime.optional.overlaps.changes import (
     parts_of,
     tables_at,
 )
-from planc_runtime.optional.overlaps.ledger import STEP, Commits, Kind, Ledger, Posting
+from planc_runtime.optional.overlaps.commits import Commits
+from planc_runtime.optional.overlaps.ledger import STEP, Kind, Ledger, Posting
 from planc_runtime.optional.overlaps.observer import LATE_WAIT, POLL
 from planc_runtime.optional.overlaps.relevance import RowMarks
 

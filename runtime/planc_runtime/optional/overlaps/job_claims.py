@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
 from collections.abc import Callable, Collection
 from itertools import dropwhile
 
 from planc_runtime.interfaces.sql_statements import SqlStatement
+from planc_runtime.optional.overlaps.commits import Commits
 from planc_runtime.optional.overlaps.ledger import Ledger
 from planc_runtime.optional.overlaps.runs import Run
 from planc_runtime.optional.overlaps.sql_traces import named_in
@@ -16,15 +16,11 @@ def claim_matcher(
     workers: Collection[str], tables: Collection[str]
 ) -> Callable[[SqlStatement], bool]:
     """Match a worker's first commit in a table in which the request has committed before."""
-    uncommitted: dict[str, set[str]] = defaultdict(set)
+    commits = Commits()
     stored: set[str] = set()
 
     def is_claim(statement: SqlStatement) -> bool:
-        if statement.changes:
-            uncommitted[statement.connection] |= named_in([statement], tables)
-        if not statement.commits:
-            return False
-        changed = uncommitted.pop(statement.connection, set())
+        changed = named_in(commits.made_by(statement), tables)
         if statement.sender in workers:
             return not stored.isdisjoint(changed)
         stored.update(changed)

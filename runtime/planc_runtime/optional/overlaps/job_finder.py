@@ -18,8 +18,9 @@ from planc_runtime.optional.overlaps.changes import (
     change_between,
     parts_of,
 )
+from planc_runtime.optional.overlaps.commits import Commits
 from planc_runtime.optional.overlaps.expected_commits import Effect, ExpectedCommits, await_jobs
-from planc_runtime.optional.overlaps.ledger import Commits, Kind, Ledger, Posting, Recording
+from planc_runtime.optional.overlaps.ledger import Kind, Ledger, Posting, Recording
 from planc_runtime.optional.overlaps.periodic_writes import PeriodicWrites
 from planc_runtime.optional.overlaps.sql_traces import mentions
 from planc_runtime.optional.overlaps.stages import Entry, Stage, Start

@@ -9,15 +9,15 @@ from __future__ import annotations
 import asyncio
 import math
 import re
-from collections import Counter, defaultdict
+from collections import Counter
 from collections.abc import Awaitable, Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass
-from functools import lru_cache
 from typing import NamedTuple, TypeVar
 
 from planc_runtime.interfaces.sql_statements import AnswerHold, SqlStatement
 from planc_runtime.optional.databases.contents import Contents
 from planc_runtime.optional.overlaps.changes import Aspect, Change, Place, change_between, parts_of
+from planc_runtime.optional.overlaps.commits import Commits
 from planc_runtime.optional.overlaps.observer import Observer
 from planc_runtime.optional.overlaps.sql_traces import mentions, named_in, without_literals
 
@@ -29,8 +29,6 @@ _LONGEST_HOLD = 1.0
 """Seconds. A connection that has locked a table would otherwise block the read for good."""
 _READS = 3
 """A read is repeated if a commit comes meanwhile, but a busy system never rests."""
-_NOISE = re.compile(r"/\*.*?\*/|\\.", re.DOTALL)
-"""Comments may hold the id of a trace, and an escaped quote does not end its literal."""
 _LIST = re.compile(r"(\$?\?)(\s*,\s*\$?\?)+")
 _IMPOSSIBLE_VERBS = {
     Aspect.CELL: ("DELETE",),
@@ -70,26 +68,6 @@ class Posting:
         return self.follows_response or bool(self.job_kinds)
 
 
-class Commits:
-    """A reader of statements, which yields each write statement once it has been committed."""
-
-    def __init__(self) -> None:
-        self._count = 0
-        self._open: dict[str, list[SqlStatement]] = defaultdict(list)
-
-    def new_in(self, statements: Sequence[SqlStatement]) -> list[SqlStatement]:
-        committed: list[SqlStatement] = []
-        for each in statements[self._count :]:
-            if each.changes:
-                self._open[each.connection].append(each)
-            if each.commits:
-                committed += self._open.pop(each.connection, ())
-            elif each.label == "COMMIT" or each.sql.upper().rstrip("; ") == "ROLLBACK":
-                self._open.pop(each.connection, None)
-        self._count = len(statements)
-        return committed
-
-
 @dataclass(frozen=True, slots=True)
 class Ledger:
     observer: Observer
@@ -98,7 +76,7 @@ class Ledger:
     """The nodes without ports, whose commits are never those of a request."""
 
     def kinds_of(self, statements: Iterable[SqlStatement]) -> Counter[Kind]:
-        return Counter(Kind(self.cluster_of(e.sender), _pattern(e.sql)) for e in statements)
+        return Counter(Kind(self.cluster_of(e.sender), _pattern(e)) for e in statements)
 
     async def record(
         self, request: Awaitable[_Reply], contents: Contents, sent: Counter[Place]
@@ -260,6 +238,5 @@ class Recording:
             await hold.release()
 
 
-@lru_cache(maxsize=1024)
-def _pattern(sql: str) -> str:
-    return _LIST.sub(r"\1", without_literals(_NOISE.sub("", sql)))
+def _pattern(statement: SqlStatement) -> str:
+    return _LIST.sub(r"\1", without_literals(statement))

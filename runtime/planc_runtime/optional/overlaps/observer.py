@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from planc_runtime.interfaces.sql_statements import SqlStatement, StatementWatch
 from planc_runtime.optional.databases.contents import Contents, Databases
 from planc_runtime.optional.overlaps.changes import Change, Place, change_between
+from planc_runtime.optional.overlaps.commits import Commits
 from planc_runtime.optional.overlaps.mock_effects import MockEffects
 from planc_runtime.optional.overlaps.relevance import Relevance
 from planc_runtime.optional.overlaps.sql_traces import named_in
@@ -87,10 +88,6 @@ class Observer:
             yield
 
     def _open_transactions(self) -> set[str]:
-        connections: set[str] = set()
-        for each in self.statements:
-            if each.commits or each.label in ("COMMIT", "ROLLBACK"):
-                connections.discard(each.connection)
-            elif each.changes and each.sql:
-                connections.add(each.connection)
-        return connections
+        commits = Commits()
+        commits.new_in(self.statements)
+        return {each.connection for each in commits.uncommitted if each.sql}

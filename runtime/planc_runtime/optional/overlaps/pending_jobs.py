@@ -91,12 +91,12 @@ def _has_job_written(runner: Runner, alone: Run) -> bool:
     """A quick job is no longer queued, and may have overwritten the second request already."""
     tables = alone.writes[0].entry.prompt.tables
     of_job = _changes_of_job(alone, tables) - {""}
-    return any(without_literals(each.sql) in of_job for each in runner.observer.statements)
+    return any(without_literals(each) in of_job for each in runner.observer.statements)
 
 
 def _changes_of_job(alone: Run, tables: Collection[str]) -> set[str]:
     return {
-        without_literals(each.sql)
+        without_literals(each)
         for each in alone.statements
         if each.time > alone.answered and each.changes and mentions(each, tables)
     }
@@ -106,7 +106,7 @@ def _has_one_job(twice: Run, alone: Run, tables: Collection[str]) -> bool:
     """Two jobs leave the same tables as one if the second overwrites the first."""
     of_job = _changes_of_job(alone, tables)
     once, now = (
-        Counter(without_literals(each.sql) for each in run.statements if each.changes)
+        Counter(without_literals(each) for each in run.statements if each.changes)
         for run in (alone, twice)
     )
     return bool(of_job) and all(now[sql] <= once[sql] for sql in of_job)

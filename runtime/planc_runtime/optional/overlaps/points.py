@@ -9,6 +9,7 @@ from itertools import pairwise
 from typing import NamedTuple
 
 from planc_runtime.interfaces.sql_statements import SqlStatement
+from planc_runtime.optional.overlaps.commits import Commits
 from planc_runtime.optional.overlaps.sql_traces import mentions, queried_in
 from planc_runtime.optional.overlaps.stages import Entry
 
@@ -102,13 +103,9 @@ def _distinct_holds(points: Sequence[Point], own: Entry, other: Entry) -> list[t
 
 def commits_of_records(points: Sequence[Point], entry: Entry) -> Iterator[Point]:
     """Yield the commits that store more than bookkeeping."""
-    unfinished = set()
+    commits = Commits()
     for point in points:
-        statement = point.statement
-        if statement.changes and mentions(statement, tables_of(entry)):
-            unfinished.add(statement.connection)
-        if statement.commits and statement.connection in unfinished:
-            unfinished.remove(statement.connection)
+        if any(mentions(each, tables_of(entry)) for each in commits.made_by(point.statement)):
             yield point
 
 

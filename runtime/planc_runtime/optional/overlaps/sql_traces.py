@@ -5,21 +5,38 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import replace
+from functools import lru_cache
 
 from planc_runtime.interfaces.sql_statements import SqlStatement
+from planc_runtime.interfaces.sql_tokens import TokenKind, tokens
+from planc_vocabulary.sql_errors import Dialect
 
-_LITERAL = re.compile(r"'[^']*'|\b\d+\b")
+_NUMBER = re.compile(r"\b\d+\b")
+_DOLLAR_QUOTE = re.compile(r"\$\w*\$")
 
 
-def without_literals(sql: str) -> str:
-    return _LITERAL.sub("?", sql)
+def without_literals(statement: SqlStatement) -> str:
+    return _NUMBER.sub("?", _code_of(statement))
+
+
+def _code_of(statement: SqlStatement) -> str:
+    """Return a text without its comments, which may hold the id of a trace, and its strings."""
+    # The body of a `DO` is code, although it is written as a string.
+    sql = _DOLLAR_QUOTE.sub(" ", statement.sql) if statement.label == "DO" else statement.sql
+    return _without_strings(sql, statement.dialect)
+
+
+@lru_cache(maxsize=4096)
+def _without_strings(sql: str, dialect: Dialect) -> str:
+    placeholders = {TokenKind.STRING: "?", TokenKind.COMMENT: " "}
+    return "".join(placeholders.get(kind, text) for kind, text in tokens(sql, dialect))
 
 
 def mentions(statement: SqlStatement, tables: Collection[str]) -> bool:
     """Return whether a statement names one of some tables. One without a text may name any."""
     if not (tables and statement.sql):
         return bool(tables)
-    text = statement.sql.lower()
+    text = _code_of(statement).lower()
     names = (table.rpartition(".")[2].lower() for table in tables)
     # The first test spares most of the searches, which cost seconds in a wide schema.
     return any(
@@ -52,7 +69,7 @@ def interpreted(
         is_hidden = (is_query or each.changes) and not mentions(each, tables)
         if is_query and not is_explained and (is_hidden or not writes):
             found.append(replace(each, sql="", changes=True))
-        elif each.label == "COMMIT" and not is_explained:
+        elif each.label in ("COMMIT", "END") and not is_explained:
             found.append(replace(each, commits=True))
         else:
             found.append(replace(each, sql="") if is_hidden else each)

@@ -204,7 +204,7 @@ def findings_among(
 
 def _run_same_code(one: Entry, other: Entry) -> bool:
     """Two operations with the same route and SQL, such as edits of two fields, have one handler."""
-    first, second = ([without_literals(s.sql) for s in e.statements] for e in (one, other))
+    first, second = ([without_literals(s) for s in e.statements] for e in (one, other))
     has_same_sql = any(first) and first == second
     return one.call.name == other.call.name or (has_same_sql and _route(one) == _route(other))
 

@@ -3,7 +3,10 @@
 import pytest
 
 from planc_runtime.backend_support.io_steps.conversation import Conversation
-from planc_runtime.backend_support.io_steps.sql_labels import MYSQL, POSTGRES, labels
+from planc_runtime.backend_support.io_steps.sql_labels import labels
+from planc_vocabulary.sql_errors import Dialect
+
+MYSQL, POSTGRES = Dialect.MYSQL, Dialect.POSTGRES
 
 
 @pytest.mark.parametrize(

@@ -1,10 +1,25 @@
 """A node that evaluates each request, a Python expression, in a thread of its own."""
 
+import contextlib
 import importlib
 import socketserver
 from typing import Any
 
-NAMES: dict[str, Any] = {"load": importlib.import_module}
+
+class Report(Exception):
+    """It carries a value back in the answer."""
+
+
+def report(value: Any) -> None:
+    raise Report(value)
+
+
+def attempt(function: Any, *arguments: Any) -> None:
+    with contextlib.suppress(Exception):
+        function(*arguments)
+
+
+NAMES: dict[str, Any] = {"load": importlib.import_module, "attempt": attempt, "report": report}
 
 
 class Handler(socketserver.StreamRequestHandler):

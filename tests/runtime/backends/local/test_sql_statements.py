@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import os
+import random
+import re
 import shutil
 import sys
 import tempfile
@@ -16,6 +18,7 @@ import pytest
 from planc_runtime.engine.startup.backend_registry import find_backend
 from planc_runtime.interfaces.backend import Settings, World
 from planc_runtime.interfaces.sql_statements import StatementWatch, WatchesStatements
+from planc_runtime.optional.overlaps.commits import Commits
 from planc_runtime.testing.cluster_fixture import ClusterFixture, NoResponse
 from planc_vocabulary.io_steps import AT_STEP, SQL_STATEMENTS
 from support.docker import require_engine
@@ -28,10 +31,12 @@ CERTIFICATE = """openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -
     -keyout key -out cert"""
 POSTGRES = """$0 -D pg -U postgres -N -E UTF8 --no-locale
     echo host all all all trust > pg/pg_hba.conf
-    exec $1 -D pg -F -h $2 -k '' -l --ssl_cert_file=../cert --ssl_key_file=../key"""
+    exec $1 -D pg -F -h $2 -k '' -l --ssl_cert_file=../cert --ssl_key_file=../key \
+    --max_prepared_transactions=9"""
 MARIADB = """mkdir -p db/test
     exec $0 --no-defaults --datadir=$PWD/db --socket=socket --bind-address=$1 --skip-grant-tables \
     --skip-name-resolve --innodb-log-file-size=4M --ssl-cert=$PWD/cert --ssl-key=$PWD/key"""
+INSERT = "insert into jars values ({0})"
 VARIANTS = pytest.mark.parametrize(
     ("backend", "faults"),
     [
@@ -124,6 +129,36 @@ async def check_transactions(system: System) -> None:
     )
 
 
+async def check_ledger(system: System, *own: str) -> None:
+    """Whatever statements are sent, the writes that count as committed are the stored rows."""
+    draw = random.Random(1)
+    texts = ["begin", "commit", "commit and chain", "rollback and chain", "ROLLBACK WORK", *own]
+    texts += ["/* to */ rollback -- to a", "savepoint a", "savepoint B", "release savepoint a"]
+    texts += ["rollback to A", "rollback work to savepoint b", "wrong", *[INSERT] * 8]
+    blocks = [draw.choice(texts).format(row) for row in range(1000, 1600)]
+    script = [sql for each in [*blocks, "rollback"] for sql in each.split("|")]
+    await system.do(f"[attempt(a.execute, sql) for sql in {script!r}]")
+    writes = Commits().new_in(system.watch.statements)
+    rows = sorted(int(row) for each in writes for row in re.findall(r"values \((\d+)", each.sql))
+    assert 50 < len(rows) < sum("insert" in each for each in script) - 50
+    stored = "(a.execute('select id from jars order by id'), [id for id, in a.fetchall()])[1]"
+    assert await system.request("web", f"report({stored})") == f"Report '{rows}'"
+    await system.seen("delete from jars")
+
+
+async def check_pipeline(system: System) -> None:
+    """A result that the client asks for before the Sync is not yet committed."""
+    for end, expected in [("select 2", "SELECT, COMMIT!"), ("wrong", "WRONG, ROLLBACK")]:
+        await system.do("(pipeline := a.connection.pipeline()).__enter__()")
+        for sql in ("delete from jars returning id", end):
+            await system.request("web", f"a.execute({sql!r}).fetchall()")
+        await system.request("web", "pipeline.__exit__(None, None, None)")
+        commits = Commits()
+        assert len(commits.new_in(system.watch.statements)) == ("!" in expected)
+        assert not commits.uncommitted
+        assert await system.seen() == f"DELETE jars+, {expected}"
+
+
 async def check_delay(system: System) -> None:
     """The answer arrives, but another connection overtakes the next statement."""
     hold = await system.watch.hold(lambda statement: statement.label == "SELECT jars")
@@ -190,6 +225,19 @@ def test_postgres(backend: str, faults: set[str]) -> None:
         await system.do(prepared.replace("a.", "b."))
         assert await system.seen() == "DELETE jars+!, DELETE jars+!"
         await check_transactions(system)
+        await check_pipeline(system)
+        await check_ledger(
+            system,
+            "abort",
+            "end",
+            f"do $$ begin {INSERT}; end $$",
+            f"{INSERT} /* /* */ ; commit */; select $x$; rollback $x$",
+            f"rollback; {INSERT}",
+            f"begin; {INSERT}; abort",
+            f"{INSERT} returning repeat('x', 99999)",
+            f"begin|{INSERT}|prepare transaction 'x'|commit prepared 'x'",
+            f"begin|{INSERT}|prepare transaction 'x'|rollback prepared 'x'",
+        )
         assert await system.seen("with d as (delete from jars) select 2") == "DELETE jars+!"
         assert await system.seen("begin; delete from jars; commit") == "DELETE jars+!"
         assert "!" not in await system.seen("begin", "delete from jars", "wrong", "commit")
@@ -213,6 +261,19 @@ def test_mariadb(backend: str, faults: set[str]) -> None:
         await system.begin_watch("db")
 
         await check_transactions(system)
+        await check_ledger(
+            system,
+            "set autocommit = 0",
+            "set autocommit = 1",
+            "drop table if exists other",
+            f"/*!50000 {INSERT} */",
+            f"execute immediate '{INSERT}'",
+            *(
+                f"commit|xa start 'x'|{INSERT}|xa end 'x'|xa prepare 'x'|xa {end} 'x'"
+                for end in ("commit", "rollback")
+            ),
+        )
+        await system.seen("commit", "set autocommit = 1")
         # The packets of one of these results end with the number 0.
         long = [f"select * from seq_1_to_{rows}" for rows in range(250, 256)]
         assert (await system.seen(*long)).count("SELECT") == len(long)

@@ -121,7 +121,7 @@ def start_of_worker(
 ):
     def connect(_):
         if sends_sql:
-            service.statements.append(Mock(sender="worker"))
+            service.statements.append(statement("SELECT 2", sender="worker"))
         else:
             world.count_connections.return_value = 1
         service.after(0.5, insert("events", kind="registration"))
@@ -179,7 +179,7 @@ def test_the_holds_of_a_queue_do_not_displace_that_of_its_job(called, portless):
     )
     for time, each in enumerate(trace, start=1):
         each.configure_mock(sender="worker", time=time, is_embedded=False)
-    trace.insert(0, Mock(sender="web", sql="COMMIT", time=0))
+    trace.insert(0, statement("COMMIT", sender="web", time=0))
     write = Write(Mock(trace=trace, places=[SOLD, EVENTS], call=Mock(nodes=[Mock(machine=called)])))
     pair = Pair(
         Mock(session=Mock(reads=())),

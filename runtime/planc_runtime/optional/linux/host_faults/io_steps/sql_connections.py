@@ -18,10 +18,10 @@ from dataclasses import dataclass
 
 from planc_runtime.backend_support.io_steps.sql_sessions import (
     LONGEST_OPENING,
-    Answered,
     Session,
     session_for,
 )
+from planc_runtime.backend_support.io_steps.sql_transactions import Answered
 from planc_runtime.optional.linux.host_faults.io_steps.connections import (
     INTERNET,
     MAX_SOCKETS,

@@ -11,7 +11,7 @@ import os
 import struct
 from typing import NamedTuple
 
-from planc_runtime.backend_support.io_steps.sql_sessions import Answered
+from planc_runtime.backend_support.io_steps.sql_transactions import Answered
 from planc_runtime.optional.linux.syscalls.caller_sockets import duplicate_descriptor, process_of
 from planc_runtime.optional.linux.syscalls.caller_state import Caller, signed
 from planc_runtime.optional.linux.syscalls.seccomp import Call

@@ -19,7 +19,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from planc_runtime.backend_support.io_steps.channel import Channel
-from planc_runtime.backend_support.io_steps.sql_sessions import Answered
+from planc_runtime.backend_support.io_steps.sql_transactions import Answered
 from planc_runtime.optional.linux.host_faults.io_steps.connections import require_socket
 from planc_runtime.optional.linux.host_faults.io_steps.sql_connections import SqlConnections
 from planc_runtime.optional.linux.host_faults.io_steps.sqlite_locks import BEGIN, SqliteLocks
@@ -161,7 +161,14 @@ class StatementInterceptor:
             return False
         number, now = next(self._numbers) if self._stops else 0, time.monotonic()
         for each in found:
-            fields = (each.label, each.sql[:_MAX_SQL], each.changes, each.commits)
+            fields = (
+                each.label,
+                each.sql[:_MAX_SQL],
+                each.changes,
+                each.commits,
+                each.undoes,
+                each.dialect,
+            )
             self._channel.send(
                 statement=fields,
                 connection=name,

@@ -1,0 +1,32 @@
+"""A reader of reported statements, which yields each write once it has been committed."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Sequence
+
+from planc_runtime.interfaces.sql_statements import SqlStatement
+
+
+class Commits:
+    def __init__(self) -> None:
+        self._count = 0
+        self._open: dict[str, list[SqlStatement]] = defaultdict(list)
+
+    @property
+    def uncommitted(self) -> list[SqlStatement]:
+        return [each for writes in self._open.values() for each in writes]
+
+    def made_by(self, statement: SqlStatement) -> list[SqlStatement]:
+        """Read the next statement, and return the writes that it commits."""
+        writes = self._open[statement.connection]
+        if statement.undoes:
+            del writes[-statement.undoes :]
+        if statement.changes:
+            writes.append(statement)
+        return self._open.pop(statement.connection) if statement.commits else []
+
+    def new_in(self, statements: Sequence[SqlStatement]) -> list[SqlStatement]:
+        """Read what a growing record has gained since the last call."""
+        new, self._count = statements[self._count :], len(statements)
+        return [write for each in new for write in self.made_by(each)]
