@@ -23,3 +23,7 @@ NEED_FINAL_READS_OF_EACH_NODE = frozenset({"replicas-equal"})
 
 NEED_DRAIN = frozenset({"at-least-once", "exactly-once", "queue-total", "ordered-per-sender"})
 """Checkers that must tell a lost message from one that is still queued."""
+
+
+OF_FINAL_STATE = NEED_FINAL_READS | NEED_FINAL_READS_OF_EACH_NODE | NEED_DRAIN
+"""Checkers that compare the acknowledged changes with what is left at the end."""

@@ -27,6 +27,8 @@ READS_AFRESH = 11
 whose TCP client leaves a connection with unread data."""
 PROVES_OPERATIONS = 11
 """The first version in which each operation of a load must have worked."""
+RECORDS_PROBES = 12
+"""The first version whose history has the probes of a recovery, and the final reads of calls."""
 CURRENT = 12
 VERSIONS = range(FIRST, CURRENT + 1)
 SEED_ADVICE = f"write `simulator {CURRENT}` below it, or `simulator {FIRST}` to keep a saved run"

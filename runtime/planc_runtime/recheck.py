@@ -12,6 +12,7 @@ import os
 import sys
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from importlib import import_module
 from math import isfinite
 from pathlib import Path
@@ -23,6 +24,7 @@ from planc_host.text_sanitizer import sanitize
 from planc_runtime.checkers import HISTORY_CHECKS, Budget
 from planc_runtime.checkers.durability_coverage_check import Fault
 from planc_runtime.checkers.linearizable import MODELS
+from planc_runtime.checkers.probe_evidence import on_route, probe_histories
 from planc_runtime.checkers.sessions.across_restarts import OF_SESSIONS, in_sessions
 from planc_runtime.checkers.transactions.levels import LEVELS
 from planc_runtime.detection_power import with_power
@@ -44,6 +46,7 @@ from planc_runtime.history.normalize import normalize_history
 from planc_runtime.history.operation_kinds import is_stream_event
 from planc_runtime.interfaces.text_conversion import head_lines
 from planc_runtime.results.summary import ScenarioSummary
+from planc_vocabulary.final_read_properties import OF_FINAL_STATE
 from planc_vocabulary.format_versions import UnsupportedVersion
 
 STATES = 10_000_000
@@ -289,6 +292,19 @@ def _of_workload(histories: list[tuple[str, History]], name: str) -> list[tuple[
     return [(scenario, history.of_workload(name)) for scenario, history in histories]
 
 
+def _verdict(wanted: str, history: History, given: Mapping[str, Any], budget: Budget) -> Verdict:
+    """Judge a history as a run does. Only the plan knows whether it asks each replica."""
+    check = partial(HISTORY_CHECKS[wanted], options=given, budget=budget)
+    verdict = check(history)
+    if verdict.result is Result.FAILED:
+        covered = history if wanted in OF_FINAL_STATE else on_route(wanted, history)
+        verdict = verdict if len(covered) == len(history) else check(covered)
+    if verdict.result is Result.FAILED:
+        return verdict
+    with_probes = map(check, probe_histories(wanted, given.get("model"), history))
+    return next((each for each in with_probes if each.result is Result.FAILED), verdict)
+
+
 def _check(
     name: str,
     history: History,
@@ -305,7 +321,7 @@ def _check(
     path = path.parent / "scenarios" / Path(name).name / path.name if name else path
     if wanted in OF_SESSIONS:
         history = in_sessions(history, _links_beside(path))
-    verdict = HISTORY_CHECKS[wanted](history, options=given, budget=budget)
+    verdict = _verdict(wanted, history, given, budget)
     if wanted in OF_SESSIONS:
         verdict = holds_across(wanted, verdict, history, _faults_during(path, history))
     verdict = durable_across(verdict, [history], faults)

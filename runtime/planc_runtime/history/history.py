@@ -12,6 +12,7 @@ from planc_host.startup_tuning import CollectionsPaused
 from planc_runtime.history.columnar_buffer import Columns, Completion
 from planc_runtime.history.jsonl import SURROGATE_ERRORS, decode, encode
 from planc_runtime.history.operation import Operation
+from planc_runtime.history.operation_kinds import PROBE_OF, is_probe
 
 
 class History:
@@ -122,7 +123,7 @@ class History:
         return History([operation for operation in self.operations if wanted(operation)])
 
     def of_workload(self, *names: str) -> History:
-        """Return the operations of some workloads, with the engine's final reads of their keys.
+        """Return the operations of some workloads, with their probes and final reads.
 
         Final reads have no workload name. They belong to every workload that used the key in their
         cluster. A call may change the key through any cluster.
@@ -130,10 +131,17 @@ class History:
         own = [o for o in self.operations if o.workload in names]
         keys, clusters = {repr(o.key) for o in own}, {o.cluster for o in own}
 
-        def concerns_keys(o: Operation) -> bool:
+        def concerns_them(o: Operation) -> bool:
+            if is_probe(o):
+                return o.extra[PROBE_OF] in names
             return repr(o.key) in keys and (o.f != "final_read" or o.cluster in clusters)
 
-        return self.where(lambda o: o.workload in names or (not o.workload and concerns_keys(o)))
+        return self.where(lambda o: o.workload in names or (not o.workload and concerns_them(o)))
+
+    def without_probes(self) -> History:
+        """Return the other operations, or this history if it has no probes."""
+        others = self.where(lambda operation: not is_probe(operation))
+        return self if len(others) == len(self) else others
 
     def of_operation(self, f: str) -> History:
         """Return the operations with a given name."""

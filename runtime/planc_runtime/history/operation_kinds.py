@@ -27,6 +27,14 @@ PASSED = "passed"
 """The positions of the steps that a flow has completed, if it has blocks or computes names."""
 CHECKPOINTS = "checkpoints"
 """For such a flow, pairs of a position at which it can be resumed and its latest names there."""
+PROBE_OF = "probe_of"
+"""For a probe by which planc finds out whether a service works, the workload that it stands for."""
+PROBE_KEY = "planc-probe"
+"""The key of the probes that precede the final reads."""
+REPEATED = "repeated"
+"""True for a probe that sends an earlier change again, with the same arguments."""
+OFF_ROUTE = "off_route"
+"""True for a probe or a final read at a node to which the plan's client would not have sent it."""
 CONNECT, DELIVERY, END = "connect", "delivery", "end"
 STREAM_KINDS = frozenset({CONNECT, DELIVERY, END})
 SUBSCRIBERS = "/subscribers"
@@ -45,10 +53,15 @@ def is_stream_event(operation: Operation) -> bool:
     return kind_of(operation) in STREAM_KINDS
 
 
+def is_probe(operation: Operation) -> bool:
+    return PROBE_OF in operation.extra
+
+
 def checked_operations(operations: list[Operation]) -> list[Operation]:
     """Return the operations that checkers examine, or the same list if those are all of them.
 
-    They are either a flow or its requests, so that no effect is counted twice.
+    They are either a flow or its requests, so that no effect is counted twice. Probes are left to
+    `checkers.probe_evidence`.
     """
     if not [o for o in operations if o.extra]:
         return operations
@@ -61,12 +74,14 @@ def whole_flows(operations: list[Operation]) -> list[Operation]:
     return [
         replace(o, extra={}) if kind_of(o) == FLOW else o
         for o in operations
-        if kind_of(o) != REQUEST
+        if kind_of(o) != REQUEST and not is_probe(o)
     ]
 
 
 def _is_checked(operation: Operation) -> bool:
     kind = kind_of(operation)
+    if is_probe(operation):
+        return False
     if kind == FLOW:
         return verb_of(operation) in VERBS
     return kind not in STREAM_KINDS and not operation.extra.get(INTERNAL)

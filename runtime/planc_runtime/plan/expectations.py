@@ -32,7 +32,8 @@ class HistoryOf(Expr):
         found = scope.names.get("history")
         if found is None:
             raise Missing("there is no history here")
-        return found if self.workload is None else found.of_workload(self.workload.name)
+        own = found if self.workload is None else found.of_workload(self.workload.name)
+        return own.without_probes()
 
     def describe(self) -> str:
         return "history" if self.workload is None else f"history of {self.workload.name}"

@@ -15,8 +15,10 @@ from typing import Any
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.counter_bounds import COUNTS
 from planc_runtime.checkers.realtime_order import changed_nothing
+from planc_runtime.engine.clients.answers import is_read_only
 from planc_runtime.engine.clients.factory import ClientFactory
 from planc_runtime.engine.clients.not_found_tracker import AbsentKeys
+from planc_runtime.engine.clients.routes import Route, nodes_of_loads
 from planc_runtime.engine.evidence.key_reader import (
     RECOVERY_TIMEOUT,
     SILENCE_TIMEOUT,
@@ -47,7 +49,7 @@ from planc_runtime.interfaces.reply_class import KEY_MISSING, ReplyClass
 from planc_runtime.plan.entities import Client, Workload
 from planc_vocabulary.hunt_faults import EVERY_REPLICA
 from planc_vocabulary.operation_verbs import STEPS
-from planc_vocabulary.simulator_versions import CONFIRMS
+from planc_vocabulary.simulator_versions import CONFIRMS, RECORDS_PROBES
 
 _STORING_VERBS = frozenset({"write", "cas", "append"})
 _VERIFIABLE = _STORING_VERBS | COUNTS | {"delete", "add", "remove"}
@@ -80,7 +82,8 @@ class FinalReads:
         for workload in self._executed_workloads():
             reader = self._reader(workload)
             if reader is None:
-                reasons.append(_unreadable(workload.client))
+                if not self._has_nothing_to_lose(workload):
+                    reasons.append(_unreadable(workload.client))
                 continue
             if (workload.on.name, reader.client) in unavailable:
                 continue
@@ -99,6 +102,13 @@ class FinalReads:
             if not probe.read_back:
                 self._void_reserved_reads(workload)
         return reasons[0] if reasons else None
+
+    def _has_nothing_to_lose(self, workload: Workload) -> bool:
+        """Earlier simulators read back no call beside such a load, and keep their histories."""
+        sent = {o.f for o in self.oplog.history if o.workload == workload.name}
+        own = sent & workload.client.operations.keys()
+        only_reads = bool(own) and all(is_read_only(workload.client, each) for each in own)
+        return only_reads and is_at_least(RECORDS_PROBES, self.config)
 
     async def _read_each_replica(
         self, reader: KeyReader, reference: Sequence[Recorded]
@@ -191,11 +201,14 @@ class FinalReads:
         if client is None:
             return None
         stream = ("final reads", workload.name)
-        return self._reader_on(workload.on.name, client, self.oplog.history, stream)
+        reader = self._reader_on(workload.on.name, client, self.oplog.history, stream)
+        route = replace(reader.route, nodes=nodes_of_loads(workload, self.phases))
+        return replace(reader, route=route, workload=workload.name)
 
     def _reader_on(
         self, cluster: str, client: Client, history: History, stream: tuple[Any, ...]
     ) -> KeyReader:
+        endpoints = self.client_factory.endpoints_of(client, cluster)
         return KeyReader(
             self.config,
             self.world,
@@ -204,10 +217,12 @@ class FinalReads:
             self.absent_keys,
             client,
             self.client_factory.topology.tag_of(cluster),
-            self.client_factory.endpoints_of(client, cluster),
+            endpoints,
             history,
             stream,
             self._retry_time(),
+            Route(client, endpoints),
+            "",
         )
 
     def _call_readers(self) -> Iterator[tuple[KeyReader, list[Arguments]]]:
@@ -324,8 +339,19 @@ class FinalReads:
                         probed.add(reader.client)
                         await reader.probe(SILENCE_TIMEOUT)
                         await reader.read([(write.key,)], retry_for=0.0)
+            self._add_to_main_history(history)
             found += [history] if last else []
         return found
+
+    def _add_to_main_history(self, of_calls: History) -> None:
+        """Copy the final reads of the keys whose calls the properties of the history cover."""
+        if self.phases.workloads or not is_at_least(RECORDS_PROBES, self.config):
+            return
+        main = self.oplog.history
+        keys = {(o.cluster, canonical(o.key)) for o in main}
+        for read in of_calls.of_operation("final_read"):
+            if (read.cluster, canonical(read.key)) in keys:
+                main.end(main.begin(replace(read, ended=-1)))
 
 
 def _changed_keys(operation: Recorded) -> list[Hashable]:

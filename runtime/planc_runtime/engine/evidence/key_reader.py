@@ -13,6 +13,8 @@ from planc_runtime.clients.spec import Endpoint
 from planc_runtime.engine.clients.call_recording import complete_operation
 from planc_runtime.engine.clients.factory import ClientFactory, may_choose_node
 from planc_runtime.engine.clients.not_found_tracker import AbsentKeys, is_not_found
+from planc_runtime.engine.clients.probe_recording import ProbeSession
+from planc_runtime.engine.clients.routes import Route
 from planc_runtime.engine.loads.key_reservation_policy import (
     operation_of,
 )
@@ -21,10 +23,11 @@ from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.version_switches import is_at_least
 from planc_runtime.history.history import History
 from planc_runtime.history.operation import Operation as Recorded
+from planc_runtime.history.operation_kinds import OFF_ROUTE, PROBE_KEY, is_probe, verb_of
 from planc_runtime.interfaces.backend import World
 from planc_runtime.interfaces.client import Connection, Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
-from planc_runtime.interfaces.reply_class import KEY_MISSING
+from planc_runtime.interfaces.reply_class import KEY_MISSING, ReplyClass
 from planc_runtime.plan.entities import Client, Operation
 from planc_runtime.results.progress_messages import Phase
 from planc_vocabulary.additions import Added
@@ -37,7 +40,6 @@ RECOVERY_TIMEOUT = 15.0
 SILENCE_TIMEOUT = 5.0
 """Further seconds without an answer after which the remaining keys stay unread."""
 PAUSE = 0.1
-PROBE = "planc-probe"
 _NOT_AWAITED = "since an earlier check, and the wait ended early, because the scenario has failed"
 Arguments = tuple[Any, ...]
 
@@ -75,6 +77,9 @@ class KeyReader:
     stream: tuple[Any, ...]
     """The name of its random stream."""
     retry_time: RetryTime
+    route: Route
+    workload: str
+    """The workload whose keys it reads, or an empty string for those of calls."""
 
     @property
     def read_operation(self) -> Operation:
@@ -128,23 +133,55 @@ class KeyReader:
 
     async def probe(self, retry_for: float = RECOVERY_TIMEOUT, *, is_awaited: bool = True) -> Probe:
         """Wait until the cluster acknowledges a write and returns it."""
+        first = len(self.oplog.history)
+        probe = await self._probe(retry_for, is_awaited=is_awaited)
+        self._void_unsuitable_reads(first, probe)
+        return probe
+
+    def _void_unsuitable_reads(self, first: int, probe: Probe) -> None:
+        """Void the probe's reads that show only that the store is not made for its key or values.
+
+        A store may keep only the keys that it was set up with, or turn a string into 0. Another
+        run on the same system writes the same key.
+        """
+        own = [o for o in self.oplog.history if is_probe(o) and PROBE_KEY in o.args]
+        written = {None, *(canonical(each) for o in own for each in o.args)}
+        is_suitable = probe.read_back and not self.client_factory.topology.key_suffix
+        for o in own:
+            is_answer = o.outcome is Outcome.OK or o.reply_class in KEY_MISSING
+            is_new_read = o.index >= first and verb_of(o) == "read" and is_answer
+            if is_new_read and not (is_suitable and canonical(o.value) in written):
+                o.outcome, o.error_class = Outcome.FAIL, ReplyClass.VOID
+                o.error = "the store may not keep this key or this value"
+
+    def _session(self) -> ProbeSession:
+        return ProbeSession(
+            self.config,
+            self.world,
+            self.oplog,
+            self._connect(),
+            self.route,
+            self.workload,
+            self.cluster_tag,
+        )
+
+    async def _probe(self, retry_for: float, *, is_awaited: bool) -> Probe:
         write, read = operation_of(self.client, "write"), keyed_read(self.client)
         if write is None or read is None or len(write.parameters) != 2:
             return Probe()
         now, absences = self.world.now, self.absent_keys
         deadline, number, error, node = now() + retry_for, 0, "", None
-        connection = self._connect()
+        connection = self._session()
         try:
             while now() < deadline:
                 number += 1
                 # An interface may accept only strings or only numbers, so the probe alternates.
                 value = f"probe-{number}" if number % 2 else number
-                pair = (PROBE, value) if write.meaning.in_order else (value, PROBE)
-                self.config.added[Added.PROBE_WRITE] += 1
-                asked, reply = write, await connection.invoke(write.name, pair)
+                pair = (PROBE_KEY, value) if write.meaning.in_order else (value, PROBE_KEY)
+                asked, reply = write, await connection.invoke(write.name, pair, Added.PROBE_WRITE)
                 if reply.succeeded:
-                    self.config.added[Added.PROBE_READ] += 1
-                    asked, reply = read, await connection.invoke(read.name, (PROBE,))
+                    asked = read
+                    reply = await connection.invoke(read.name, (PROBE_KEY,), Added.PROBE_READ)
                     reply = absences.interpreted(self.client, read.name, reply)
                     if reply.outcome is Outcome.OK and canonical(reply.value) == canonical(value):
                         return Probe(node=reply.node)
@@ -158,7 +195,7 @@ class KeyReader:
                     return Probe(False, f"{_NOT_AWAITED}: {ending}", node)
                 if error and is_repeat and (following := self._past(node)):
                     await connection.close()
-                    connection = following._connect()
+                    connection = following._session()
                 if error:
                     self.config.show_phase(Phase.CHECK, f"before the final reads, {ending}")
                 await asyncio.sleep(PAUSE)
@@ -216,9 +253,12 @@ class KeyReader:
             operation = self.history.begin(Recorded(-1, process, "final_read", args, now, now))
             operation.cluster_tag = self.cluster_tag
             self.config.added[Added.FINAL_READ] += 1
+            is_avoided = self.route.avoids(node)
             reply, absent = await self._ask(connection, args)
             complete_operation(operation, reply, self.world, self.oplog, self.history)
             operation.node = operation.node or node
+            if is_avoided or self.route.omits(operation.node):
+                operation.extra[OFF_ROUTE] = True
             is_over = self.world.now() >= deadline or self._why_in_vain
             if absent or operation.outcome is Outcome.OK or is_over:
                 return operation

@@ -107,7 +107,7 @@ class ReservedKeys:
             not (o.workload or o.f == "final_read" or o.succeeded)
             and str(o.key).startswith(prefix)
             and is_reserved(o.key, first)
-            for o in self.oplog.history
+            for o in self.oplog.history.without_probes()
         )
 
     def reader_of(self, workload: Workload) -> Client | None:

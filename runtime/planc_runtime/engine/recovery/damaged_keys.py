@@ -27,7 +27,7 @@ def damaged_keys(history: History, ending: LoadEnding) -> list[Suspect]:
     workload = ending.workload
     if (read := keyed_read(workload.client)) is None:
         return []
-    names = (read.name, _FINAL)
+    history, names = history.without_probes(), (read.name, _FINAL)
     late = (o for o in history if o.f in names and o.invoked >= ending.recent)
     if not any(_is_error(workload, o, read.name) for o in late):
         return []

@@ -17,6 +17,7 @@ from itertools import islice
 from planc_runtime.checkers.operation_formatting import plural
 from planc_runtime.checkers.verdicts import inconclusive, violated
 from planc_runtime.engine.clients.flow_remainder import Miss, Remainder, has_work, requests_of
+from planc_runtime.engine.clients.probe_recording import request_of
 from planc_runtime.engine.loads.flow_expectations import flow_checks, flows_of, with_same_flows
 from planc_runtime.engine.recovery.exemptions import Excuse, Exemptions
 from planc_runtime.engine.recovery.messages import subject_of
@@ -28,7 +29,7 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.operation import Operation
-from planc_runtime.history.operation_kinds import STOPPED_AT
+from planc_runtime.history.operation_kinds import STOPPED_AT, verb_of
 from planc_runtime.history.verdict import Verdict
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.entities import Workload
@@ -114,7 +115,7 @@ class InterruptedFlows:
         """Run the remainder of a flow on one node after another, until one has its result."""
         misses, workload, history = [], rest.workload, self.oplog.history.operations
         for node in self.sender.running_nodes(workload):
-            send = partial(self.sender.send, workload, node)
+            send = partial(self.sender.send, workload, node, marks=request_of(verb_of(flow)))
             miss = await rest.run(flow, history, self.sender.spec(workload), send, self.phases.now)
             if miss is not None and miss.lacks_session:
                 self._announce(Excuse(NO_SESSION), rest)

@@ -33,6 +33,7 @@ from planc_runtime.engine.state.recorder import Recorder
 from planc_runtime.engine.state.run_notes import IS_REFUSAL, SILENT_NODES, UNRECOVERED
 from planc_runtime.errors import CannotRun
 from planc_runtime.history.operation import Operation
+from planc_runtime.history.operation_kinds import is_probe
 from planc_runtime.history.verdict import Concern, Verdict
 from planc_runtime.interfaces.reply_class import ReplyClass
 from planc_runtime.plan.entities import Workload
@@ -219,7 +220,7 @@ class LastingErrors:
             o
             for operations in (self.oplog.history.operations, *self.oplog.calls.values())
             for o in reversed(operations)
-            if o.invoked >= healed and o.served
+            if o.invoked >= healed and o.served and not is_probe(o)
             if o.cluster == cluster and _is_at(o.node, ending.nodes)
         )
         return ending.healing.is_direct and len(list(islice(served, FEWEST))) < FEWEST

@@ -158,7 +158,7 @@ class RestartedNodes:
         for each in restarts:
             by_node.setdefault((each.node.cluster, each.node.name), []).append(each)
         if restarts and self.phases.workloads:
-            for o in self.oplog.history:
+            for o in self.oplog.history.without_probes():
                 own = by_node.get((o.cluster, o.node))
                 if own and o.completed is not None and o.reply_class not in UNANSWERED:
                     self._answers[own[0].node] += any(each.since <= o.invoked for each in own)

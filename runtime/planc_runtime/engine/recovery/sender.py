@@ -1,12 +1,11 @@
 """Sender of the requests by which planc settles a suspicion after the last expectation.
 
-They are in no history, so they change neither a measure nor the history of a pinned seed.
+They are in the history as probes, so they can refute a property, but change no measure.
 """
 
 from __future__ import annotations
 
-from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import cycle
 from typing import Any
@@ -15,6 +14,8 @@ from planc_runtime.clients.connect import connect
 from planc_runtime.clients.spec import ClientSpec
 from planc_runtime.engine.clients.answers import is_read_only
 from planc_runtime.engine.clients.factory import ClientFactory, served_by
+from planc_runtime.engine.clients.probe_recording import ProbeSession
+from planc_runtime.engine.clients.routes import Route
 from planc_runtime.engine.loads.runner import LoadRunner
 from planc_runtime.engine.nodes.node import ClusterNode
 from planc_runtime.engine.nodes.topology import Topology
@@ -22,39 +23,26 @@ from planc_runtime.engine.recovery.healing import has_exited
 from planc_runtime.engine.recovery.suspects import Suspect, is_served
 from planc_runtime.engine.recovery.tolerance import MOST
 from planc_runtime.engine.scenario_config import ScenarioConfig
+from planc_runtime.engine.state.operation_log import OperationLog
 from planc_runtime.engine.state.run_phases import RunPhases
-from planc_runtime.interfaces.client import Connection, Reply, RunsFlows
+from planc_runtime.history.operation_kinds import REPEATED
+from planc_runtime.interfaces.client import Reply
 from planc_runtime.plan.entities import Workload
-from planc_runtime.plan.flows import Flow
 from planc_vocabulary.additions import Added
-
-
-@dataclass(frozen=True, slots=True)
-class _RequestCounter:
-    """A `RequestJournal` that only counts. A flow that polls sends any number of requests."""
-
-    added: Counter[Added]
-    kind: Added
-
-    def begin_flow(self, verb: str) -> None:
-        """Only its requests count."""
-
-    def begin(self, operation: str, args: tuple[Any, ...], now: float) -> None:
-        self.added[self.kind] += 1
-
-    def end(self, reply: Reply, now: float) -> None:
-        """A request counts whether or not it is answered."""
 
 
 @dataclass(frozen=True, slots=True)
 class Sender:
     config: ScenarioConfig
     topology: Topology
+    oplog: OperationLog
     phases: RunPhases
     client_factory: ClientFactory
     loads: LoadRunner
-    _open: dict[tuple[str, ClusterNode], Connection] = field(default_factory=dict)
+    _open: dict[tuple[str, ClusterNode], ProbeSession] = field(default_factory=dict)
     """Requests share a connection, because a service may limit logins."""
+    _repeated: set[tuple[str, str]] = field(default_factory=set)
+    """The changes, with their workloads, whose probes have to reuse the arguments of the load."""
 
     def nodes(self, workload: Workload) -> list[ClusterNode]:
         """Return the nodes that a workload's clients could choose from, and that have started."""
@@ -83,6 +71,7 @@ class Sender:
             new = self.loads.new_arguments(workload, suspect.operation, len(requests))
             if new is not None:
                 return new
+            self._repeated.add((workload.name, suspect.operation))
         # If errors were usual before the faults, the arguments may be their cause.
         if suspect.tolerance.errors:
             requests = [each for each in requests if is_served(workload, each)] or requests
@@ -95,21 +84,32 @@ class Sender:
         operation: str,
         args: Sequence[Any],
         counted_as: Added = Added.RECOVERY_PROBE,
+        marks: Mapping[str, Any] | None = None,
     ) -> Reply:
         """Send one operation to a node, as a new client of a workload."""
         if (workload.name, node) not in self._open:
-            endpoints = self.client_factory.endpoints(workload.client, [node], listed=True)
-            rng, spec = self.config.rng("follow-up"), self.spec(workload)
-            self._open[workload.name, node] = connect(
-                spec, endpoints, clock=self.phases.now, rng=rng
-            )
-        connection = self._open[workload.name, node]
-        counter = _RequestCounter(self.config.added, counted_as)
-        if isinstance(connection, RunsFlows):
-            connection.record_requests(counter)
-        if not isinstance(workload.client.operations[operation].action, Flow):
-            self.config.added[counted_as] += 1
-        return await connection.invoke(operation, args)
+            self._open[workload.name, node] = self._connect(workload, node)
+        if (workload.name, operation) in self._repeated:
+            marks = {**(marks or {}), REPEATED: True}
+        return await self._open[workload.name, node].invoke(operation, args, counted_as, marks)
+
+    def _connect(self, workload: Workload, node: ClusterNode) -> ProbeSession:
+        client, endpoints = workload.client, self.client_factory.endpoints
+        rng, spec = self.config.rng("follow-up"), self.spec(workload)
+        own = endpoints(client, [node], listed=True)
+        known = own
+        if workload.nodes is None:
+            known = self.client_factory.endpoints_of(client, node.cluster)
+        return ProbeSession(
+            self.config,
+            self.topology.world,
+            self.oplog,
+            connect(spec, own, clock=self.phases.now, rng=rng),
+            Route(client, known),
+            workload.name,
+            node.cluster_tag,
+            node.name,
+        )
 
     async def close(self) -> None:
         """Close all connections. The next request begins without their state."""

@@ -215,6 +215,21 @@ class Recorder:
         """Record the verdict on an expectation."""
         self._record(location, self._config.line(location), text, verdict, concern)
 
+    def holds(self, result: ExpectationSummary) -> bool:
+        """Return whether a result still counts. A search discards those of its trials."""
+        return any(each is result for each in self.summary.expectations)
+
+    def revise(
+        self, earlier: ExpectationSummary, location: SourceLocation | None, verdict: Verdict
+    ) -> ExpectationSummary:
+        """Replace a result by a later verdict on the same line, and return the new result."""
+        results = self.summary.expectations
+        self.record_expectation(location, earlier.text, verdict, earlier.concern)
+        revised = results.pop()
+        revised.part = earlier.part
+        results[:] = [revised if each is earlier else each for each in results]
+        return revised
+
     def record_implicit(
         self, text: str, verdict: Verdict, concern: Concern, cause: SourceLocation | None = None
     ) -> None:

@@ -155,6 +155,7 @@ class ControlFlow:
     async def _sample(self, condition: Any, since: float) -> Sample:
         await self.context.refresh(condition)
         if isinstance(condition, CallCondition):
+            self.steps.properties.close_for(condition)
             self.steps.late_effects.note_calls_in(condition)
             return await self.conditions.sample_call(condition, since)
         return await sample_condition(condition, self.context, self.conditions.observations, since)

@@ -320,6 +320,7 @@ class Interpreter:
     async def explore(self, machine: StateMachine, steps: Any, *, xfail: str = "") -> None:
         location = marked(caller_location(), xfail)
         count = int(check_limit(limits.REPEATS, number(steps, self._context.scope())))
+        self._steps.properties.close()
         with self._controls.exploration(location):
             found = await self._explorer.explore(machine, count)
         self._recorder.record_expectation(
@@ -329,6 +330,7 @@ class Interpreter:
     async def explore_together(self, *entries: BlockEntry, seconds: float | None = None) -> None:
         block = ExploreTogether.of(entries, seconds, caller_location())
         self._recorder.show_phase(Phase.CHECK, block.location)
+        self._steps.properties.close()
         await self._overlaps(block, self._definitions)
 
     async def play(
@@ -343,5 +345,6 @@ class Interpreter:
         location = marked(caller_location(), xfail)
         text = f"play {schedule.name} over {client.name}"
         self._recorder.emit_step(location, text)
+        self._steps.properties.close()
         verdict = await self._executor.play(schedule, client, at, showing)
         self._recorder.record_expectation(location, text, verdict)

@@ -27,6 +27,7 @@ from planc_runtime.engine.state.run_notes import UNMEASURED, RecoveryBound
 from planc_runtime.engine.state.run_phases import RunPhases
 from planc_runtime.engine.statements.late_effects import LateEffects
 from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
+from planc_runtime.engine.statements.open_properties import OpenProperties
 from planc_runtime.engine.temporal_condition_evaluator import Conditions
 from planc_runtime.engine.verdicts.evaluator import ExpectationEvaluator, needs_checker
 from planc_runtime.engine.verdicts.expectation_kinds import (
@@ -84,7 +85,9 @@ class StepRunner:
         late_effects: LateEffects,
         proof: OperationProof,
         diagnosis: Callable[[], SetUpDiagnosis],
+        properties: OpenProperties,
     ) -> None:
+        self.properties = properties
         self._diagnosis = diagnosis
         self._proof = proof
         self.late_effects = late_effects
@@ -155,6 +158,7 @@ class StepRunner:
 
     async def end_body(self) -> None:
         """Complete what must precede the healing at the end of the scenario."""
+        self.properties.close_if_overtaken()
         await self.late_effects.finish()
         for monitor in self._conditions.watching:
             monitor.keep_absences()
@@ -179,6 +183,7 @@ class StepRunner:
         self._recorder.emit("mark", name=mark_name)
 
     async def python(self, reference: str, args: Sequence[Any]) -> Any:
+        self.properties.close()
         self.late_effects.note_step(None)
         await self._context.refresh(Step("python", (reference, *args)))
         result = await self._executor.python(reference, args)
@@ -191,6 +196,7 @@ class StepRunner:
 
     async def request(self, step: Step, *, must: bool) -> Expr:
         """Execute a `call`, `http` or `exec` step on every node that it names."""
+        self.properties.close()
         self.late_effects.note_step(step)
         await self._context.refresh(step)
         with (
@@ -240,6 +246,7 @@ class StepRunner:
     async def wait_until(self, condition: Any, within: Any) -> None:
         await self._context.refresh(within)
         seconds = check_limit(limits.TIME_BOUND, number(within, self._context.scope()))
+        self.properties.close_for(condition)
         self.late_effects.note_calls_in(condition)
         async with self._symptoms.limiting(None, condition, seconds):
             with self._context.executing(describe(condition)), self._advising(condition):
@@ -270,6 +277,7 @@ class StepRunner:
         seconds = check_limit(limits.TIME_BOUND, number(within, self._context.scope()))
         statement_text = f"eventually within {seconds:g}s {describe(condition)}"
         part = self._recorder.part
+        self.properties.close_for(condition)
 
         def record(verdict: Verdict) -> None:
             # A check that follows many incidents has one line for all of them.
@@ -296,6 +304,7 @@ class StepRunner:
     async def stays(self, location: SourceLocation | None, condition: Any, seconds: Any) -> None:
         await self._context.refresh(seconds)
         length = check_limit(limits.DURATION, number(seconds, self._context.scope()))
+        self.properties.close_for(condition)
         record = partial(
             self._recorder.record_expectation,
             location,
@@ -312,6 +321,18 @@ class StepRunner:
         window: Window | None,
         *,
         in_block: bool = False,
+    ) -> None:
+        self.properties.close_if_overtaken()
+        await self._expect(location, expectation, window, in_block=in_block)
+        await self.properties.after_expectation()
+
+    async def _expect(
+        self,
+        location: SourceLocation | None,
+        expectation: Any,
+        window: Window | None,
+        *,
+        in_block: bool,
     ) -> None:
         self.late_effects.note_calls_in(expectation)
         note_judgement(expectation, self._phases)
@@ -351,6 +372,8 @@ class StepRunner:
                 location, statement_text, verdict, concern_of(expectation)
             )
         self._symptoms.note(expectation, bound, self._recorder.summary.expectations[-1])
+        if isinstance(expectation, HistoryIs | AcknowledgedWrites):
+            self.properties.add(location, expectation, window, verdict.result)
         if isinstance(expectation, CallCondition):
             await self._show_invariants()
         if verdict.result is Result.INCONCLUSIVE and "bounds" in verdict.data:

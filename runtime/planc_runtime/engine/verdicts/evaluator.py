@@ -5,7 +5,7 @@ condition.
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
@@ -112,6 +112,15 @@ class ExpectationEvaluator:
         return await condition_in_window(
             expectation, window, self.context, self.oplog, self.phases, check_now
         )
+
+    async def judge_again(
+        self, expectation: Any, window: Window | None, earlier: Result
+    ) -> Verdict:
+        """Return the verdict on a property of the history, on the requests that have been sent."""
+        # More requests take nothing from the power of a check that has been decided.
+        is_open = earlier is Result.INCONCLUSIVE
+        checks = replace(self.history_checks, gathers=False, measures_power=is_open)
+        return await replace(self, history_checks=checks).evaluate_expectation(expectation, window)
 
     def _illegal(self) -> Verdict:
         if not self.explorer.explorations:

@@ -16,7 +16,12 @@ from planc_runtime.history.verdict import Result, Verdict
 
 
 def run_checker(
-    name: str, history: History, options: Mapping[str, Any], config: ScenarioConfig
+    name: str,
+    history: History,
+    options: Mapping[str, Any],
+    config: ScenarioConfig,
+    *,
+    measures_power: bool = True,
 ) -> Verdict:
     """Return the verdict of a checker, with its power if it passed."""
     if name not in HISTORY_CHECKS:
@@ -24,7 +29,7 @@ def run_checker(
     if not len(history):
         return vacuous(name, "no operation was attempted")
     verdict = HISTORY_CHECKS[name](history, options=options, budget=Budget())
-    if config.options.verdict_only:
+    if config.options.verdict_only or not measures_power:
         return verdict
     rng = config.rng("power", name)
     return with_power(name, verdict, history, options=options, rng=rng)

@@ -9,6 +9,7 @@ from typing import Any
 from planc_runtime.checkers import NEED_FINAL_READS, NEED_FINAL_READS_OF_EACH_NODE
 from planc_runtime.checkers.canonical_values import canonical
 from planc_runtime.checkers.durability_coverage_check import Evidence, Fault
+from planc_runtime.checkers.probe_evidence import on_route, probe_histories
 from planc_runtime.checkers.sessions.across_restarts import OF_SESSIONS, in_sessions
 from planc_runtime.checkers.verdicts import vacuous
 from planc_runtime.engine.evidence.convergence_retries import CatchUp, Convergence
@@ -37,6 +38,7 @@ from planc_runtime.engine.verdicts.fault_evidence_checks import (
 )
 from planc_runtime.engine.verdicts.history_checker_runner import run_checker
 from planc_runtime.engine.verdicts.lock_lease_annotation import Leases, as_doubt_about_sessions
+from planc_runtime.engine.verdicts.own_models import as_client_operations
 from planc_runtime.engine.verdicts.workload_timeline_and_history import no_mark, shared_history
 from planc_runtime.faults.active_fault_registry import ActiveFaults
 from planc_runtime.history.history import History
@@ -45,7 +47,7 @@ from planc_runtime.history.operation import Operation
 from planc_runtime.history.verdict import Result, Verdict
 from planc_runtime.history.windows import Window
 from planc_runtime.plan.expectations import AcknowledgedWrites, HistoryIs
-from planc_vocabulary.final_read_properties import NEED_DRAIN
+from planc_vocabulary.final_read_properties import NEED_DRAIN, OF_FINAL_STATE
 from planc_vocabulary.hunt_faults import EVERY_REPLICA
 from planc_vocabulary.implied_checks import OF_LOCKS
 from planc_vocabulary.simulator_versions import CONFIRMS, CURRENT, STRESS_RUNS
@@ -55,6 +57,7 @@ LOST = "no-acknowledged-write-lost"
 _WINDOW_EDGE_NOTE = (
     "a change from outside the window is shown as a client of its own, and may end later"
 )
+_PROBE_NOTE = "planc sent some of these requests itself, to see whether the service works again"
 _NEED_EVIDENCE = OF_MESSAGES | {"linearizable", "set-total", "fenced"}
 _SURVIVOR_TIMEOUT = 5.0
 """Seconds to wait for a restarted cluster if the property itself requires no final reads."""
@@ -74,13 +77,66 @@ class HistoryChecks:
     final_reads: FinalReads
     queue_drain: QueueDrain
     convergence: Convergence
+    gathers: bool = True
+    """False to judge the requests that have been sent. Lagging final reads are still repeated."""
+    measures_power: bool = True
+    keeps_to_route: bool = False
+    """True to leave out the final reads that the plan's client could not have sent."""
 
     async def history_is(self, wanted: HistoryIs, window: Window | None) -> Verdict:
         """Evaluate `history is PROPERTY`, over the whole run or a window."""
+        verdict = await self._check_property(wanted, window)
+        if verdict.result is Result.FAILED and self._has_reads_off_route(wanted):
+            checks = replace(self, gathers=False, keeps_to_route=True)
+            verdict = await checks._check_property(wanted, window)
+        verdict = await self._unless_refuted_by_probes(wanted, window, verdict)
+        if _may_be_leased(wanted):
+            verdict = await self._review_leases(wanted, verdict, window)
+        return verdict if wanted.holds else _inverted(verdict, f"not {wanted.prop}")
+
+    def _has_reads_off_route(self, wanted: HistoryIs) -> bool:
+        """Such reads can show that data has survived, but a stale one violates nothing."""
+        if self._asks_each_node(wanted.prop):
+            return False
+        history = self._operations(wanted)
+        return len(on_route(wanted.prop, history)) < len(history)
+
+    def _asks_each_node(self, prop: str) -> bool:
+        is_tagged = EVERY_REPLICA in self.config.declaration.all_tags
+        return prop in NEED_FINAL_READS_OF_EACH_NODE or (is_tagged and prop in OF_FINAL_STATE)
+
+    async def _unless_refuted_by_probes(
+        self, wanted: HistoryIs, window: Window | None, verdict: Verdict
+    ) -> Verdict:
+        if verdict.result is Result.FAILED or wanted.prop in NEED_FINAL_READS_OF_EACH_NODE:
+            return verdict
+        checks = replace(self, measures_power=False)
+        for history in probe_histories(wanted.prop, wanted.model, self._history(wanted)):
+            if window is None:
+                found = await checks._check_as_recorded(wanted, history)
+            else:
+                found = await checks._check_window(wanted, window, history)
+            if found.result is Result.FAILED:
+                return replace(found, evidence=[*found.evidence, _PROBE_NOTE])
+        return verdict
+
+    async def _check_as_recorded(self, wanted: HistoryIs, history: History) -> Verdict:
+        """Run the checker, without the reads and the evidence that the whole run requires."""
+        if wanted.prop == LOST:
+            options: dict[str, Any] = {"faults": self._faults()}
+            verdict = self._check(LOST, history, options)
+        else:
+            options = {} if wanted.model is None else {"model": wanted.model}
+            verdict = await self._run_checker(wanted, history)
+        if _has_own_model(wanted):
+            return verdict
+        return self._unless_paged(wanted.prop, verdict, history, options)
+
+    async def _check_property(self, wanted: HistoryIs, window: Window | None) -> Verdict:
         if window is not None:
-            verdict = await self._check_window(wanted, window)
+            verdict = await self._check_window(wanted, window, self._history(wanted))
         elif _has_own_model(wanted):
-            if wanted.prop in NEED_FINAL_READS:
+            if self.gathers and wanted.prop in NEED_FINAL_READS:
                 await self.final_reads.read_finals()
             verdict = await self._run_checker(wanted, self._history(wanted))
         else:
@@ -88,9 +144,10 @@ class HistoryChecks:
                 verdict = await self._check_whole_run(wanted)
             if wanted.prop in _NEED_EVIDENCE:
                 verdict = self._with_seed_hint(verdict)
-        if _may_be_leased(wanted):
-            verdict = await self._review_leases(wanted, verdict, window)
-        return verdict if wanted.holds else _inverted(verdict, f"not {wanted.prop}")
+        return verdict
+
+    def _check(self, prop: str, history: History, options: Mapping[str, Any]) -> Verdict:
+        return run_checker(prop, history, options, self.config, measures_power=self.measures_power)
 
     async def _review_leases(
         self, wanted: HistoryIs, verdict: Verdict, window: Window | None
@@ -114,23 +171,23 @@ class HistoryChecks:
 
         def check() -> Verdict:
             state = {"running": self._undisturbed_nodes()} if each_node else {}
-            return run_checker(prop, self._history(wanted), {**options, **state}, self.config)
+            return self._check(prop, self._history(wanted), {**options, **state})
 
         faults = self._faults()
         each_node = prop in NEED_FINAL_READS_OF_EACH_NODE
         reads_finals = each_node or prop in NEED_FINAL_READS
         obstacle = None
-        if reads_finals:
+        if reads_finals and self.gathers:
             obstacle = await self.final_reads.read_finals(each_node=each_node)
             await self.final_reads.read_finals_of_calls(each_node=each_node)
-        if prop in NEED_DRAIN:
+        if prop in NEED_DRAIN and self.gathers:
             await self.queue_drain.drain()
         verdict = await self.convergence.converged(check) if reads_finals else check()
         if prop in OF_MESSAGES:
             from planc_runtime.engine.evidence.interrupted_takes import unless_interrupted
 
             verdict = unless_interrupted(verdict, self._history(wanted), self.faults.at_steps())
-        passed = prop == "linearizable" and verdict.result is Result.PASSED
+        passed = self.gathers and prop == "linearizable" and verdict.result is Result.PASSED
         deleted = any(
             map(self.final_reads.reserved_keys.deletes_reserved_keys, self.phases.workloads)
         )
@@ -138,7 +195,11 @@ class HistoryChecks:
             await self.final_reads.read_survivors(_SURVIVOR_TIMEOUT)
             await self.queue_drain.drain()
             verdict = check()
-        if verdict.result is Result.PASSED and self._needs_reads_for_sessions(wanted):
+        if (
+            self.gathers
+            and verdict.result is Result.PASSED
+            and self._needs_reads_for_sessions(wanted)
+        ):
             await self.final_reads.read_survivors(_SURVIVOR_TIMEOUT)
             verdict = check()
         verdict = self._unless_paged(prop, verdict, self._history(wanted), options)
@@ -161,7 +222,7 @@ class HistoryChecks:
         from planc_runtime.engine.verdicts.paged_reads import unless_paged
 
         def check(rest: History) -> Verdict:
-            return run_checker(prop, rest, options, self.config)
+            return self._check(prop, rest, options)
 
         clients = [
             *(each.client for each in self.phases.workloads),
@@ -176,10 +237,12 @@ class HistoryChecks:
         version = simulator_version(self.config.declaration, self.config.options)
         if wanted.prop not in SESSION_PROPERTIES or (version or STRESS_RUNS) < STRESS_RUNS:
             return False
-        return lacks_sessions(wanted.prop, self._history(wanted), self._faults())
+        return self.gathers and lacks_sessions(wanted.prop, self._history(wanted), self._faults())
 
-    async def _check_window(self, wanted: HistoryIs, window: Window) -> Verdict:
-        prop, full_history = wanted.prop, self._history(wanted)
+    async def _check_window(
+        self, wanted: HistoryIs, window: Window, full_history: History
+    ) -> Verdict:
+        prop = wanted.prop
         if prop not in WINDOWED_PROPERTIES:
             return Verdict(Result.INCONCLUSIVE, f"{prop} needs the whole run", prop)
         # Calls before and after the load belong to a window as well.
@@ -194,10 +257,7 @@ class HistoryChecks:
             return Verdict(Result.INCONCLUSIVE, no_mark(missing), prop)
         if not len(history):
             return vacuous(prop, f"no operation was made {window}")
-        verdict = await self._run_checker(wanted, history)
-        if not _has_own_model(wanted):
-            options = {} if wanted.model is None else {"model": wanted.model}
-            verdict = self._unless_paged(prop, verdict, history, options)
+        verdict = await self._check_as_recorded(wanted, history)
         if verdict.result is Result.FAILED:
             verdict = replace(verdict, evidence=[*verdict.evidence, _WINDOW_EDGE_NOTE])
         from planc_runtime.engine.verdicts.window_evidence_checks import unless_silent
@@ -207,6 +267,8 @@ class HistoryChecks:
     def _history(self, wanted: HistoryIs) -> History:
         """Return the history that the checker of an expectation examines."""
         history = self._operations(wanted)
+        if self.keeps_to_route:
+            history = on_route(wanted.prop, history)
         if wanted.prop not in OF_SESSIONS:
             return history
         return in_sessions(history, session_links(self.oplog.history, self.phases.workloads))
@@ -238,14 +300,14 @@ class HistoryChecks:
         """Run a checker. A user-defined model (`module:function`) runs wherever user code runs."""
         prop, model = wanted.prop, wanted.model
         if model is None or not _has_own_model(wanted):
-            return run_checker(
-                prop, history, {} if model is None else {"model": model}, self.config
-            )
+            return self._check(prop, history, {} if model is None else {"model": model})
+        if prop not in NEED_FINAL_READS:
+            history = as_client_operations(history, self.phases.workloads)
         verdict = await self.user_code.check_history(prop, history, model, self.user_code.folders())
         if verdict is not None:
             return verdict
-        return run_checker(
-            prop, history, {"model": load_reference(model, self.user_code.folders())}, self.config
+        return self._check(
+            prop, history, {"model": load_reference(model, self.user_code.folders())}
         )
 
     def _with_seed_hint(self, verdict: Verdict) -> Verdict:
@@ -267,14 +329,20 @@ class HistoryChecks:
     async def acknowledged_writes(self, wanted: AcknowledgedWrites) -> Verdict:
         """Evaluate `no acknowledged write is lost`, or that some is."""
         with self.time_limit.suspended():
-            verdict = self._with_seed_hint(await self._durability(wanted))
+            checks = replace(self, keeps_to_route=not self._asks_each_node(LOST))
+            verdict = await checks._durability(wanted)
+        verdict = await self._unless_refuted_by_probes(HistoryIs(None, LOST), None, verdict)
+        verdict = self._with_seed_hint(verdict)
         return _inverted(verdict, wanted.describe()) if wanted.lost else verdict
 
     async def _durability(self, wanted: AcknowledgedWrites) -> Verdict:
-        unavailable = await self.final_reads.read_finals()
-        call_histories = (
-            [] if unavailable and self.phases.workloads else await self.final_reads.read_called()
-        )
+        unavailable, call_histories = None, []
+        if self.gathers:
+            unavailable = await self.final_reads.read_finals()
+            if not (unavailable and self.phases.workloads):
+                call_histories = await self.final_reads.read_called()
+        elif not (self.phases.workloads and self.oplog.history.of_operation("final_read")):
+            unavailable = "nothing was read back"
         if unavailable is not None and not call_histories:
             return Verdict(Result.INCONCLUSIVE, unavailable, wanted.describe())
         verdicts = [self._check_call_durability(each) for each in call_histories]
@@ -285,16 +353,17 @@ class HistoryChecks:
         keys = {canonical(operation.key) for each in call_histories for operation in each}
 
         def of_loads() -> History:
+            history = self._history(HistoryIs(None, LOST))
             if not keys:
-                return self.oplog.history
-            return self.oplog.history.where(
+                return history
+            return history.where(
                 lambda o: bool(o.workload) or o.f == "final_read" or canonical(o.key) not in keys
             )
 
         if self.phases.workloads:
             options = {"faults": self._faults()}
             verdict = await self.convergence.converged(
-                lambda: run_checker(LOST, of_loads(), options, self.config)
+                lambda: self._check(LOST, of_loads(), options)
             )
             verdicts.insert(0, self._unless_paged(LOST, verdict, of_loads(), options))
         histories = [of_loads(), *call_histories]
@@ -340,7 +409,7 @@ class HistoryChecks:
         dropped.
         """
         options = {"faults": self._faults()}
-        verdict = run_checker(LOST, history, options, self.config)
+        verdict = self._check(LOST, history, options)
         if is_last:
             verdict = self._unless_paged(LOST, verdict, history, options)
         data = {k: v for k, v in verdict.data.items() if k not in ("operations", "evidence")}

@@ -23,7 +23,7 @@ def build_recovery(
     config, topology, recorder = run.config, run.topology, run.recorder
     oplog, phases, faults, commands = run.oplog, run.phases, run.faults, statements.commands
     exemptions, retries, wait_ready = commands.exemptions, commands.retries, commands.wait_ready
-    sender = Sender(config, topology, phases, requests.client_factory, evidence.load_runner)
+    sender = Sender(config, topology, oplog, phases, requests.client_factory, evidence.load_runner)
     probes, restart_probes = Probes(sender, retries), Probes(sender, retries, Added.RESTART_PROBE)
     errors = LastingErrors(recorder, oplog, exemptions, probes, wait_ready)
     extension = LoadExtension(
@@ -50,4 +50,5 @@ def build_recovery(
         StuckLoads(errors),
         InterruptedFlows(recorder, oplog, phases, faults, exemptions, sender, retries),
         RestartedNodes(topology, oplog, phases, faults, restart_probes, is_ready),
+        statements.steps.properties,
     )

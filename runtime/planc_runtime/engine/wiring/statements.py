@@ -24,6 +24,7 @@ from planc_runtime.engine.statements.control_flow import ControlFlow
 from planc_runtime.engine.statements.known_symptoms import KnownSymptoms
 from planc_runtime.engine.statements.late_effects import LateEffects
 from planc_runtime.engine.statements.missed_deadlines import MissedDeadlines
+from planc_runtime.engine.statements.open_properties import OpenProperties
 from planc_runtime.engine.statements.run_block import BlockRunner
 from planc_runtime.engine.statements.running_system_guard import RunningSystemGuard
 from planc_runtime.engine.statements.search_loop_factory import Searches
@@ -89,6 +90,7 @@ def build_statements(
         late_effects,
         evidence.proof,
         partial(_set_up_diagnosis, run),
+        OpenProperties(recorder, oplog, phases, faults, checks.evaluator.judge_again),
     )
     startup = build_startup(run, monitoring, requests)
     aborts = AbortMonitor(context, recorder, oplog, faults, conditions, checks.measures)

@@ -1,0 +1,97 @@
+"""What the requests that planc adds can show about a property.
+
+A probe can refute a property, but supports none: a write and a read of planc's own key must not
+stand in for the evidence that a load has failed to gather. So a checker first judges the history
+without probes, and then the histories of `probe_histories`, in which only a violation counts.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator
+from dataclasses import replace
+
+from planc_runtime.checkers import STREAM_PROPERTIES
+from planc_runtime.checkers.canonical_values import canonical
+from planc_runtime.history import History, Operation, Outcome
+from planc_runtime.history.operation import READS
+from planc_runtime.history.operation_kinds import (
+    OFF_ROUTE,
+    PROBE_KEY,
+    PROBE_OF,
+    REPEATED,
+    is_probe,
+    verb_of,
+)
+from planc_runtime.interfaces.reply_class import ReplyClass
+from planc_vocabulary.final_read_properties import NEED_DRAIN, NEED_FINAL_READS, OF_FINAL_STATE
+from planc_vocabulary.windowed_properties import SESSION_PROPERTIES
+
+_OF_REGISTERS = SESSION_PROPERTIES | {"linearizable", "sequential"}
+_REGISTER_MODELS = (None, "register", "key-value")
+_OBSERVING = READS | {"contains", "read_all", "watch"}
+_TAKING = frozenset({"dequeue", "pop"})
+
+
+def on_route(prop: str, history: History) -> History:
+    """Return a history without the final reads that the plan's client could not have sent.
+
+    A check of the final state keeps those without which it would have no answer for a key, and the
+    repetitions at a node that the client has chosen before.
+    """
+    if not any(OFF_ROUTE in o.extra for o in history):
+        return history
+    chosen: dict[object, set[str | None]] = defaultdict(set)
+    for o in history:
+        if o.f == "final_read" and o.outcome is Outcome.OK and OFF_ROUTE not in o.extra:
+            chosen[canonical(o.key)].add(o.display_node)
+
+    def is_covered(o: Operation) -> bool:
+        if o.f != "final_read" or OFF_ROUTE not in o.extra:
+            return True
+        nodes = chosen[canonical(o.key)]
+        return prop in OF_FINAL_STATE and (not nodes or o.display_node in nodes)
+
+    return history.where(is_covered)
+
+
+def probe_histories(prop: str, model: object, history: History) -> Iterator[History]:
+    """Yield the histories in which the probes may violate a property."""
+    by_cluster: dict[str | None, list[Operation]] = defaultdict(list)
+    of_data = []
+    for o in history:
+        is_own_key = is_probe(o) and PROBE_KEY in o.args
+        (by_cluster[o.cluster] if is_own_key else of_data).append(o)
+    # Without final reads, these checkers would take the last probe for the final state.
+    lacks_finals = prop in NEED_FINAL_READS - NEED_DRAIN and not history.of_operation("final_read")
+    if any(map(is_probe, of_data)) and not lacks_finals:
+        yield _with_probes(prop, on_route(prop, History(of_data)).operations)
+    if prop in _OF_REGISTERS and model in _REGISTER_MODELS:
+        yield from (_with_probes(prop, operations) for operations in by_cluster.values())
+
+
+def _with_probes(prop: str, operations: list[Operation]) -> History:
+    """Return a history in which the checkers see the probes."""
+    process, found = max(o.process for o in operations), []
+    for o in operations:
+        if not is_probe(o):
+            found.append(o)
+            continue
+        shown = replace(o, extra={k: v for k, v in o.extra.items() if k != PROBE_OF})
+        if _is_evidence(prop, o):
+            found.append(shown)
+        elif verb_of(o) not in _OBSERVING and o.outcome is not Outcome.FAIL:
+            # A later read may still see its effect.
+            process += 1
+            shown.process, shown.outcome, shown.value = process, Outcome.UNKNOWN, None
+            shown.error_class = ReplyClass.ERROR
+            found.append(shown)
+    return History(found)
+
+
+def _is_evidence(prop: str, probe: Operation) -> bool:
+    """A service may answer a duplicate as it did before, and nothing reads a late change back."""
+    if OFF_ROUTE in probe.extra or REPEATED in probe.extra:
+        return False
+    must_be_read_back = prop in OF_FINAL_STATE | STREAM_PROPERTIES
+    return not must_be_read_back or verb_of(probe) in _OBSERVING | _TAKING

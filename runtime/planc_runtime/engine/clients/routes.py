@@ -1,0 +1,51 @@
+"""The nodes to which a plan's client could have sent a request that planc adds.
+
+A follower may be stale by design if the plan keeps its clients away from it. planc sometimes asks
+such a node anyway, and must not hold the answer against a property.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass
+
+from planc_runtime.clients.spec import Endpoint
+from planc_runtime.engine.clients.factory import may_choose_node
+from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.plan.entities import Client, Workload
+
+
+@dataclass(frozen=True, slots=True)
+class Route:
+    client: Client
+    endpoints: Sequence[Endpoint]
+    nodes: Collection[str] = ()
+    """The nodes that the loads could choose from. Empty stands for all."""
+
+    def avoids(self, node: str | None) -> bool:
+        """Return whether the client would now pass over a node that planc has chosen for it."""
+        endpoint = next((each for each in self.endpoints if each.node == node), None)
+        if endpoint is None:
+            return False
+        if self.client.route == "leader":
+            return endpoint.leads is not None and not endpoint.leads()
+        is_replica = endpoint.is_replica is not None and endpoint.is_replica()
+        return is_replica or not may_choose_node(self.client)
+
+    def omits(self, node: str | None) -> bool:
+        """Return whether the loads were limited to other nodes than the one that has answered."""
+        return bool(node and self.nodes) and node not in self.nodes
+
+
+def nodes_of_loads(workload: Workload, phases: RunPhases) -> set[str]:
+    """Return the nodes to which the loads on a workload's keys were limited, or an empty set."""
+    sharing = [
+        each
+        for each in phases.workloads
+        if each.key_name == workload.key_name and each.on.name == workload.on.name
+    ]
+    if any(each.nodes is None for each in sharing):
+        return set()
+    names = {each.name for each in sharing}
+    loads = (load for block in phases.blocks for load in block.loads if load.name in names)
+    return {node for load in loads for node in load.nodes}

@@ -1,0 +1,118 @@
+"""The properties of the history that planc's later requests can still refute.
+
+`expect history is linearizable` is judged at its line, but the next line may add final reads, and
+the check of the recovery may add probes. Each property is therefore judged again, until the plan
+itself acts on the system. That makes the order of adjacent expectations irrelevant.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass, field
+
+from planc_runtime.engine.state.operation_log import OperationLog
+from planc_runtime.engine.state.recorder import Recorder
+from planc_runtime.engine.state.run_phases import RunPhases
+from planc_runtime.faults.active_fault_registry import ActiveFaults
+from planc_runtime.history.verdict import Result, Verdict
+from planc_runtime.history.windows import Window
+from planc_runtime.plan.call_conditions import CallCondition
+from planc_runtime.plan.expectations import AcknowledgedWrites, HistoryIs
+from planc_runtime.plan.location import SourceLocation
+from planc_runtime.results.summary import ExpectationSummary
+from planc_vocabulary.final_read_properties import OF_FINAL_STATE
+
+Property = HistoryIs | AcknowledgedWrites
+
+
+@dataclass(slots=True)
+class _OpenProperty:
+    location: SourceLocation | None
+    wanted: Property
+    window: Window | None
+    result: Result
+    recorded: ExpectationSummary
+    judged: int
+    """The length of the history that it has been judged on."""
+
+    @property
+    def is_of_final_state(self) -> bool:
+        return isinstance(self.wanted, AcknowledgedWrites) or self.wanted.prop in OF_FINAL_STATE
+
+    @property
+    def on_violation(self) -> Result:
+        """Its result if the checker finds a violation, which a plan may also expect."""
+        wanted = self.wanted
+        holds = not wanted.lost if isinstance(wanted, AcknowledgedWrites) else wanted.holds
+        return Result.FAILED if holds else Result.PASSED
+
+
+@dataclass(slots=True)
+class OpenProperties:
+    recorder: Recorder
+    oplog: OperationLog
+    phases: RunPhases
+    faults: ActiveFaults
+    judge: Callable[[Property, Window | None, Result], Awaitable[Verdict]]
+    """Judges a property on the requests that have been sent, given its earlier result."""
+    _open: list[_OpenProperty] = field(default_factory=list)
+    _progress: tuple[int, ...] = ()
+
+    def add(
+        self,
+        location: SourceLocation | None,
+        wanted: Property,
+        window: Window | None,
+        result: Result,
+    ) -> None:
+        """Keep open the property whose result has just been recorded."""
+        recorded, length = self.recorder.summary.expectations[-1], len(self.oplog.history)
+        self._open.append(_OpenProperty(location, wanted, window, result, recorded, length))
+
+    def close(self) -> None:
+        """Make the results final, because the plan sends a request of its own."""
+        self._open = []
+
+    def close_for(self, condition: object) -> None:
+        """Make the results final if a line waits for a request of the plan."""
+        if isinstance(condition, CallCondition):
+            self.close()
+
+    def close_if_overtaken(self) -> None:
+        """Make the results final if a load or a fault has followed the last expectation."""
+        if self._progress != self._current_progress():
+            self.close()
+
+    async def after_expectation(self) -> None:
+        """Judge the properties again, if an expectation has added requests."""
+        # A check of the final state may repeat reads, which the others must then cover.
+        for each in sorted(self._open, key=lambda each: not each.is_of_final_state):
+            # Such a check has gathered its own evidence, and knows what kept it from that.
+            await self._judge_again(each, only_violations=each.is_of_final_state)
+        self._progress = self._current_progress()
+
+    async def after_probes(self) -> None:
+        """Judge the last properties of a scenario again, if the check of the recovery has asked."""
+        # Nothing reads back what the extension of a load has written.
+        is_extended = any(each.start >= self.phases.body_end for each in self.phases.blocks)
+        for each in sorted(self._open, key=lambda each: not each.is_of_final_state):
+            # A line that has failed for lack of a violation has cut that check short.
+            if each.result is not Result.FAILED and not (is_extended and each.is_of_final_state):
+                await self._judge_again(each, only_violations=True)
+        self.close()
+
+    async def _judge_again(self, each: _OpenProperty, *, only_violations: bool) -> None:
+        is_settled = each.result is each.on_violation or each.judged == len(self.oplog.history)
+        if is_settled or not self.recorder.holds(each.recorded):
+            return
+        verdict = await self.judge(each.wanted, each.window, each.result)
+        each.judged = len(self.oplog.history)
+        counts = verdict.result is each.on_violation or not only_violations
+        if counts and verdict.result is not each.result:
+            each.result = verdict.result
+            each.recorded = self.recorder.revise(each.recorded, each.location, verdict)
+
+    def _current_progress(self) -> tuple[int, ...]:
+        faults, phases = self.faults.all, self.phases
+        active = sum(each.record.end is None for each in faults)
+        return len(faults), active, len(phases.blocks), phases.is_in_block, len(self.oplog.history)

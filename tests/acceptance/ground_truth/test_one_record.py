@@ -1,0 +1,175 @@
+"""The requests that planc adds are evidence, and the order of expectations does not matter."""
+
+import json
+
+import pytest
+
+from planc.cli.main import main
+
+from .families.plans import REGISTER, plan
+from .runner import run_plan
+
+pytestmark = pytest.mark.process
+
+LOAD = "clients 4\n think 50ms\n keys 3 uniform"
+STALL = "run traffic for 2s { at 1s pause n1 for 3s }"
+"""The end of the block resumes the node, and the requests in flight are the load's last."""
+QUIET_STALL = "run traffic for 1s\n pause n1 for 2s"
+OUTAGE = "run traffic for 4s { at 1s pause n1 for 2s }"
+LINEARIZABLE = "expect history is linearizable"
+DURABLE = "expect no acknowledged write is lost"
+ROLES = """status GET "/status" on http returns json
+  role leader when status.value == "leader" """
+MODEL = """
+def register(state, operation):
+    if operation.f == "write":
+        return operation.args[-1]
+    assert operation.f == "read"
+    return state if operation.outcome != "ok" or operation.value == state else NotImplemented
+"""
+
+
+def results(project, behaviour, *lines, client=REGISTER, load=LOAD, **parts):
+    """Return the scenario's verdict, and the result of each line by its text."""
+    text = plan("waking", client, load, "\n  ".join(lines), **parts)
+    text = text.replace("$behaviour", behaviour).replace("$expectations", "")
+    summary = run_plan(project, text, files={"models.py": MODEL}).summary
+    return summary.verdict.value, {e.text.strip(): e.result.value for e in summary.expectations}
+
+
+def in_both_orders(project, behaviour, before, first, second, **parts):
+    found = results(project, behaviour, before, first, second, **parts)
+    assert results(project, behaviour, before, second, first, **parts) == found
+    return found
+
+
+def stored(project):
+    [path] = project.glob("reports/**/scenarios/*/history.jsonl")
+    return path, [json.loads(line) for line in path.read_text().splitlines()]
+
+
+@pytest.mark.parametrize(
+    ("check", "result"),
+    [
+        (LINEARIZABLE, "failed"),
+        (f"{LINEARIZABLE} after heal", "failed"),
+        (f'{LINEARIZABLE} as python "models:register"', "failed"),
+        ("expect history of traffic is linearizable", "failed"),
+        ("expect history is not linearizable", "passed"),
+        ("expect history is read-your-writes", "passed"),
+        ("expect max staleness < 100ms", "passed"),
+        ("expect error rate == 0%", "passed"),
+    ],
+)
+def test_stale_final_reads_count_in_either_order(tmp_path, check, result):
+    verdict, lines = in_both_orders(tmp_path, "stale_reads", QUIET_STALL, check, DURABLE)
+
+    assert (verdict, lines[check], lines[DURABLE]) == (result, result, "passed")
+
+
+@pytest.mark.parametrize("behaviour", ["healthy", "numbers_only", "fixed_keys"])
+@pytest.mark.parametrize("check", [LINEARIZABLE, f'{LINEARIZABLE} as python "models:register"'])
+def test_a_store_that_is_right_for_its_load_passes(tmp_path, behaviour, check):
+    assert in_both_orders(tmp_path, behaviour, STALL, check, DURABLE)[0] == "passed"
+
+
+def test_final_reads_supply_the_evidence_that_an_earlier_line_lacked(tmp_path):
+    writes = f"{LOAD}\n mix write 100%"
+    before = "run traffic for 1s"
+
+    assert results(tmp_path, "healthy", before, LINEARIZABLE, load=writes)[0] == "inconclusive"
+    assert in_both_orders(tmp_path, "healthy", before, LINEARIZABLE, DURABLE, load=writes)[0] == (
+        "passed"
+    )
+
+
+@pytest.mark.parametrize(
+    ("between", "result"),
+    [
+        ("wait 100ms", "failed"),
+        ("eventually within 1s n1.running", "failed"),
+        ('expect call api.read("other")', "failed"),
+        ('call api.write("other", 1)', "passed"),
+        ("slow links of n1 by 1ms", "passed"),
+    ],
+)
+def test_a_step_of_the_plan_makes_a_result_final(tmp_path, between, result):
+    _, lines = results(tmp_path, "stale_reads", QUIET_STALL, LINEARIZABLE, between, DURABLE)
+
+    assert lines[LINEARIZABLE] == result
+
+
+def test_a_revised_result_stays_in_its_part_and_keeps_its_mark(tmp_path):
+    first = f'steps "order" {{ {LINEARIZABLE} xfail "known" }}'
+    body = f'{QUIET_STALL}\n {first}\n steps "data" {{ {DURABLE} }}'
+    text = plan("waking", REGISTER, LOAD, body).replace("$behaviour", "stale_reads")
+    summary = run_plan(tmp_path, text.replace("$expectations", "")).summary
+
+    found = [(each.part, each.result.value) for each in summary.expectations]
+    assert found == [("order", "xfailed"), ("data", "passed")]
+
+
+def test_the_final_reads_of_calls_count(tmp_path):
+    calls = 'call api.write("a", 1)\n call api.write("a", 2)\n call api.read("a")\n pause n1 for 2s'
+
+    _, lines = in_both_orders(tmp_path, "stale_reads", calls, LINEARIZABLE, DURABLE)
+
+    assert lines[LINEARIZABLE] == "failed"
+
+
+def test_the_probe_before_the_final_reads_counts(tmp_path, capsys):
+    _, lines = in_both_orders(tmp_path, "late_writes", QUIET_STALL, LINEARIZABLE, DURABLE)
+    path, rows = stored(tmp_path)
+
+    assert (lines[LINEARIZABLE], lines[DURABLE]) == ("failed", "passed")
+    assert {row["extra"]["probe_of"] for row in rows if "planc-probe" in row["args"]} == {"traffic"}
+    assert main(["recheck", str(path)]) == 1
+
+
+@pytest.mark.parametrize(
+    ("check", "client"),
+    [
+        (LINEARIZABLE, REGISTER),
+        ("expect history is sequential", REGISTER),
+        ("expect history is unique-ids", 'draw() POST "/draw" returns json.value'),
+    ],
+)
+def test_the_probes_of_a_recovery_count(tmp_path, check, client):
+    wrong = results(tmp_path, "slow_and_wrong", OUTAGE, check, client=client)
+
+    assert wrong == ("failed", {check: "failed"})
+    assert any("probe_of" in row.get("extra", ()) for row in stored(tmp_path)[1])
+    assert results(tmp_path, "slow", OUTAGE, check, client=client)[0] == "passed"
+
+
+def test_an_earlier_simulator_records_no_probe(tmp_path):
+    results(tmp_path, "slow", "simulator 11", OUTAGE, LINEARIZABLE, DURABLE)
+
+    assert not any("probe_of" in row.get("extra", ()) for row in stored(tmp_path)[1])
+
+
+@pytest.mark.parametrize("check", [LINEARIZABLE, DURABLE])
+@pytest.mark.parametrize(
+    "parts",
+    [{"client": f"{REGISTER} route leader", "service": ROLES}, {"load": f"{LOAD}\n nodes n1"}],
+    ids=["route", "nodes"],
+)
+def test_a_follower_that_the_client_avoids_may_be_stale(tmp_path, check, parts):
+    differ = "expect history is not replicas-equal"
+
+    found = in_both_orders(
+        tmp_path, "healthy", "run traffic for 1s", check, differ, nodes=2, **parts
+    )
+
+    assert found[0] == "passed"
+
+
+def test_a_load_that_only_reads_needs_no_read_of_keys(tmp_path):
+    visitors = """client pages over http on port http { browse() GET "/status" }
+workload visitors on store {
+  client pages
+  rate 5/s
+}"""
+    lines = ("run visitors for 1s", "run traffic for 1s", DURABLE)
+
+    assert results(tmp_path, "healthy", *lines, declarations=visitors)[0] == "passed"
