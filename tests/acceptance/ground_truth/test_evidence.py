@@ -170,7 +170,9 @@ def test_reading_a_log_twice_duplicates_nothing(project):
 def test_ids_must_be_issued_after_the_restart(project):
     client = 'issue() POST "/issue" returns json.value'
     template = plan("collection", client, LOAD, "run traffic for 1s\n restart n1")
-    assert results(project, template, "loses_data", "history is unique-ids") == ["inconclusive"]
+    assert results(project, template, "healthy", "history is unique-ids") == ["inconclusive"]
+    # The probe of the restarted node gets an id again.
+    assert results(project, template, "loses_data", "history is unique-ids") == ["failed"]
 
 
 def test_waiting_for_replicas_does_not_use_up_the_timeout(project):

@@ -63,7 +63,7 @@ def test_the_folder_has_all_files_of_the_run(play: Any, project: Any) -> None:
     assert {e["role"] for e in events if e["kind"] == "status"} >= {"leader", "follower"}
     history = [json.loads(line) for line in (project.folder / "history.jsonl").open()]
     assert sum(row["workload"] == "load" for row in history) == 400
-    keys = {row["args"][0] for row in history if row["f"] == "write"}
+    keys = {row["args"][0] for row in history if row["f"] == "write" and row["workload"]}
     assert sorted(row["args"][0] for row in history if row["f"] == "final_read") == sorted(keys)
     assert "n1 serves" in (project.folder / "logs" / "n1.log").read_text()
     assert not (project.folder / "data").exists()
