@@ -12,6 +12,8 @@ from enum import StrEnum
 
 FACTS_COMMENT = "# facts: "
 DELIVERY_LATENCY = "delivery latency"
+VALUE_FIELD = "value"
+"""The field of a call's result that holds what the operation returns."""
 LATENCY_FIELD = "latency"
 COMPUTED_LIMIT = 60.0
 """The seconds that stand for a limit on `delivery latency` that is not a literal."""

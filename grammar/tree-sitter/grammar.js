@@ -452,6 +452,8 @@ module.exports = grammar({
     _flow_step: $ => choice(
       $.flow_call,
       $.flow_setup_call,
+      $.flow_expect_call,
+      $.flow_implied_expect,
       $.flow_expect,
       $.flow_wait,
       $.flow_let,
@@ -461,9 +463,13 @@ module.exports = grammar({
       $.flow_repeat_until,
     ),
 
-    flow_call: $ => seq(optional($._flow_variable), 'call', $.name, '(', optional($.arguments), ')', optional(seq('until', $._expr, optional(seq('every', $._expr)), 'within', $._expr))),
+    flow_call: $ => seq(optional($._flow_variable), 'call', optional(seq($.name, '.')), $.name, '(', optional($.arguments), ')', optional(seq('until', $._expr, optional(seq('every', $._expr)), 'within', $._expr))),
 
-    flow_setup_call: $ => seq(optional($._flow_variable), 'call', $.name, '(', optional($.arguments), ')', 'as', 'setup'),
+    flow_setup_call: $ => seq(optional($._flow_variable), 'call', optional(seq($.name, '.')), $.name, '(', optional($.arguments), ')', 'as', 'setup'),
+
+    flow_expect_call: $ => seq('expect', 'call', optional(seq($.name, '.')), $.name, '(', optional($.arguments), ')', optional($._flow_ending), optional($.known_bug)),
+
+    flow_implied_expect: $ => seq('call', optional(seq($.name, '.')), $.name, '(', optional($.arguments), ')', $._flow_ending, optional($.known_bug)),
 
     flow_expect: $ => seq('expect', $._expr, optional($.known_bug)),
 
@@ -478,6 +484,18 @@ module.exports = grammar({
     flow_repeat: $ => seq('repeat', $._expr, 'times', $.flow_block),
 
     flow_repeat_until: $ => seq('repeat', 'until', $._expr, 'within', $._expr, $.flow_block),
+
+    _flow_ending: $ => choice(
+      $.flow_ends_with,
+      $.flow_ends_badly,
+      $.flow_ends_late,
+    ),
+
+    flow_ends_with: $ => seq('has', $._expr),
+
+    flow_ends_badly: $ => 'fails',
+
+    flow_ends_late: $ => seq('times', 'out'),
 
     _flow_variable: $ => choice(
       $.flow_definition,
@@ -742,6 +760,7 @@ module.exports = grammar({
     _statement: $ => choice(
       $.let,
       $.call_statement,
+      $.implied_expect,
       $.run,
       $.run_until,
       $.over,
@@ -785,6 +804,8 @@ module.exports = grammar({
       $.fault_call,
       $.bare_call,
     ),
+
+    implied_expect: $ => seq($._stated_ending, optional($.known_bug)),
 
     run: $ => seq('run', list($.plain), optional(seq('for', $._expr)), optional(seq('at', $._expr)), optional($.known_bug), optional($.block)),
 
@@ -988,12 +1009,16 @@ module.exports = grammar({
 
     _ending: $ => choice(
       $.ends_ok,
+      $._stated_ending,
+    ),
+
+    ends_ok: $ => $._asking,
+
+    _stated_ending: $ => choice(
       $.ends_with,
       $.ends_badly,
       $.ends_late,
     ),
-
-    ends_ok: $ => $._asking,
 
     ends_with: $ => seq($._asking, 'has', $._expr),
 
@@ -1254,11 +1279,11 @@ module.exports = grammar({
 
     expect_no_log_line: $ => seq('no', 'log', 'line', optional(seq('of', $.targets)), 'matches', $.text, optional(seq('ignoring', 'case')), optional($._window), repeat(seq('except', $._window))),
 
-    expect_measure: $ => seq($.measure, optional($._window), $.comparison, $._expr),
+    expect_measure: $ => seq($.measure, optional($._window), $.comparison, $._expr, optional($._window)),
 
-    expect_measure_within: $ => seq($.measure, optional($._window), 'within', $._expr, 'of', $._expr),
+    expect_measure_within: $ => seq($.measure, optional($._window), 'within', $._expr, 'of', $._expr, optional($._window)),
 
-    expect_measure_baseline: $ => seq($.measure, optional($._window), 'not', 'slower', 'than', 'baseline', 'by', $._expr),
+    expect_measure_baseline: $ => seq($.measure, optional($._window), 'not', 'slower', 'than', 'baseline', 'by', $._expr, optional($._window)),
 
     expect_transitions: $ => seq('every', 'illegal', 'transition', 'is', 'refused'),
 
@@ -1482,9 +1507,12 @@ module.exports = grammar({
     _comparison: $ => choice(
       $._range,
       alias($._binary_comparison, $.binary),
+      $.negated_search,
     ),
 
     _binary_comparison: $ => seq($._range, choice($.comparison, 'in', 'contains', 'matches'), $._range),
+
+    negated_search: $ => seq($._range, 'not', choice('in', 'contains', 'matches'), $._range),
 
     _range: $ => choice(
       $._sum,

@@ -248,6 +248,7 @@ from planc_runtime.plan.flows import flow_wait as flow_wait
 from planc_runtime.plan.flows import flow_when as flow_when
 from planc_runtime.plan.form_encoding import form_body as form_body
 from planc_runtime.plan.form_encoding import multipart_body as multipart_body
+from planc_runtime.plan.item_conditions import of_items as of_items
 from planc_runtime.plan.library_loader import library as library
 from planc_runtime.plan.lifecycle_settings import args as args
 from planc_runtime.plan.lifecycle_settings import depends_on as depends_on

@@ -91,7 +91,8 @@ def test_lint_sees_the_calls_and_checks_in_blocks(planc):
         ("together {\n call page(1)\n }", "one request at a time"),
         ("wait until cursor == 1 within 1s", "poll with `call OP(...) until"),
         ("repeat every 1s {\n call page(1)\n }", "no timeline"),
-        ("call shop.page(1)", "without a client or a node"),
+        ("call shop.page(1) on n1", "without a node"),
+        ("call other.page(1)", "not of `other`"),
         ("if v == 1 {\n call page(1)\n }", "when v == 1"),
     ],
 )

@@ -6,7 +6,7 @@ from planc import model as m
 from planc.analysis import constant_folding
 from planc.analysis.comparison_type_checks import report_nothing
 from planc.analysis.diagnostic_sink import DiagnosticSink
-from planc.analysis.operator_type_rules import check_pattern
+from planc.analysis.operator_type_rules import check_pattern, is_default
 from planc.analysis.port_checks import check_published_port
 from planc.analysis.resolver_base import ResolverBase
 from planc.analysis.scenario_dependencies import OTHERS
@@ -14,6 +14,7 @@ from planc.analysis.schema_file_loader import schema_file
 from planc.analysis.scope import Scope
 from planc.analysis.type_compatibility import describe_type, fits
 from planc.diagnostics import Severity
+from planc.model.expressions import ITEM_FUNCTIONS
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.vocabulary import FUNCTIONS
@@ -44,6 +45,8 @@ class FunctionResolver:
             return self.resolver.placeholder(node.span)
         if name == SCHEMA_FILE:
             return schema_file(self.resolver, node)
+        if name in ITEM_FUNCTIONS and node.by is None and _is_condition(node.arguments[0]):
+            return self.of_items(node, word, scope)
         arguments = self.arguments(node, word, scope)
         if name == "captures":
             check_pattern(self.resolver, arguments[1], node.arguments[1])
@@ -65,6 +68,18 @@ class FunctionResolver:
             function=name,
             arguments=arguments,
             by=node.by,
+        )
+
+    def of_items(self, node: n.Call, word: FunctionDefinition, scope: Scope) -> m.Expression:
+        """Resolve `all(rows.id > 0)`, or the same with `any` or `count`."""
+        inner = Scope(scope.file, outer=scope, is_per_item=True)
+        condition = self.resolver.analyse(node.arguments[0], inner)
+        if isinstance(condition, m.Constant) and condition.type == "bool":
+            message = f"the condition in `{word.name}` names no list"
+            help = f'name a list in it, as in `{word.name}(rows.state == "paid")`'
+            self.problems.report("wrong-type", condition.span, message, help=help)
+        return m.Apply(
+            span=node.span, type=word.returns, function=word.name, arguments=(condition,)
         )
 
     def unknown(self, node: n.Call, scope: Scope) -> None:
@@ -288,6 +303,15 @@ class FunctionResolver:
                 )
         name = m.Constant(span=span, type="text", value=zone)
         return self.selector(span, "zone", name, population)
+
+
+def _is_condition(node: n.Expr) -> bool:
+    match node:
+        case n.Binary(op="or"):
+            return not is_default(node.right)
+        case n.Binary(op=op) | n.Unary(op=op):
+            return op not in ("+", "-", "*", "/")
+    return False
 
 
 def check_status(problems: DiagnosticSink, span: Span, services: list[m.Service]) -> None:

@@ -113,7 +113,7 @@ class CallResolver:
             types = dict.fromkeys(self.response_fields(resolved), "any")
             local = Local("variable", "nothing", node.span, what=operation_name, types=types)
             return replace(local, is_http_response=self.is_http(resolved))
-        return Local("variable", "any", node.span)
+        return Local("variable", "any", node.span, is_call_result=isinstance(node, n.ClientCall))
 
     def is_http(self, call: m.Call) -> bool:
         """Return whether a call ends with an HTTP response."""

@@ -249,7 +249,9 @@ class _ClientResolver:
             scope = self.command_scope().inner(names)
         action: m.Action | m.Flow | None
         if isinstance(line.action, n.Flow):
-            action, response_scope = flow(self.body, self.protocol, line.action, scope)
+            action, response_scope = flow(
+                self.body, self.node.name.id, self.protocol, line.action, scope
+            )
         else:
             response_scope = self.response_scope(scope)
             scope = with_words(scope, ("resume",)) if line.resume else scope

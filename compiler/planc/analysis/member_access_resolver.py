@@ -11,6 +11,7 @@ from planc.analysis.resolver_base import ResolverBase
 from planc.analysis.scope import Scope
 from planc.analysis.type_compatibility import describe_type
 from planc.syntax import nodes as n
+from planc_vocabulary.scenario_facts import VALUE_FIELD
 from planc_vocabulary.spellings import PREFERRED, Place
 
 NODE_FIELDS = (
@@ -44,6 +45,11 @@ def attribute(resolver: ResolverBase, node: n.Attribute, scope: Scope) -> m.Expr
             result = resolver.analyse(owner, scope)
             return m.Member(
                 span=node.span, type="any", value=result, field=node.name, is_http_status=True
+            )
+        if local is not None and local.is_call_result and node.name == VALUE_FIELD:
+            result = resolver.analyse(owner, scope)
+            return m.Member(
+                span=node.span, type="any", value=result, field=node.name, is_returned_value=True
             )
         if local is not None and node.name in local.types and local.type == "nothing":
             result = resolver.analyse(owner, scope)

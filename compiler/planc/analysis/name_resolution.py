@@ -42,6 +42,14 @@ class NameResolver:
 
     def name(self, node: n.Name, scope: Scope) -> m.Expression:
         local = scope.find(node.id)
+        if local is not None and local.field_of:
+            return m.Member(
+                span=node.span,
+                type=local.type,
+                value=m.Reference(span=node.span, type="any", name=local.field_of, means="word"),
+                field=node.id,
+                is_http_status=local.is_http_status,
+            )
         if local is not None:
             return m.Reference(
                 span=node.span,
@@ -59,6 +67,9 @@ class NameResolver:
             return m.Reference(span=node.span, type="history", name="history", means="history")
         if node.id == "project":
             return m.Apply(span=node.span, type="text", function="project", arguments=())
+        is_in_service = any(each.in_service for each in scope.chain())
+        if not is_in_service and (owners := self.clusters_with(node.id, scope)):
+            return self.node(node, owners, scope)
         self.unknown_name(node, scope)
         return self.resolver.placeholder(node.span)
 
@@ -79,8 +90,8 @@ class NameResolver:
         if any(each.in_service for each in scope.chain()) and _is_own_node(node.id, scope.file):
             self.problems.report("unknown-name", node.span, message, help=OWN_NODES_HELP)
             return
-        if owner := self.owner_of(node.id, scope):
-            help = f"qualify the node with its cluster: `{owner}.{node.id}`"
+        if owners := self.clusters_with(node.id, scope):
+            help = f"qualify the node with its cluster: `{self.short(owners[0])}.{node.id}`"
             self.problems.report("unknown-name", node.span, message, help=help)
             return
         if _report_host_name(self.problems, "unknown-name", node, message, scope.file):
@@ -101,13 +112,14 @@ class NameResolver:
             else "",
         )
 
-    def owner_of(self, name: str, scope: Scope) -> str | None:
-        """Return the name of a cluster of the file that has a node with this name."""
+    def clusters_with(self, name: str, scope: Scope) -> list[str]:
+        """Return the keys of the file's clusters that have a node with this name."""
+        keys = []
         for symbol in scope.file.clusters:
             model = None if symbol.busy or _busy_members(symbol) else symbol.model
             if isinstance(model, m.Cluster) and name in model.node_names:
-                return symbol.name
-        return None
+                keys.append(symbol.key)
+        return keys
 
     def size(self, value: m.Expression, scope: Scope) -> int:
         """Return the size of a value in characters and items, and report one above the limit."""

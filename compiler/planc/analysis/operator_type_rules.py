@@ -67,7 +67,7 @@ def binary(resolver: ResolverBase, node: n.Binary, scope: Scope) -> m.Expression
     op = node.op
     if op in ("and", "or"):
         return _logic(resolver, node, scope)
-    left, right = resolver.analyse(node.left, scope), resolver.analyse(node.right, scope)
+    left, right = _operand(resolver, node.left, scope), _operand(resolver, node.right, scope)
     if op != "matches" and op not in "+-*/" and not comparable(resolver, node, left, right, scope):
         return resolver.placeholder(node.span)
     if op in COMPARISONS:
@@ -77,16 +77,30 @@ def binary(resolver: ResolverBase, node: n.Binary, scope: Scope) -> m.Expression
     return _arithmetic(resolver, node, left, right)
 
 
+def _operand(resolver: ResolverBase, node: n.Expr, scope: Scope) -> m.Expression:
+    found = resolver.analyse(node, scope)
+    is_list = found.type == "list" and not isinstance(found, m.ListOf)
+    # The list may stand for one of its items, whose type is not known.
+    is_item = is_list and any(each.is_per_item for each in scope.chain())
+    return found.changed(type="any") if is_item else found
+
+
+def is_default(node: n.Expr) -> bool:
+    """Return whether the right side of `or` is a replacement for a missing value."""
+    literals = (n.NoneLiteral, n.Text, n.Number, n.Quantity, n.ListLiteral, n.Record)
+    return isinstance(node, literals)
+
+
 def _logic(resolver: ResolverBase, node: n.Binary, scope: Scope) -> m.Expression:
-    """Resolve `a and b`, `a or b`, or `x or none` and `x or "TEXT"`, which replace a missing x."""
+    """Resolve `a and b`, `a or b`, or `x or none` and `x or LITERAL`, which replace a missing x."""
     if node.op == "or" and isinstance(node.right, n.NoneLiteral):
         value = resolver.analyse(node.left, scope)
         return m.Operator(span=node.span, type="any", op="or_none", operands=(value,))
-    if node.op == "or" and isinstance(node.right, n.Text):
+    if node.op == "or" and is_default(node.right):
         value, default = resolver.analyse(node.left, scope), resolver.analyse(node.right, scope)
-        # In `x == "a" or "b"`, the text is a mistake for a second comparison.
+        # In `x == "a" or "b"`, the literal is a mistake for a second comparison.
         if value.type != "bool":
-            kind = "text" if value.type == "text" else "any"
+            kind = value.type if value.type == default.type else "any"
             return m.Operator(span=node.span, type=kind, op="or_else", operands=(value, default))
         condition(resolver, node.right, scope, "each side of `or`")
         return resolver.placeholder(node.span)

@@ -48,6 +48,10 @@ class Local:
     """Whether it is a range, which has the type of its ends."""
     is_mutable: bool = False
     """Whether some `set` may change it."""
+    is_call_result: bool = False
+    """Whether it is the result of a client's operation."""
+    field_of: str = ""
+    """The name of the record of which it is a field, as `code` is after `has` in a flow."""
 
 
 @dataclass(slots=True)
@@ -69,6 +73,8 @@ class Scope:
     statements: tuple[n.Node, ...] = ()
     is_together: bool = False
     """Whether this is a `together`, whose names belong to the enclosing block."""
+    is_per_item: bool = False
+    """Whether this is the condition of `all(...)`, in which a list stands for each of its items."""
     concurrent: dict[str, Local] = field(default_factory=dict)
     """The names of a `together` in this block, which have no value before it has ended."""
     _updated: set[str] | None = None

@@ -37,7 +37,9 @@ class VariableResolver:
             self.check_hiding(name, owner)
         if name.id in owner.updated_names():
             # Its next value may have another type, as when a cursor ends with `none`.
-            local = Local("variable", "any", name.span, is_mutable=True)
+            local = Local(
+                "variable", "any", name.span, is_mutable=True, is_call_result=local.is_call_result
+            )
         (owner.concurrent if scope.is_together else owner.names)[name.id] = local
         return bind and bind.changed(is_mutable=local.is_mutable)
 

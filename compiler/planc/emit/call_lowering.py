@@ -15,6 +15,7 @@ from planc.emit.python_tree import (
     entry,
     keyword,
     planc,
+    positional,
 )
 from planc.emit.source_line_comments import SourceMarks
 
@@ -96,12 +97,20 @@ def _flow_block(exprs: Expressions, marks: SourceMarks, step: m.FlowBlock) -> Ca
 
 def _flow_call(exprs: Expressions, step: m.FlowCall) -> Call:
     given = {"name": step.name, "every": step.every, "within": step.within}
+    use = []
+    if step.response_fields:
+        use.append(keyword("fields", List(positional(*map(Constant, step.response_fields)))))
+    if step.accepts != "none":
+        use.append(keyword("accepts", Constant(step.accepts)))
+    if step.is_checked:
+        use.append(keyword("is_checked", Constant(True)))
     return planc(
         "flow_call",
         Constant(step.operation),
         *map(exprs.lower, step.arguments),
         *exprs.options(until=step.until),
         *(keyword(name, Constant(value)) for name, value in given.items() if value is not None),
+        *use,
     )
 
 

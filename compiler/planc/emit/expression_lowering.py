@@ -195,6 +195,8 @@ class Expressions:
     # --- calls ----------------------------------------------------------------------------------
 
     def apply(self, apply: m.Apply) -> Code:
+        if condition := apply.item_condition:
+            return planc("of_items", Constant(apply.function), self.lower(condition))
         arguments = [Argument(self.lower(argument)) for argument in apply.arguments]
         if apply.by is not None:
             arguments.append(keyword("by", Constant(apply.by)))

@@ -46,7 +46,7 @@ PLANC = frozenset(
         "command", "redis", "line", "query", "transaction", "python", "let", "var", "text",
         "peers", "project", "both", "either",
         "negate", "is_in", "contains", "matches", "or_none", "or_else", "if_else", "record",
-        "items",
+        "items", "of_items",
         "between", "node", "any_of", "each", "all_of", "zone", "others", "group", "links_of",
         "links_to", "links_between", "heal", "fault", "sequence", "together", "pick", "weight",
         "repeat_every", "repeat", "when", "for_each", "do_call", "do_http", "do_exec", "do_python",

@@ -9,6 +9,7 @@ from typing import Literal
 
 from planc.model.base import Item, Markable
 from planc.model.expressions import Expression, Reference
+from planc_vocabulary.flow_errors import AcceptedErrors
 
 
 class ClientCall(Item):
@@ -111,6 +112,13 @@ class FlowCall(Item):
     within: float | None = None
     is_update: bool = False
     """True for `set`, and false for `let`."""
+    response_fields: tuple[str, ...] = ()
+    """The fields of the response that later steps read through `name`."""
+    accepts: AcceptedErrors = "none"
+    is_checked: bool = False
+    """True for the call of `expect call`. Its `name` stands for the response, which the next step
+    checks.
+    """
 
 
 class FlowLet(Item):

@@ -29,6 +29,8 @@ ReferenceKind = Literal[
     "history",
 ]
 """The kind of thing that a name refers to."""
+ITEM_FUNCTIONS = ("all", "any", "count")
+"""The functions that accept a condition on each item of a list."""
 
 
 class TypedExpression(Item):
@@ -76,6 +78,8 @@ class Member(TypedExpression):
     field: str
     is_http_status: bool = False
     """See `Reference`."""
+    is_returned_value: bool = False
+    """Whether it is `r.value` after `let r = call`, which is `r` unless that has such a field."""
 
 
 class Element(TypedExpression):
@@ -93,6 +97,14 @@ class Apply(TypedExpression):
     function: str
     arguments: tuple[Expression, ...] = ()
     by: str | None = None
+
+    @property
+    def item_condition(self) -> Operator | None:
+        """The condition in `all(rows.id > 0)`, which applies to each item of a list."""
+        match self.arguments:
+            case (Operator(type="bool") as condition,) if self.function in ITEM_FUNCTIONS:
+                return condition
+        return None
 
 
 class Operator(TypedExpression):

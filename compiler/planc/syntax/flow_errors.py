@@ -25,8 +25,8 @@ _REASONS = {
         "pause with `wait`, and loop with `repeat N times` or `repeat until`",
     ),
     ("call", "let", "set", "expect", "repeat until", "http", "exec", "python"): (
-        "a flow calls only operations of its own client, and checks only their values",
-        "write `let result = call OP(...)` without a client or a node, and then check `result`",
+        "a flow calls only operations of its own client, and checks only their responses",
+        "write `call OP(...)` or `expect call OP(...) has CONDITION`, without a node",
     ),
 }
 """The reason and the help for the statements that begin with some words."""

@@ -841,6 +841,8 @@ class FlowCall(Node):
     is_setup: bool = False
     is_update: bool = False
     """True for `set`, and false for `let`."""
+    client: Name | None = None
+    """The client in `call CLIENT.OPERATION()`, which must be the flow's own."""
 
 
 class FlowLet(Node):
@@ -851,6 +853,15 @@ class FlowLet(Node):
 
 class FlowExpect(Node):
     condition: Expr
+    xfail: KnownBug | None = None
+
+
+class FlowExpectCall(Node):
+    """`expect call` in a flow. `form` is that of a `CallOutcome`."""
+
+    call: FlowCall
+    form: str = "ok"
+    has: Expr | None = None
     xfail: KnownBug | None = None
 
 
@@ -882,7 +893,7 @@ class FlowRepeatUntil(Node):
 
 
 FlowBlock = FlowWhen | FlowFor | FlowRepeat | FlowRepeatUntil
-FlowStep = FlowCall | FlowLet | FlowExpect | FlowWait | FlowBlock | Broken
+FlowStep = FlowCall | FlowLet | FlowExpect | FlowExpectCall | FlowWait | FlowBlock | Broken
 
 
 class Flow(Node):

@@ -9,6 +9,7 @@ from collections.abc import Callable, Container, Generator, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from planc_runtime.clients.flow_results import ResultUse
 from planc_runtime.clients.outcome import ACCEPTED, build_reply, class_of_unreadable
 from planc_runtime.clients.spec import Arguments, OperationSpec, Scope
 from planc_runtime.history.http_not_found import CREATING_VERBS
@@ -16,7 +17,9 @@ from planc_runtime.history.operation_kinds import CHECKPOINTS, EXPECT, PASSED, S
 from planc_runtime.interfaces.client import Reply
 from planc_runtime.interfaces.operation_outcome import Outcome
 from planc_runtime.interfaces.reply_class import SUCCEEDED, ReplyClass
+from planc_runtime.plan.scope import response_name
 from planc_vocabulary.operation_verbs import VERBS
+from planc_vocabulary.scenario_facts import VALUE_FIELD
 
 READ_ONLY = frozenset({"read", "read_all", "contains"})
 """The verbs whose requests change nothing."""
@@ -47,6 +50,7 @@ class CallStep:
     needs_fields: bool = False
     """True if the step reads more of the response than the operation's value."""
     has_arguments: bool = True
+    use: ResultUse = field(default_factory=ResultUse, kw_only=True)
 
 
 @dataclass(frozen=True, slots=True)
@@ -166,6 +170,8 @@ class FlowRun:
             request = step, step.arguments(self.names)
         except _UNREADABLE as problem:
             return self._unreadable(problem, step.operation)
+        is_error = False
+        began = self.clock() if step.use.fields else 0.0
         if step.poll is not None:
             reply, held, effect = yield from _poll(request, step.poll, self.names, self.clock)
             self._changed = self._changed or effect
@@ -174,17 +180,23 @@ class FlowRun:
             self._unconfirmed = None
         else:
             reply = yield request
-            if reply.outcome is not Outcome.OK and reply.reply_class not in _CONTINUES:
+            is_error = reply.outcome is not Outcome.OK and reply.reply_class not in _CONTINUES
+            if is_error and not step.use.goes_on_after(reply):
                 return _stopped(operation, step, reply, self._changed, first=not self.position)
-            if step.changes:
+            if step.use.is_checked and (reply.outcome is Outcome.FAIL or not step.changes):
+                pass  # A check that has changed nothing says nothing about the flow's own effect.
+            elif step.changes:
                 self._changed = True
-                self._unconfirmed = _unconfirmed(reply, self.flow) if reply.fields else None
+                self._unconfirmed = (
+                    _unconfirmed(reply, self.flow) if reply.fields or is_error else None
+                )
             elif step.name is not None and operation.verb in READ_ONLY:
                 # A response such as 304 has no value, which does not mean that the key has none.
                 self._unconfirmed = None if reply.outcome is Outcome.OK else reply
         self._node = reply.node
         if step.name is not None:
-            self.names[step.name] = reply.value
+            latency = self.clock() - began if step.use.fields else 0.0
+            step.use.bind(self.names, step.name, reply, latency, is_error=is_error)
         return self.position + 1
 
     def _compute(
@@ -196,12 +208,14 @@ class FlowRun:
             return following if values is None else _violated(step, values, self._node)
         if isinstance(step, EndStep):
             for name in step.names:
-                del self.names[name]
+                self.names.pop(name, None)
+                self.names.pop(response_name(name), None)
             return step.next
         try:
             match step:
                 case LetStep():
                     self.names[step.name] = step.value(self.names)
+                    self.names.pop(response_name(step.name), None)
                     return following
                 case WhenStep():
                     return following if step.holds(self.names) else step.exit
@@ -265,12 +279,16 @@ def _poll(
     """Return the last reply, whether the condition held, and whether data may have changed."""
     step, deadline, changed = request[0], clock() + poll.within, False
     while True:
+        sent = clock()
         reply: Reply = yield request
         changed = changed or (step.changes and reply.outcome is not Outcome.FAIL)
         status = reply.fields.get("status")
         if reply.reply_class in _CONTINUES or status in poll.statuses:
+            visible = {VALUE_FIELD: reply.value, **reply.fields, **names}
+            if step.name is not None:
+                step.use.bind(visible, step.name, reply, clock() - sent, is_error=False)
             try:
-                if poll.until({**reply.fields, **names, step.name or "": reply.value}):
+                if poll.until(visible):
                     return reply, True, changed
             except _UNREADABLE:
                 pass  # A pending result often lacks the fields of a finished one.

@@ -85,6 +85,10 @@ class MultiNodeResult(NamedValue):
         parts = {node: answer[key] for node, answer in self.answers.items()}
         return replace(self, name=Field(self, key).describe(), answers=parts)
 
+    def for_presence_test(self) -> Expr:
+        tested = {node: answer.for_presence_test() for node, answer in self.answers.items()}
+        return replace(self, answers=tested)
+
     def parts(self) -> Iterable[Expr]:
         return self.answers.values()
 

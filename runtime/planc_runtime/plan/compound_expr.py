@@ -147,7 +147,7 @@ class OrNone(Expr):
 
 @dataclass(frozen=True, eq=False, slots=True)
 class OrElse(OrNone):
-    """`x or "TEXT"`: evaluates to the text if `x` is missing or none."""
+    """`x or DEFAULT`: evaluates to the default if `x` is missing or none."""
 
     default: Any
 
@@ -376,12 +376,16 @@ def matches(value: Any, pattern: Any) -> Expr:
 
 def or_none(inner: Any) -> Expr:
     """Build `inner or none`."""
-    return OrNone(inner)
+    return OrNone(_tested(inner))
 
 
 def or_else(inner: Any, default: Any) -> Expr:
     """Build `inner or "default"`."""
-    return OrElse(inner, default)
+    return OrElse(_tested(inner), default)
+
+
+def _tested(inner: Any) -> Any:
+    return inner.for_presence_test() if isinstance(inner, Expr) else inner
 
 
 def if_else(condition: Any, then: Any, otherwise: Any) -> Expr:

@@ -21,10 +21,11 @@ from planc_runtime.interfaces.exchange import Quote
 from planc_runtime.plan.ambiguous_names import IS_KEY
 from planc_runtime.plan.comparisons import LENIENT, STRICT, InvalidComparison
 from planc_runtime.plan.location import SourceLocation
-from planc_runtime.plan.nodeset import NodeSet, field_of
-from planc_runtime.plan.scope import Incomparable, Missing, NotObserved, Scope
+from planc_runtime.plan.nodeset import NodeSet, TestedName, field_of
+from planc_runtime.plan.scope import Incomparable, Missing, NotObserved, Scope, response_name
 from planc_runtime.plan.sourcemap import assigned_name
 from planc_runtime.plan.value_formatting import show
+from planc_vocabulary.scenario_facts import VALUE_FIELD
 
 
 class Binding(IntEnum):
@@ -69,14 +70,18 @@ class Expr:
         except Missing as missing:
             yield f"{self.describe()} was not there: {missing.message}"
 
+    def for_presence_test(self) -> Expr:
+        """Return the expression as the operand of `or none`, `== none` or `!= none`."""
+        return self
+
     def __getitem__(self, key: Any) -> Expr:
         return Field(self, key)
 
     def __eq__(self, other: object) -> Expr:  # type: ignore[override]
-        return Binary("==", self, other)
+        return Binary("==", self.for_presence_test() if other is None else self, other)
 
     def __ne__(self, other: object) -> Expr:  # type: ignore[override]
-        return Binary("!=", self, other)
+        return Binary("!=", self.for_presence_test() if other is None else self, other)
 
     def __lt__(self, other: Any) -> Expr:
         return Binary("<", self, other)
@@ -264,7 +269,8 @@ class CallResult(NamedValue):
 
     def part(self, key: Any, scope: Scope) -> Any:
         """Return a field of the value, falling back to the metadata."""
-        if self._has_value:
+        is_empty_list = isinstance(self.known, list) and not self.known
+        if self._has_value and not (is_empty_list and key in self.metadata):
             try:
                 return field_of(value_of(self.known, scope), key)
             except Missing:
@@ -281,8 +287,15 @@ class Var(Expr):
 
     def value(self, scope: Scope) -> Any:
         if self.name not in scope.names:
+            if response := self.response(scope):
+                raise Missing(f"the call ended {response['outcome']}: {response['error']}")
             raise Missing(f"there is no {self.name} here")
         return value_of(scope.names[self.name], scope)
+
+    def response(self, scope: Scope) -> Mapping[str, Any]:
+        """Return the fields of the response, if this names the result of a call in a flow."""
+        found: Mapping[str, Any] = scope.names.get(response_name(self.name), {})
+        return found
 
     def describe(self) -> str:
         return self.name
@@ -297,9 +310,31 @@ class Field(Expr):
     """Match it with `key=str("name")`, because comparing a computed key builds an expression."""
 
     def value(self, scope: Scope) -> Any:
+        try:
+            return self._own_field(scope)
+        except Missing:
+            owner, key = self.owner, self.key
+            if not isinstance(key, str):
+                raise
+            response = owner.response(scope) if isinstance(owner, Var) else {}
+            if key in response:
+                return value_of(response[key], scope)
+            if key != VALUE_FIELD or not (response or isinstance(owner, CallResult)):
+                raise
+            returned = owner.value(scope)
+            if isinstance(key, TestedName) and isinstance(returned, Mapping):
+                raise
+            return returned
+
+    def for_presence_test(self) -> Expr:
+        return type(self)(self.owner, TestedName(self.key)) if type(self.key) is str else self
+
+    def _own_field(self, scope: Scope) -> Any:
         if isinstance(self.owner, CallResult):
             return value_of(self.owner.part(value_of(self.key, scope), scope), scope)
         owner = self.owner.value(scope)
+        if isinstance(self.owner, Var) and owner == [] and self.key in self.owner.response(scope):
+            raise Missing("an empty list does not hide a field of its response")
         try:
             return value_of(field_of(owner, value_of(self.key, scope)), scope)
         except Missing as missing:
@@ -346,21 +381,6 @@ def _add(left: Any, right: Any) -> Any:
     return left + right
 
 
-def _summand(thing: Any, scope: Scope) -> Any:
-    """Evaluate an operand of `+`, so that `seen + page.items.id` works for an empty page.
-
-    Elsewhere, an empty list in the place of a record must not seem to have every field.
-    """
-    try:
-        return value_of(thing, scope)
-    except Missing:
-        if isinstance(thing, Field) and isinstance(thing.key, str):
-            owner = _summand(thing.owner, scope)
-            if isinstance(owner, list) and not owner:
-                return owner
-        raise
-
-
 BINARY: Mapping[str, Callable[[Any, Any], Any]] = {
     **LENIENT,
     "+": _add,
@@ -380,8 +400,7 @@ class Binary(Expr):
     right: Any
 
     def value(self, scope: Scope) -> Any:
-        read = _summand if self.symbol == "+" else value_of
-        left, right = read(self.left, scope), read(self.right, scope)
+        left, right = value_of(self.left, scope), value_of(self.right, scope)
         try:
             return (_STRICT_BINARY if scope.strict_types else BINARY)[self.symbol](left, right)
         except InvalidComparison as error:

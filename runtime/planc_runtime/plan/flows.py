@@ -7,11 +7,13 @@ are all that is needed to resume a flow.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from planc_runtime.plan.expr import Var, subexpressions
 from planc_runtime.plan.location import SourceLocation, caller_location, marked
+from planc_vocabulary.flow_errors import AcceptedErrors
+from planc_vocabulary.scenario_facts import VALUE_FIELD
 
 POLL_INTERVAL = 0.1
 
@@ -25,6 +27,16 @@ class FlowCall:
     until: Any = None
     every: float = POLL_INTERVAL
     within: float = 0.0
+    fields: tuple[str, ...] = field(default=(), kw_only=True)
+    """The fields of the response that later steps read through `name`."""
+    accepts: AcceptedErrors = field(default="none", kw_only=True)
+    is_checked: bool = field(default=False, kw_only=True)
+    """True for `expect call`, whose `name` stands for the response, and not for the value."""
+    location: SourceLocation | None = field(default=None, kw_only=True)
+
+    @property
+    def reads_response(self) -> bool:
+        return self.accepts != "none" or bool(set(self.fields) - {VALUE_FIELD})
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -70,6 +82,7 @@ class FlowFor(FlowHead):
 @dataclass(frozen=True, eq=False, slots=True)
 class FlowUntil(FlowHead):
     within: float = 0.0
+    location: SourceLocation | None = None
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -100,7 +113,11 @@ class Flow:
     @property
     def is_plain(self) -> bool:
         """Whether its requests show which steps a flow has run, and the values of all its names."""
-        return not any(isinstance(each, FlowLet | FlowHead) for each in self.steps)
+        return not any(
+            isinstance(each, FlowLet | FlowHead)
+            or (isinstance(each, FlowCall) and each.reads_response)
+            for each in self.steps
+        )
 
     def heads_around(self, position: int) -> list[int]:
         """Return the positions of the heads of the blocks around a step, the outermost first."""
@@ -186,9 +203,23 @@ def flow_call(
     until: Any = None,
     every: float = POLL_INTERVAL,
     within: float = 0.0,
+    fields: Sequence[str] = (),
+    accepts: AcceptedErrors = "none",
+    is_checked: bool = False,
 ) -> FlowCall:
     """Describe a step that calls an operation of the flow's client, once or `until` a condition."""
-    return FlowCall(operation, arguments, name, until, every, within)
+    return FlowCall(
+        operation,
+        arguments,
+        name,
+        until,
+        every,
+        within,
+        fields=tuple(fields),
+        accepts=accepts,
+        is_checked=is_checked,
+        location=caller_location(),
+    )
 
 
 def flow_expect(condition: Any, *, xfail: str = "") -> FlowExpect:
@@ -225,4 +256,4 @@ def flow_repeat(times: Any, body: Sequence[FlowStatement]) -> FlowBlock:
 
 def flow_repeat_until(condition: Any, body: Sequence[FlowStatement], *, within: float) -> FlowBlock:
     """Describe steps of a flow that are repeated while a condition is false."""
-    return FlowBlock(FlowUntil(condition, within=within), body)
+    return FlowBlock(FlowUntil(condition, within=within, location=caller_location()), body)

@@ -72,7 +72,17 @@ class Each(list[Any]):
 
 
 class Records(list[Any]):
-    """A list that is known to hold records, so that it has their fields even if it is empty."""
+    """A list that is known to hold records, so that even `or none` finds their fields in it."""
+
+
+class TestedName(str):
+    """The name of a field whose presence is tested. Only a real field counts as present.
+
+    So a record does not stand in for its missing field `value`, and an empty list in the place of
+    a record does not seem to have every field.
+    """
+
+    __slots__ = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -156,7 +166,9 @@ def field_of(value: Any, key: Any) -> Any:
             return Each((field_of(item, key) for item in value), value.left_out)
         case [NodeSet(), *_] if isinstance(key, str) and all(type(e) is NodeSet for e in value):
             return NodeSet(tuple(node for nodes in value for node in nodes)).field(key)
-        case Records() | [Mapping(), *_] if isinstance(key, str):
+        case [] if isinstance(key, TestedName) and not isinstance(value, Records):
+            raise Missing(f"an empty list has no {key!r}")
+        case list() | tuple() if isinstance(key, str):
             return [field_of(item, key) for item in value]
         case Mapping():
             return _of_mapping(value, key)

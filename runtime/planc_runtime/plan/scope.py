@@ -15,6 +15,11 @@ COOKIE_JAR = "cookie jar"
 """The name under which a request's scope holds the cookies. No plan can write this name."""
 
 
+def response_name(name: str) -> str:
+    """Return the name under which a flow holds the response behind `let NAME = call`."""
+    return f"response of {name}"
+
+
 class Missing(PlancError, LookupError):
     """A value, such as a field, status or leader, does not exist (yet). `or none` catches this."""
 

@@ -111,7 +111,7 @@ def test_true_is_not_the_same_as_one() -> None:
 def test_an_empty_page_adds_no_ids_but_has_no_field() -> None:
     ids = let("page", {"items": []})["items"]["id"]
     assert result(Binary("+", (1,), ids) == [1]) is True
-    assert result(Binary("!=", ids, None)) == NO_VALUE
+    assert result(ids != None) == NO_VALUE  # noqa: E711
 
 
 def test_a_poll_can_wait_for_a_range_of_statuses() -> None:

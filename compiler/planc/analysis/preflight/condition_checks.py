@@ -68,6 +68,8 @@ class _Traversal:
             for each in part:
                 yield from self.visit(each, block)
         elif isinstance(part, m.Part) and not isinstance(part, m.Constant | m.Reference):
+            if isinstance(part, m.Apply) and part.item_condition:
+                return  # Its lists stand for their items, whose kinds are not known.
             yield from self._problems_of(part, names)
             for field, child in part.__dict__.items():
                 if child and (type(child) is tuple or isinstance(child, m.Part)):
@@ -156,6 +158,8 @@ class _Traversal:
                     self._define(each, names)
 
     def _of_step(self, step: m.FlowCall) -> Kind:
+        if step.is_checked:
+            return Kind.RESPONSE
         assert isinstance(self._root, m.Client)
         return self._kinds.of_operation(self._root.operation(step.operation))
 

@@ -207,6 +207,8 @@ class Evaluator:
         function = apply.function
         if function in ("url", "endpoint"):
             return self._address(apply, names)
+        if apply.item_condition:
+            return UNKNOWN
         arguments = [self.value(each, names) for each in apply.arguments]
         if function == "group":
             return as_nodes(tuple(arguments)) or UNKNOWN

@@ -61,7 +61,7 @@ class Chunk:
     @cached_property
     def layout(self) -> ChunkLayout:
         """The formatted layout, excluding what depends on neighbouring chunks."""
-        return ChunkLayout(self.text, self.tokens, self.comments)
+        return ChunkLayout(self.text, self.tokens, self.items, self.comments)
 
     @cached_property
     def names(self) -> NameIndex:

@@ -7,9 +7,10 @@ from collections.abc import Callable
 from planc.source.span import Span
 from planc.syntax import nodes as n
 from planc.syntax.request_path_fixes import fix_path
+from planc.syntax.traversal import with_fields
 from planc.syntax.tree_builder.base import Children, Option
 from planc.syntax.tree_builder.expressions import Expressions
-from planc.syntax.tree_builder.plain_rules import node, node_with_items, sequence
+from planc.syntax.tree_builder.plain_rules import constant, node, node_with_items, sequence
 
 
 class Calls(Expressions):
@@ -22,6 +23,8 @@ class Calls(Expressions):
     python_request = node(n.PythonCall)
     flow = node_with_items(n.Flow)
     flow_expect = node(n.FlowExpect)
+    flow_ends_badly = constant(("fails", None))
+    flow_ends_late = constant(("late", None))
     flow_wait = node(n.FlowWait)
     flow_when = node(n.FlowWhen)
     flow_for = node(n.FlowFor)
@@ -126,18 +129,23 @@ class Calls(Expressions):
         return n.FlowLet(span, name, value, is_update)
 
     def flow_call(self, span: Span, children: Children) -> n.FlowCall:
-        variable, operation, arguments, until, every, within = children
+        variable, client, operation, arguments, *poll = children
         name, is_update = variable or (None, False)
-        return n.FlowCall(
-            span, name, operation, arguments or (), until, every, within, is_update=is_update
-        )
+        call = n.FlowCall(span, name, operation, arguments or (), *poll)
+        return with_fields(call, is_update=is_update, client=client)
 
     def flow_setup_call(self, span: Span, children: Children) -> n.FlowCall:
-        variable, operation, arguments = children
-        name, is_update = variable or (None, False)
-        return n.FlowCall(
-            span, name, operation, arguments or (), is_update=is_update, is_setup=True
-        )
+        return with_fields(self.flow_call(span, children), is_setup=True)
+
+    def flow_ends_with(self, span: Span, children: Children) -> tuple[str, n.Expr]:
+        return "has", children[0]
+
+    def flow_expect_call(self, span: Span, children: Children) -> n.FlowExpectCall:
+        *call, ending, mark = children
+        form, has = ending or ("ok", None)
+        return n.FlowExpectCall(span, self.flow_call(span, [None, *call]), form, has, mark)
+
+    flow_implied_expect = flow_expect_call
 
     def subscribers(self, span: Span, children: Children) -> n.Subscribers:
         count, path, on, reconnect = children

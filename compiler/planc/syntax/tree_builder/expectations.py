@@ -29,6 +29,11 @@ class Expectations(Faults):
     def expect(self, span: Span, children: Children) -> n.Expect:
         return n.Expect(span, children[0], xfail=children[1])
 
+    def implied_expect(self, span: Span, children: Children) -> n.Expect:
+        """`call ... has ...` is short for `expect call ... has ...`."""
+        outcome, mark = children
+        return n.Expect(span, n.ExpectCondition(outcome.span, outcome), xfail=mark)
+
     def expect_history(self, span: Span, children: Children) -> n.ExpectHistory:
         workload, negated, name, model, window = children
         self.known_word(name, tuple(HISTORY_PROPERTIES), "history property")
@@ -52,16 +57,25 @@ class Expectations(Faults):
         return n.ExpectHistory(span, NO_LOST_WRITES, negated=True)
 
     def expect_measure(self, span: Span, children: Children) -> n.ExpectMeasure:
-        measure, window, form, value = children
-        return n.ExpectMeasure(span, measure, form, value, window=window)
+        measure, window, form, value, last = children
+        return n.ExpectMeasure(span, measure, form, value, window=self._one_window(window, last))
 
     def expect_measure_within(self, span: Span, children: Children) -> n.ExpectMeasure:
-        measure, window, amount, value = children
+        measure, window, amount, value, last = children
+        window = self._one_window(window, last)
         return n.ExpectMeasure(span, measure, "within", value, amount, window)
 
     def expect_measure_baseline(self, span: Span, children: Children) -> n.ExpectMeasure:
-        measure, window, amount = children
+        measure, window, amount, last = children
+        window = self._one_window(window, last)
         return n.ExpectMeasure(span, measure, "baseline", None, amount, window)
+
+    def _one_window(self, first: n.Window | None, last: n.Window | None) -> n.Window | None:
+        """Return the window of a measure, which may come before or after its bound."""
+        if first and last:
+            help = "write one `expect` for each window"
+            self.report("PLC0141", last.span, "a measure has only one window", help=help)
+        return first or last
 
     def expect_no_log_line(self, span: Span, children: Children) -> n.ExpectNoLogLine:
         target, _, pattern, ignoring, window, *excepted = children

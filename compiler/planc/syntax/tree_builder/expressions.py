@@ -257,6 +257,11 @@ class Expressions(BuilderBase):
     def binary(self, span: Span, children: Children) -> n.Binary:
         return n.Binary(span, children[1], children[0], children[2])
 
+    def negated_search(self, span: Span, children: Children) -> n.Unary:
+        """`x not in y` is short for `not (x in y)`."""
+        left, negation, *rest = children
+        return n.Unary(span, negation, self.binary(span, [left, *rest]))
+
     # --- targets ---
 
     any_of = node(n.AnyOf)

@@ -16,6 +16,8 @@ from planc.model.blocks import definitions
 from planc.model.changes import is_choice, makes_unique_value, reads_system
 from planc.tools.diff.revision_snapshot import Revision
 from planc.tools.diff.side_effects import is_floating
+from planc_vocabulary.protocols import PROTOCOLS
+from planc_vocabulary.scenario_facts import LATENCY_FIELD, VALUE_FIELD
 
 Form = Any
 Env = Mapping[str, Form]
@@ -34,6 +36,10 @@ _IGNORED = {
     "is_implied",
     "has_over",
     "is_http_status",
+    "is_returned_value",
+    "response_fields",
+    "accepts",
+    "is_checked",
 }
 _UNORDERED = {
     "env",
@@ -60,6 +66,15 @@ _UNORDERED = {
     "depends",
     "aliases",
     "node_aliases",
+}
+_RESULT_FIELDS = {
+    *(
+        field
+        for each in PROTOCOLS.values()
+        for field in each.answer
+        if not each.streams or each.name == "grpc"
+    ),
+    *(VALUE_FIELD, LATENCY_FIELD, "outcome", "error"),
 }
 _BLOCKS = ("body", "otherwise")
 _MIRRORED = {">": "<", ">=": "<="}
@@ -129,6 +144,11 @@ class Canonicalizer:
         return form
 
     def member(self, part: m.Member, env: Env) -> Form:
+        if part.is_returned_value:
+            return self.of(part.value, env)
+        if part.field in _RESULT_FIELDS:
+            # `r.value.code` is a field of the body, whereas `r.code` may be that of the response.
+            part = part.changed(value=_as_field(part.value))
         return self.plain(part.changed(field="status") if part.is_http_status else part, env)
 
     def node(self, part: m.NodeReference, env: Env) -> Form:
@@ -136,7 +156,8 @@ class Canonicalizer:
         return ("node", self.of(part.cluster, env), name)
 
     def operator(self, part: m.Operator, env: Env) -> Form:
-        operands = [self.of(each, env) for each in part.operands]
+        written = map(_as_field, part.operands) if _tests_presence(part) else part.operands
+        operands = [self.of(each, env) for each in written]
         op = part.op
         if op in _MIRRORED:
             op, operands = _MIRRORED[op], operands[::-1]
@@ -306,6 +327,15 @@ class Canonicalizer:
     def machine(self, part: m.StateMachine, env: Env) -> Form:
         form = self.plain(part, env, "transitions")
         return (*form, ordered(self.of(split_transitions(part), env)))
+
+
+def _tests_presence(part: m.Operator) -> bool:
+    """Return whether an operator asks for a real field, for which a result does not stand in."""
+    return part.op in ("or_none", "or_else") or any(each.type == "none" for each in part.operands)
+
+
+def _as_field(part: m.Expression) -> m.Expression:
+    return part.changed(is_returned_value=False) if isinstance(part, m.Member) else part
 
 
 def split_transitions(machine: m.StateMachine) -> tuple[m.Transition, ...]:

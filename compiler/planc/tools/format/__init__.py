@@ -1,6 +1,6 @@
 """Source formatter for `.plan` files, with one style and no options.
 
-Apart from moving a deadline to its canonical side, it changes only whitespace between tokens, so
+Apart from writing a few lines in their standard form, it changes only whitespace between tokens, so
 comments keep their position and the meaning cannot change. The style has two spaces per block
 level, one statement per line, aligned settings and tables, and at most one consecutive blank line.
 """
@@ -28,10 +28,11 @@ class NotFormatted(ValueError):
 def format_file(source: SourceFile) -> str:
     """Return the formatted text of a plan. Raise NotFormatted if it has syntax errors."""
     lexer = RecordingLexer(source, 0, len(source.text))
-    _, errors = parse(source, lexer)
+    tree, errors = parse(source, lexer)
     if errors:
         raise NotFormatted(errors)
-    return "".join(join_chunks([ChunkLayout(source.text, lexer.tokens, lexer.comments)]))
+    layout = ChunkLayout(source.text, lexer.tokens, tree.declarations, lexer.comments)
+    return "".join(join_chunks([layout]))
 
 
 def format_source(text: str) -> str:

@@ -11,12 +11,13 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
-from planc.syntax.nodes import Comment
+from planc.syntax.nodes import Comment, Node
 from planc.syntax.token_recorder import Token
 from planc.tools.format.blank_lines import separate_declarations, trim
 from planc.tools.format.columns import in_columns, with_comments
 from planc.tools.format.deadlines import with_canonical_deadlines
 from planc.tools.format.layout import Layout, Line
+from planc.tools.format.standard_forms import with_standard_forms
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,14 +31,20 @@ class TopLevelLine:
 
 
 class ChunkLayout:
-    """The layout of one chunk. `tokens` and `comments` are relative to `text`."""
+    """The layout of one chunk. Its `tokens`, `items` and `comments` are relative to `text`."""
 
-    def __init__(self, text: str, tokens: Sequence[Token], comments: Sequence[Comment]) -> None:
+    def __init__(
+        self,
+        text: str,
+        tokens: Sequence[Token],
+        items: tuple[Node, ...],
+        comments: Sequence[Comment],
+    ) -> None:
         last = max([0, *(token.end for token in tokens[-1:] if token.kind != "_NL"),
                     *(comment.span.end for comment in comments[-1:])])  # fmt: skip
         self.newlines = text.count("\n", last)
         """The number of newlines after the last token or comment."""
-        tokens = with_canonical_deadlines(tokens, comments)
+        tokens = with_canonical_deadlines(with_standard_forms(tokens, items, comments), comments)
         self.top_lines = tuple(_top_lines(Layout(text, tokens, comments).lines()))
 
 

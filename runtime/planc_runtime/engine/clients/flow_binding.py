@@ -7,6 +7,7 @@ from dataclasses import replace
 from typing import Any
 
 from planc_runtime.clients import spec as clients
+from planc_runtime.clients.flow_results import ResultUse
 from planc_runtime.clients.flow_steps import (
     READ_ONLY,
     BoundStep,
@@ -60,14 +61,14 @@ def with_flows(
                 isinstance(step, FlowCall)
                 and (used := bound[step.operation].used_names) is not None
             ):
-                used |= _response_fields(client, step.until)
+                used |= _response_fields(client, step)
                 bound[step.operation] = replace(bound[step.operation], used_names=used)
     return bound
 
 
-def _response_fields(client: Client, condition: Any) -> frozenset[str]:
-    parts = subexpressions(condition) if isinstance(condition, Expr) else ()
-    names = frozenset(part.name for part in parts if isinstance(part, Var))
+def _response_fields(client: Client, step: FlowCall) -> frozenset[str]:
+    of_until = (part.name for part in subexpressions(step.until) if isinstance(part, Var))
+    names = frozenset((*of_until, *step.fields))
     return names.intersection(get_protocol(client.over, client.program).answer)
 
 
@@ -122,14 +123,16 @@ def _call(client: Client, flow: Flow, step: FlowCall, scope: Scope) -> CallStep:
     arguments = _arguments([compile_expr(each, scope.view)[0] for each in step.arguments])
     if needed := needed_as_text(client, flow, step):
         arguments = _unless_none(arguments, needed, scope)
+    verb = client.operations[step.operation].meaning.verb
     return CallStep(
         step.operation,
         arguments,
         step.name,
-        client.operations[step.operation].meaning.verb not in READ_ONLY,
+        verb not in READ_ONLY,
         poll,
-        bool(_response_fields(client, step.until)),
+        bool(_response_fields(client, step)),
         bool(step.arguments),
+        use=ResultUse(step.fields, step.accepts, step.is_checked, is_read=verb == "read"),
     )
 
 

@@ -242,6 +242,9 @@ class DeclarationBinder(StatementBinder):
             self.visit_all(step.arguments)
             self.flow_variable(step)
             self.visit_children(step, "name", "operation", "arguments")
+        elif isinstance(step, n.FlowExpectCall):
+            self.flow_step(client, step.call)
+            self.visit_children(step, "call")
         else:
             self.visit(step)
 
