@@ -1,0 +1,147 @@
+"""Readers of the stored files of one run."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import dataclass
+from functools import cached_property
+from math import inf
+from pathlib import Path
+
+from .plan_text import PlanText
+
+_SUBSCRIBER_KINDS = {"connect", "delivery", "end"}
+_SYNONYMS = {
+    "read": "get final_read",
+    "write": "put set",
+    "cas": "compare_and_set compare_and_swap",
+    "enqueue": "send publish",
+    "dequeue": "receive consume poll",
+}
+_VERBS = {name: verb for verb, names in _SYNONYMS.items() for name in names.split()}
+
+
+class Operation:
+    """A line of history.jsonl."""
+
+    def __init__(self, fields):
+        self.index, self.process, self.name = fields["index"], fields["process"], fields["f"]
+        self.arguments, self.value = fields["args"], fields["value"]
+        self.intended, self.invoked = fields["intended"], fields["invoked"]
+        self.completed = inf if fields["completed"] is None else fields["completed"]
+        self.is_ok, self.is_failed = fields["outcome"] == "ok", fields["outcome"] == "fail"
+        self.reply_class = "ok" if self.is_ok else fields.get("error_class", "error")
+        self.workload, self.node = fields["workload"], fields["node"]
+        self.cluster, self.extra = fields.get("cluster"), fields.get("extra", {})
+        self.kind = self.extra.get("kind")
+        verb, _, roles = fields.get("means", self.name).removesuffix(")").partition("(")
+        self.verb = _VERBS.get(verb, verb)
+        self._roles = roles.split(", ") if "means" in fields else None
+
+    def __str__(self):
+        result = repr(self.value) if self.is_ok else self.reply_class
+        return f"#{self.index} {self.name}{self.arguments} at {self.invoked:.3f} s ({result:.60})"
+
+    @property
+    def is_of_subscriber(self):
+        return self.kind in _SUBSCRIBER_KINDS
+
+    @property
+    def key(self):
+        """The cluster and the key. A collection without a key has None in its place."""
+        if self._roles is not None:
+            return self.cluster, _comparable(self._argument("key"))
+        has_key = len(self.arguments) >= (1 if self.verb in ("read", "delete", "dequeue") else 2)
+        return self.cluster, _comparable(self.arguments[0]) if has_key else None
+
+    @property
+    def written(self):
+        """The value that a change stores, in the form of `returned`."""
+        if self._roles is not None:
+            return _comparable(self._argument("value", "number", "new"))
+        position = min({"cas": 2}.get(self.verb, 1), len(self.arguments) - 1)
+        return _comparable(self.arguments[position]) if self.arguments else None
+
+    @property
+    def returned(self):
+        return _comparable(self.value)
+
+    @property
+    def returned_elements(self):
+        values = self.value if isinstance(self.value, list) else [self.value]
+        return [_comparable(each) for each in values if each is not None]
+
+    def _argument(self, *roles):
+        pairs = zip(self._roles, self.arguments, strict=False)
+        return next((argument for role, argument in pairs if role in roles), None)
+
+
+def _comparable(value):
+    """A service may return the number 7 for the string "7"."""
+    return value if value is None or isinstance(value, str) else json.dumps(value, sort_keys=True)
+
+
+@dataclass(frozen=True)
+class Fault:
+    kind: str
+    text: str
+    line: str
+    targets: list[str]
+    start: float
+    end: float
+
+
+class Record:
+    """The files of one run. Large files are read only if a rule needs them."""
+
+    def __init__(self, folder: Path):
+        self.folder = folder
+        self.summary = json.loads((folder / "summary.json").read_bytes())
+
+    @cached_property
+    def plan(self):
+        path = self.folder / "source.plan"
+        text = path.read_text("utf-8") if path.exists() else ""
+        return PlanText(Path(self.summary["source"]).name, text, self.summary["params"])
+
+    @cached_property
+    def history(self):
+        return [Operation(each) for each in self._lines("history.jsonl")]
+
+    @cached_property
+    def events(self):
+        return self._lines("events.jsonl")
+
+    @cached_property
+    def faults(self):
+        """The faults that were applied."""
+        return [
+            Fault(
+                each["kind"],
+                each["name"],
+                each["line"],
+                each["targets"],
+                each["start"],
+                inf if each["end"] is None else each["end"],
+            )
+            for each in self.summary["faults"]
+            if each["hold"] != "skipped"
+        ]
+
+    def events_of(self, kind, **fields):
+        wanted = {"kind": kind, **fields}.items()
+        return [each for each in self.events if wanted <= each.items()]
+
+    def nodes_of(self, name):
+        """Return the nodes of a cluster, or the node of that name."""
+        nodes = [each["name"] for each in self.summary["nodes"]]
+        if own := [each for each in nodes if name in (each, *each.split("."))]:
+            return own
+        # Only a scenario with several clusters puts them into the names of its nodes.
+        return [] if any("." in each for each in nodes) else nodes
+
+    def _lines(self, name):
+        path = self.folder / name
+        return (
+            [json.loads(line) for line in path.read_bytes().splitlines()] if path.exists() else []
+        )
