@@ -91,6 +91,9 @@ MEMORY = Limit("the memory size", 2**50, "`limit memory`; `recheck --memory`",
 FLIPPED_BITS = Limit("the number of flipped bits", 10_000_000, "`flip N bits`", "flip fewer bits")
 REPEATS = Limit("the number of repetitions", 10_000_000, "`repeat N times`, `explore for N steps`",
                 "repeat less often, or use a workload to send many requests")
+CONCURRENT_ROUNDS = Limit("the number of concurrent rounds", 10_000,
+                          "`repeat N times together`, `for ... together`",
+                          "start fewer rounds at once, or use a workload to send many requests")
 GENERATED = Limit("the number of generated values", 1_000_000, "`for X in N values`",
                   "generate fewer values, and run more seeds with `--repeat`")
 SEARCH_RANGE = Limit("the size of the range", 10**12, "`for X in A..B find largest`",

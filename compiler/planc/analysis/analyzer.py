@@ -20,6 +20,7 @@ from planc.analysis.expression_resolver import ExpressionResolver
 from planc.analysis.implied_declarations import imply_clusters, imply_workloads
 from planc.analysis.mock_resolver import mock
 from planc.analysis.preflight import check_declarations, check_plan
+from planc.analysis.preflight.serial_rounds import check_serial_rounds
 from planc.analysis.project_loader import Project, SourceTree
 from planc.analysis.python_module_checks import PythonModules
 from planc.analysis.scenario_dependencies import bare_nodes, dependencies_of, mentioned_clusters
@@ -193,6 +194,7 @@ class Analyzer:
             self.checked.add(file.path)
             own = [symbol.key for symbol in symbols.own()]
             check_declarations(self.problems, file.path, own, self.resolver.names.model)
+            check_serial_rounds(self.problems, file.tree)
 
     def is_error_free(self, file: SourceTree) -> bool:
         """Return whether a file and its libraries are free of errors so far."""

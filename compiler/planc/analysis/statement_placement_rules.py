@@ -28,6 +28,8 @@ class StatementContext:
     """The name of the block in messages: run, over, at, together, the fault `x`."""
     schedules: bool = False
     """Whether the block starts with a timeline, so that `at` can count from its start."""
+    has_concurrent_rounds: bool = False
+    """Whether the innermost loop starts its rounds at once."""
 
     @property
     def ends(self) -> bool:
@@ -41,6 +43,12 @@ class StatementContext:
     def same(self) -> StatementContext:
         """Return the context inside `for`, `when`, `repeat` or `pick`."""
         return replace(self, kind="action") if self.kind == "timeline" else self
+
+    def rounds(self, *, together: bool) -> StatementContext:
+        """Return the context inside `repeat N times` or `for`."""
+        if together:
+            return replace(self.action("together"), has_concurrent_rounds=True)
+        return replace(self.same(), has_concurrent_rounds=False)
 
 
 SCENARIO = StatementContext("scenario", block="scenario")
@@ -61,6 +69,13 @@ def misplaced(node: n.Node, context: StatementContext) -> Error | None:
         case n.Expect(invariant=True, expectation=n.ExpectLevelsOff()):
             message = "`levels off` needs the samples of its loop, so it cannot be an invariant"
             return "misplaced-step", message, "remove `invariant`"
+        case n.Expect(expectation=n.ExpectLevelsOff()) if context.has_concurrent_rounds:
+            message = "`levels off` compares each round with the next, but these start at once"
+            return (
+                "misplaced-step",
+                message,
+                "move it after this loop, and put `repeat N times` around both",
+            )
         case n.TitledPart():
             message = "a titled part must stand directly in a scenario, because it has one verdict"
             return "misplaced-step", message, "put the title around the outermost block"

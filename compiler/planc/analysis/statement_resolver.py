@@ -74,6 +74,8 @@ class StatementResolver:
             return ()
         resolved = (self.statement(each, scope, context.same()) for each in passes(node))
         body = tuple(each for each in resolved if each is not None)
+        if node.together:
+            return (m.Together(span=node.span, body=body),)
         if context == SCENARIO:
             return body
         # The statements of a timeline and of `together` would start at once.
@@ -262,8 +264,8 @@ class StatementResolver:
                 count = self.resolver.amount(
                     times, scope, "number", "the number of repetitions", least=1
                 )
-                resolved_body = self.block(body, scope, context.same())
-                return m.RepeatTimes(span=span, times=count, body=resolved_body)
+                rounds = self.block(body, scope, context.rounds(together=node.together))
+                return m.RepeatTimes(span=span, times=count, body=rounds, together=node.together)
             case n.RepeatUntil(condition=goal, within=within, body=body):
                 return m.RepeatUntil(
                     span=span,
@@ -365,7 +367,8 @@ class StatementResolver:
             span=node.span,
             name=name.id,
             values=found,
-            body=self.block(body, inner, context.same()),
+            body=self.block(body, inner, context.rounds(together=node.together)),
+            together=node.together,
             largest=node.largest,
             generated=resolved,
         )

@@ -94,7 +94,8 @@ class Actions:
             case m.Together(body=body):
                 return planc("together", *(self.argument(each, node) for each in body))
             case m.RepeatTimes(times=times, body=body):
-                return planc("repeat", self.exprs.number(times), *self.arguments(body, node))
+                actions = self.arguments(body, node)
+                return planc("repeat", self.exprs.number(times), *actions, *_together(node))
             case m.RepeatEvery(every=every, body=body):
                 return planc("repeat_every", self.exprs.number(every), *self.arguments(body, node))
             case m.Pick():
@@ -174,9 +175,8 @@ class Actions:
         actions = inner.arguments(node.body, node)
         is_single = len(actions) == 1 and actions[0].comment is None
         body = actions[0].value if is_single else planc("sequence", *actions)
-        return planc(
-            "for_each", Constant(node.name), self.exprs.lower(node.values), Lambda(name, body)
-        )
+        values = self.exprs.lower(node.values)
+        return planc("for_each", Constant(node.name), values, Lambda(name, body), *_together(node))
 
     def after_ready(self, node: m.AfterReady | None, cluster: str = "") -> list[Argument]:
         """Return the `after_ready` argument, which is a function of the first node.
@@ -261,6 +261,10 @@ class Actions:
     def links(self, node: m.Links) -> Call:
         sides = [self.exprs.lower(node.a)] + ([self.exprs.lower(node.b)] if node.b else [])
         return planc(f"links_{node.form}", *sides)
+
+
+def _together(loop: m.RepeatTimes | m.For) -> list[Argument]:
+    return [keyword("together", Constant(True))] if loop.together else []
 
 
 def expectation_arguments(exprs: Expressions, node: m.Expectation) -> list[Argument]:

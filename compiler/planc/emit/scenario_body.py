@@ -144,7 +144,7 @@ class ScenarioBodyWriter:
                 self.write(in_scenario(self.exprs, code), depth, node)
             case m.Run() | m.Over():
                 self.timeline(node, depth)
-            case m.RepeatTimes() | m.RepeatUntil() | m.For() | m.When():
+            case m.RepeatTimes(together=False) | m.For(together=False) | m.RepeatUntil() | m.When():
                 self.branch(node, depth)
             case m.Mark(name=name):
                 self.refresh(name, depth, node)

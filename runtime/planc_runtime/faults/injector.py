@@ -325,7 +325,9 @@ class FaultInjector:
     async def _repeat_times(self, action: Repeat, entry: Entry) -> None:
         await self._context.refresh(action.times)
         times = check_limit(limits.REPEATS, int(value_of(action.times, self._context.scope())))
-        if times > 0 and self._is_alone:
+        if action.together:
+            await self._loop_together(entry, range(times), lambda _: action.actions)
+        elif times > 0 and self._is_alone:
             # Nothing can cut this loop short, and a `levels off` in it may need more rounds.
             self._pending.complete(entry)
             for _ in self._statements.rounds(times):
@@ -346,6 +348,15 @@ class FaultInjector:
             if number == len(values):
                 pending.complete(entry)
             await self._run_in_sequence(body(value))
+
+    async def _loop_together(
+        self, entry: Entry, values: Sequence[Any], body: Callable[[Any], Sequence[Action]]
+    ) -> None:
+        """Start all rounds of a loop at once, as if each were a line of `together`."""
+        count = check_limit(limits.CONCURRENT_ROUNDS, len(values))
+        self._pending.discard(entry)
+        self._pending.loop(entry.location, entry.text, count)
+        await self._together([Sequence_(tuple(body(each)), "", entry.location) for each in values])
 
     def _in_background(self, action: Action, work: Coroutine[Any, Any, None]) -> None:
         if self._spawn is None:
@@ -384,7 +395,8 @@ class FaultInjector:
             actions = action.body(let(action.name, value))
             return actions if isinstance(actions, list | tuple) else [actions]
 
-        await self._loop(entry, await self._statements.values.items(action.values), body)
+        loop = self._loop_together if action.together else self._loop
+        await loop(entry, await self._statements.values.items(action.values), body)
 
     async def _heal(self, action: Heal) -> None:
         armed, nodes = self._faults.armed, None

@@ -149,10 +149,12 @@ class Repeat(Action):
     times: Any
     actions: tuple[Action, ...]
     location: SourceLocation | None = None
+    together: bool = False
 
     def describe(self) -> str:
         inner = "; ".join(action.describe() for action in self.actions)
-        return f"repeat {describe(self.times)} times {{ {inner} }}"
+        pace = " together" if self.together else ""
+        return f"repeat {describe(self.times)} times{pace} {{ {inner} }}"
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -196,9 +198,11 @@ class ForEach(Action):
     body: Callable[[Any], Any]
     """Returns the action or actions for one value."""
     location: SourceLocation | None = None
+    together: bool = False
 
     def describe(self) -> str:
-        return f"for {self.name} in {describe(self.values)}"
+        pace = " together" if self.together else ""
+        return f"for {self.name} in {describe(self.values)}{pace}"
 
 
 @dataclass(frozen=True, eq=False, slots=True)
@@ -253,9 +257,9 @@ def repeat_every(period: float | Expr | Between, *actions: Action) -> Action:
     return RepeatEvery(period, actions, caller_location())
 
 
-def repeat(times: Any, *actions: Action) -> Action:
-    """Repeat actions a fixed number of times."""
-    return Repeat(times, actions, caller_location())
+def repeat(times: Any, *actions: Action, together: bool = False) -> Action:
+    """Repeat actions a fixed number of times. With `together`, all rounds start at once."""
+    return Repeat(times, actions, caller_location(), together)
 
 
 def repeat_until(condition: Any, within: Any, *actions: Action) -> Action:
@@ -275,9 +279,11 @@ def when(
     return When(condition, tuple(then), tuple(otherwise or ()), caller_location())
 
 
-def for_each(name: str, values: Any, body: Callable[[Any], Any]) -> Action:
-    """Run the body for each value of a list, in order."""
-    return ForEach(name, values, body, caller_location())
+def for_each(
+    name: str, values: Any, body: Callable[[Any], Any], *, together: bool = False
+) -> Action:
+    """Run the body for each value of a list: in order, or with `together` all at once."""
+    return ForEach(name, values, body, caller_location(), together)
 
 
 def heal(t: Expr | None = None) -> Action:

@@ -68,6 +68,8 @@ TOO_LARGE: list[tuple[Limit, str]] = [
     (limits.MEMORY, steps("limit memory of n1 to 100000000GiB")),
     (limits.FLIPPED_BITS, steps('flip 100000000000 bits in "*" of n1')),
     (limits.REPEATS, steps("repeat 1000000000 times { wait 1s }")),
+    (limits.CONCURRENT_ROUNDS, steps("repeat 20000 times together { heal }")),
+    (limits.CONCURRENT_ROUNDS, steps("for i in 1..20000 together { wait i * 1ms }")),
     (limits.GENERATED, steps('for x in 100000000 values like "string" { call kv.read(x) }')),
     (limits.SEARCH_RANGE, steps("for x in 1..10000000000000 find largest { expect x < 3 }")),
     (limits.STATEMENTS, steps("repeat 100000 times { repeat 100000 times { wait 1s } }")),

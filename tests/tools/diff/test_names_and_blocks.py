@@ -88,6 +88,13 @@ STOPPED = {
     "a measure in steps": (f"busy(); {RUN}; {LIMIT}", "; run", "; judge(); run"),
     "a measure in a loop": (f"repeat 3 times {{ {RUN} }}; {LIMIT}", " }", "; judge() }"),
     "a diluting run in steps": (f"{RUN}; {LIMIT}", "; ", "; busy(); "),
+    "rounds in order": (f"repeat 2 times together {{ {WRITE} }}", " together", ""),
+    "rounds over values in order": (f"for i in 1..2 together {{ {WRITE} }}", " together", ""),
+    "concurrent rounds written out": (
+        f"repeat 2 times together {{ {WRITE} }}",
+        "",
+        f"{WRITE}; {WRITE}",
+    ),
     "a wait in steps": ("restart n1; expect n1.running", "; ", "; rest(); "),
     "a check that writes moves": (f"{CHECK}; {WRITE}", "", f"{WRITE}; {CHECK}"),
     "a new check that writes": (CHECK, "", f"{WRITE}; {CHECK}"),

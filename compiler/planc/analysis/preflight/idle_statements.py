@@ -22,9 +22,13 @@ def check_blocks(problems: DiagnosticSink, root: m.Scenario | m.Declaration) -> 
     """Report the blocks that have too few statements for their purpose."""
     for part in m.walk(root):
         match part:
+            case m.Together(body=(m.RepeatTimes() | m.For(),)):
+                pass  # Its rounds start at once, or else `check_serial_rounds` has a fix for it.
             case m.Together(body=(_,)):
                 message = "nothing runs concurrently, because `together` has only one statement"
-                help = "write each concurrent step on its own line; a loop and `steps` run in order"
+                help = (
+                    "write each concurrent step on its own line; the lines of `steps` run in order"
+                )
                 _warn(problems, part.span, message, help)
             case m.For() | m.RepeatTimes() | m.RepeatEvery() | m.Together() | m.At() | m.When():
                 if not any(_bodies(part)):

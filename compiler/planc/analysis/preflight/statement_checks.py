@@ -194,7 +194,8 @@ class StatementChecker:
             case m.At():
                 check_amount(evaluator, limits.DURATION, block.when, names)
             case m.RepeatTimes():
-                rounds = check_amount(evaluator, limits.REPEATS, block.times, names) or 1
+                limit = limits.CONCURRENT_ROUNDS if block.together else limits.REPEATS
+                rounds = check_amount(evaluator, limit, block.times, names) or 1
             case m.RepeatEvery():
                 if period := check_amount(evaluator, limits.INTERVAL, block.every, names):
                     rounds = max(1, (self._length or 0) / max(period, _MIN_REPEAT_INTERVAL))
@@ -235,6 +236,8 @@ class StatementChecker:
             rounds, reach = len(items), Reach.ALWAYS if values.exact else Reach.RANDOMLY
         elif type(values) is tuple:
             items, rounds = values, 1 if loop.largest else len(values)
+        if loop.together:
+            self.findings.within(limits.CONCURRENT_ROUNDS, rounds, loop.values.span)
         sampled = sample(items)
         if len(sampled) < len(items):
             self._marks.add(UNKNOWN)

@@ -245,9 +245,13 @@ class Canonicalizer:
 
     def loop(self, part: m.For, env: Env) -> Form:
         inner = {**env, part.name: self.new_name(env)}
-        tag = "FindLargest" if part.largest else "For"
+        tag = "FindLargest" if part.largest else "ForTogether" if part.together else "For"
         generated = part.generated and (part.generated.form, self.of(part.generated.count, env))
         return (tag, generated, self.of(part.values, env), self.block(part.body, inner))
+
+    def repeat(self, part: m.RepeatTimes, env: Env) -> Form:
+        """The code of an accepted change depends on its forms, so a plain loop's has no flag."""
+        return self.plain(part, env) if part.together else self.plain(part, env, "together")
 
     def together(self, part: m.Together, env: Env) -> Form:
         return ("Together", ordered(self.of(part.body, env)))
@@ -359,6 +363,7 @@ _CONVERTERS: dict[type[Part], Callable[[Canonicalizer, Any, Env], Form]] = {
     m.StateMachine: Canonicalizer.machine,
     m.Service: Canonicalizer.service,
     m.For: Canonicalizer.loop,
+    m.RepeatTimes: Canonicalizer.repeat,
     m.Together: Canonicalizer.together,
     m.FaultInjection: Canonicalizer.fault_statement,
     m.Flow: Canonicalizer.flow,

@@ -27,7 +27,24 @@ from planc.tools.diff.change import (
 from planc.tools.diff.change_collector import Differ, Scope
 
 
+def compare_concurrency(
+    differ: Differ, old: m.For | m.RepeatTimes, new: m.For | m.RepeatTimes
+) -> None:
+    """Compare whether the rounds start at once. Rounds in order cannot race with each other."""
+    before, after = ("at once" if each.together else "in order" for each in (old, new))
+    differ.add(
+        by_size(old.together, new.together, STRONGER),
+        "order",
+        "the start of the rounds",
+        old,
+        new,
+        texts=(before, after),
+        caveat=stricter_edit_caveats.always("a round no longer follows the end of another"),
+    )
+
+
 def compare_loops(differ: Differ, old: m.For, new: m.For, scope: Scope) -> None:
+    compare_concurrency(differ, old, new)
     if old.largest != new.largest:
         # A search passes if one value holds, and a plain loop only if all do.
         verdict = WEAKER if new.largest else STRONGER

@@ -151,6 +151,8 @@ class _Expansion(Canonicalizer):
     ) -> list[tuple[tuple[m.Statement, ...], dict[str, Form]]] | None:
         """Return the blocks that replace a loop, each with its names, or None if it stays."""
         match statement:
+            case m.For(together=True) | m.RepeatTimes(together=True):
+                return None
             case m.For(largest=False, generated=None, body=body) if _is_repeatable(body):
                 values = _fixed_items(self.of(statement.values, env))
                 if self._may_add(len(values)):

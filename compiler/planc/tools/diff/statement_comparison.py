@@ -227,6 +227,7 @@ def compare_steps(
 def compare_repeat_times(
     differ: Differ, old: m.RepeatTimes, new: m.RepeatTimes, scope: Scope
 ) -> None:
+    control_flow_comparison.compare_concurrency(differ, old, new)
     _compare_amount(
         differ,
         "fault-rhythm",

@@ -10,6 +10,8 @@ from planc.tools.show.text_formatting import SourceText, join_words
 from planc_vocabulary.limits import LOOP_EXTENSION
 from planc_vocabulary.multiplicities import NEVER
 
+_AT_ONCE = " at the same time"
+
 
 class StatementDescriber:
     """Describes the statements of one plan."""
@@ -90,7 +92,8 @@ class StatementDescriber:
         return f"at {self.text(part.when)} {self.block(part.body)}"
 
     def times(self, part: m.RepeatTimes) -> str:
-        return f"{self.text(part.times)} times, {self.block(part.body)}"
+        pace = _AT_ONCE if part.together else ""
+        return f"{self.text(part.times)} times{pace}, {self.block(part.body)}"
 
     def rounds(self, part: m.RepeatUntil) -> str:
         goal = f"until {self.code(part.condition)}, which must hold within {self.text(part.within)}"
@@ -117,10 +120,11 @@ class StatementDescriber:
         if part.largest:
             values, body_text = self.text(part.values), self.block(part.body)
             return f"find the largest `{part.name}` of {values} for which this holds: {body_text}"
+        pace = _AT_ONCE if part.together else ""
         if isinstance(part.values, m.Interval):
             ends = f"from {self.text(part.values.low)} to {self.text(part.values.high)}"
-            return f"for each `{part.name}` {ends}, {self.block(part.body)}"
-        return f"for each `{part.name}` of {self.text(part.values)} {self.block(part.body)}"
+            return f"for each `{part.name}` {ends}{pace}, {self.block(part.body)}"
+        return f"for each `{part.name}` of {self.text(part.values)}{pace} {self.block(part.body)}"
 
     def when(self, part: m.When) -> str:
         description = f"if {self.code(part.condition)}, {self.block(part.body)}"

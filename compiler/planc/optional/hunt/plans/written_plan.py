@@ -163,7 +163,7 @@ class WrittenPlan:
 
     def _passes_of(self, loop: n.Node) -> Iterator[str]:
         """Yield the statements of all passes of a loop over faults, if they can do without it."""
-        if not isinstance(loop, n.For | n.RepeatTimes):
+        if not isinstance(loop, n.For | n.RepeatTimes) or loop.together:
             return
         has_own_scope = any(any(definitions(each)) for each in loop.body)
         if has_own_scope or any(isinstance(each, n.At) for each in walk(loop)):
